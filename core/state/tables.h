@@ -47,6 +47,7 @@
     X(ledgers_table) \
     /* results/rows.c */ \
     X(hosts_behind_table) X(rechecks_table) X(backlogs_table) X(reported_rollouts_table) X(late_rollouts_table) \
+    X(backlog_timers_table) \
     /* copies/rows.c */ \
     X(copy_census_table) X(job_copies_table) X(copies_table) X(copies_by_host_table) X(live_copies_table) \
     X(placed_jobs_table) X(placed_counts_table) X(adopted_jobs_table) X(job_walks_table) X(host_walks_table) \
@@ -55,7 +56,7 @@
     X(usual_hours_table) X(usual_histories_table) X(usual_by_host_table) X(unusual_notes_table) \
     X(unusual_hosts_table) X(unusual_events_table) X(usual_sets_table) X(usual_size_table) \
     /* warnings/rows.c */ \
-    X(run_warnings_table) X(silent_runs_table) X(silent_by_host_table) \
+    X(run_warnings_table) X(silent_runs_table) X(silent_by_host_table) X(suspect_runs_table) \
     /* sets/sets.c */ \
     X(set_runs_table) X(set_results_table) \
     /* retention/rows.c */ \

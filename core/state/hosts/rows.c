@@ -69,7 +69,7 @@ static const struct member_field key_fields[] = {
 static const struct member_field census_fields[] = {
     INT(1, host_census, newest),    INT(2, host_census, hosts),    INT(3, host_census, lost),
     INT(6, host_census, open_runs), INT(7, host_census, visit_ms), INT(8, host_census, survey_ms),
-    INT(9, host_census, told_ms),   INT(10, host_census, turn),
+    INT(9, host_census, told_ms),   INT(10, host_census, turn),    INT(11, host_census, settle_ms),
 };
 
 static void take_host_key(const struct row_key *key, void *row)

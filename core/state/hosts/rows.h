@@ -103,6 +103,7 @@ struct host_census {
     /* For apply and the scheduler; stamps, 0: never. */
     int64_t visit_ms;  /* since when host runs must be compared with their hosts */
     int64_t survey_ms; /* when all hosts are looked at: for removals and messages */
+    int64_t settle_ms; /* level 9: when the next late failure has waited long enough for its backlog */
     int64_t told_ms;   /* wall clock of the newest survey, if a message about lost hosts is open; otherwise 0 */
     int64_t turn;      /* the host that got the newest movable run */
 };

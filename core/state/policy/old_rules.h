@@ -198,6 +198,14 @@ enum rule {
     RULE_TOKEN_RENEWAL = 8,        /* a token has one secret, and its expiry is no problem */
     RULE_JOBS_STAY = 8,            /* each command can leave its home, also one that runs outside the sandbox */
     RULE_OVERLAP_NOTICES = 8,      /* no row says which jobs have skipped a due time for overlap */
+
+    RULE_WARNINGS_BY_KIND = 9, /* a job's warnings share one alert, so an open warning hides one of another kind */
+    RULE_ERROR_WORDS = 9,      /* no success has a warning for an error word */
+    /* The usual duration counts runs that had nothing to do, and no run blocks its job because later runs decline. */
+    RULE_IDLE_RUNS = 9,
+    RULE_BACKLOG_LIMIT = 9,   /* a late failure waits for all late runs of its job, for up to two hours */
+    RULE_THRESHOLD_TIME = 9,  /* a problem that has reached the number of failures ranks as if it had never waited */
+    RULE_SINGLE_MESSAGES = 9, /* one failure can send several messages while other problems of its job come and go */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

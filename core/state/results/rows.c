@@ -68,6 +68,16 @@ const struct row_table backlogs_table = {
     .needs = {&sched_table, {0}, NULL},
 };
 
+/* Key: stamp, job: a late failure of the job has waited long enough then. The row is 0. It stays until that time, even
+ * if the backlog is counted earlier or the job is deleted. */
+const struct row_table backlog_timers_table = {
+    .name = "backlog_timers",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(217), KEY_U64, KEY_U64},
+    ROW_NUMBER,
+    .limit = {LIMIT_WORK, "the steps of the census", NULL},
+};
+
 /* Key: job, run: its rollout has `has_copies`. The row is 0, as in the next one. */
 const struct row_table reported_rollouts_table = {
     .name = "reported_rollouts",

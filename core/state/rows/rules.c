@@ -205,6 +205,7 @@ static const struct member_field event_fields[] = {
     TEXTS(19, event_row, nodes),    ID(20, event_row, problem),       TEXTS(21, event_row, about),
     INT(22, event_row, closes),     INT(23, event_row, remains),      INT(24, event_row, not_repeated),
     INT(25, event_row, streak),     TEXTS(26, event_row, warning_id), INT(27, event_row, output_group),
+    INT(28, event_row, alert_kind),
 };
 static const struct member_field backfill_fields[] = {
     BYTES(1, backfill_row, job),          INT(2, backfill_row, from_ms),      INT(3, backfill_row, to_ms),

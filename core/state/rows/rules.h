@@ -341,6 +341,7 @@ struct event_row {
     /* Feature level 8, WARNING, as in struct run_warning: */
     struct bytes warning_id; /* one text */
     int64_t output_group;
+    int64_t alert_kind; /* level 9 */
 };
 
 /* Table `backfills`. */

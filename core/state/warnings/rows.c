@@ -46,6 +46,16 @@ const struct row_table silent_by_host_table = {
     .needs = {&sched_table, {1}, NULL},
 };
 
+/* The row is 0. */
+const struct row_table suspect_runs_table = {
+    .name = "suspect_runs",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(216), KEY_U64, KEY_U32, KEY_U64},
+    ROW_NUMBER,
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each place and set of its job; its job, or its host", &sched_table},
+    .needs = {&sched_table, {0}, NULL},
+};
+
 /* NOT_FOUND: a person has disabled the job. A job that has disabled itself after its last run keeps its warning. */
 static enum status find_active_job(struct state_view *view, uint64_t job, struct error *err)
 {
