@@ -7,6 +7,7 @@
 #include "state/deadlines/apply_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/ping/apply/ping_internal.h"
+#include "state/runs/apply/detach.h"
 #include "state/runs/apply/runs_internal.h"
 
 /* A client that got no answer sends its ping again. */
@@ -179,6 +180,10 @@ static enum status end(struct apply *a, const struct ping *ping, struct job_tall
                                     .outcome = status,
                                     .exit_code = ping->exit_code,
                                     .status_code = -1};
+    if (ping->broken_expectation.size > 0) {
+        report_copy_text(ping->broken_expectation, record.error);
+        memcpy(record.cause, "expectation", sizeof "expectation");
+    }
     run->started_ms = record.started_ms;
     open_run_add_attempt(run, &record);
     struct run_end ended = plain_end(a, status, REASON_NONE);
@@ -320,6 +325,8 @@ enum status apply_ping(struct apply *a)
     struct job_marks marks;
     if (!reader_done(&a->body) || !take_ping_fields(&a->own, &ping))
         return apply_malformed(a);
+    if (ping.broken_expectation.size > 0) /* only the entries of level 9 have this text */
+        ping.kind = PING_FAILED;
     enum status status = load_spec(a, ping.serial, &spec);
     if (status == STATUS_NOT_FOUND || (!status && spec.rules.ping_grace_ms == 0))
         return apply_refuse(a, STATUS_NOT_FOUND);
