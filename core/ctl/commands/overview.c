@@ -490,6 +490,8 @@ void overview_describe_warning(const cJSON *warning, struct buffer *text)
                    text_in(warning, "execution_id"));
     buffer_appendf(text, "; if it is harmless: chronosctl job update %s --add-accepted-warning %s", job,
                    text_in(warning, "warning_id"));
+    if (strcmp(text_in(warning, "warning_kind"), "error_word") == 0)
+        buffer_appendf(text, "; if its text varies: chronosctl job update %s --add-accepted-warning error_word", job);
 }
 
 static void append_run_warnings(const struct invocation *invocation, const cJSON *attention, struct buffer *out)

@@ -594,6 +594,9 @@ static void append_warning(struct buffer *out, const cJSON *event, const char *i
         buffer_appendf(out,
                        "%sTo accept any output of this job: chronosctl job update %s --add-accepted-warning output\n",
                        indent, json_get_text(event, "job"));
+    if (strcmp(json_get_text(event, "warning_kind"), "error_word") == 0)
+        buffer_appendf(out, "%sIf its text varies: chronosctl job update %s --add-accepted-warning error_word\n",
+                       indent, json_get_text(event, "job"));
 }
 
 static void write_single(struct run_message *message, const cJSON *event)

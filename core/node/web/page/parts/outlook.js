@@ -57,6 +57,7 @@ export function RunWarnings({warnings, job = null, now}) {
             plain(one.warning),
             h("span", {className: "quiet"}, `, ${when(Date.parse(one.completed_at), now)} `),
             job && h(Action, {needs: "editor", onClick: () => accept(one.warning_id)}, "Accept as harmless"),
+            job && one.warning_kind === "error_word" && h(Action, {needs: "editor", onClick: () => accept(one.warning_kind)}, "Accept all error words"),
           ),
         ),
       ),
