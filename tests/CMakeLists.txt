@@ -63,6 +63,7 @@ chronos_test(lint.modules_rules tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE
 chronos_test(stages.suite tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_suite.py)
 chronos_test(stages.parallelism tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_parallelism.py)
 chronos_test(lint.tidy_cache tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_tidy.py -v)
+chronos_test(stages.changed tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_changed.py ${PROJECT_BINARY_DIR})
 chronos_test(lint.tiers tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/tiers_check.py ${PROJECT_BINARY_DIR})
 chronos_test(lint.tiers_rules tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_tiers.py)
 set(lint sh ${CMAKE_CURRENT_SOURCE_DIR}/lib/lint.sh)

@@ -43,6 +43,10 @@ c)
 tidy)
     command -v clang-tidy-19 >/dev/null || skip "it needs clang-tidy-19"
     [ -n "$chosen" ] || chosen=$(new_files '*.[ch]')
+    # `tests/run.sh changed` lists the changed files, and those that include them.
+    if [ -n "${TESTS_CHANGED_FILES:-}" ] && ! grep -q 'clang-tidy$\|/tidy\.py$' "$TESTS_CHANGED_FILES"; then
+        chosen=$(echo "$chosen" | grep -xFf "$TESTS_CHANGED_FILES" || true)
+    fi
     echo "$chosen" | xargs -r python3 -B tests/lib/tidy.py "${CHRONOS_BUILD:-build}" "$(sh packaging/parallelism.sh)"
     ;;
 javascript | prettify)

@@ -1,7 +1,9 @@
 """The tests of a build, with the words of their declarations.
 
 `catalog.py BUILD PART` prints the groups of packages that this part of `long` needs."""
+import functools
 import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -13,12 +15,19 @@ ROOT = Path(__file__).resolve().parents[2]
 class Test(NamedTuple):
     name: str
     words: tuple[str, ...]
-    command: tuple[str, ...] = ()  # empty if its program is not built
+    command: tuple[str, ...] = ()
     folder: Path = ROOT  # of the CMakeLists.txt that has added it
 
     def values(self, key: str) -> list[str]:
         """The values of all words KEY=VALUE."""
         return [word.removeprefix(f"{key}=") for word in self.words if word.startswith(f"{key}=")]
+
+
+@functools.cache
+def read_programs(build: Path) -> dict[str, str]:
+    """The program of each test. ctest lists only those that are built."""
+    texts = (file.read_text() for file in build.rglob("CTestTestfile.cmake"))
+    return {name: program for text in texts for name, program in re.findall(r'add_test\(\[=*\[(.*?)\]=*\] "(.*?)"', text)}
 
 
 def read_tests(build: Path) -> list[Test]:
@@ -34,7 +43,8 @@ def read_tests(build: Path) -> list[Test]:
     for test in listing["tests"]:
         properties = {one["name"]: one["value"] for one in test["properties"]}
         folder = folder_of(test["backtrace"]) if "backtrace" in test else ROOT
-        tests.append(Test(test["name"], tuple(properties.get("LABELS", ())), tuple(test.get("command", ())), folder))
+        command = test.get("command") or [read_programs(build).get(test["name"], "")]
+        tests.append(Test(test["name"], tuple(properties.get("LABELS", ())), tuple(command), folder))
     return tests
 
 
