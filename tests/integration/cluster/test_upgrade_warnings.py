@@ -6,19 +6,19 @@ from support.agents import PROGRAM, Agent
 from support.fleet import Fleet
 from support.harness import wait_for
 from support.members import free_port
-from support.releases import LEVEL, NEW, NEWEST_RELEASE, UpgradeCase, programs_of
+from support.releases import LEVEL, NEW, RELEASE_0_7, UpgradeCase, programs_of
 
 SLOPPY = "npm-of-nvm run build; echo deployed"
 
 
 class MixedFleet(Fleet):
     def new_agent(self, name):
-        return Agent(name, program=programs_of(NEWEST_RELEASE)[1] if name == "old" else PROGRAM)
+        return Agent(name, program=programs_of(RELEASE_0_7)[1] if name == "old" else PROGRAM)
 
 
 class Warnings(UpgradeCase):
     def test_before_and_after_the_level_rises(self):
-        self.found(programs_of(NEWEST_RELEASE)[0])
+        self.found(programs_of(RELEASE_0_7)[0])
         first, second, third = self.cluster.nodes
         for node in self.cluster.nodes:
             node.environment["CHRONOS_AGENTS_ADDRESS"] = f"{node.host}:{free_port(node.host)}"
