@@ -1,5 +1,6 @@
 #include "columns.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -41,14 +42,37 @@ static const char *value_of(const PGresult *result, int column)
 void columns_take(struct columns *columns, struct run_outputs *outputs, const PGresult *result)
 {
     list_names(columns->names, result);
+    columns->of_current_result = columns->row_count = 0;
     for (int column = 0; column < PQnfields(result); column++) {
         const char *name = PQfname(result, column), *value = value_of(result, column);
         run_outputs_set(outputs, name, strlen(name), value, value != NULL ? strlen(value) : 0);
         for (size_t i = 0; i < outputs->count; i++) {
             uint64_t bit = strcasecmp(outputs->items[i].name, name) == 0 ? bit_of(i) : 0;
             columns->seen |= bit;
+            columns->of_current_result |= bit;
+            columns->of_several_rows &= ~bit;
             columns->without_row = (columns->without_row & ~bit) | (PQntuples(result) == 0 ? bit : 0);
         }
+    }
+}
+
+void columns_count_rows(struct columns *columns, const PGresult *result)
+{
+    columns->row_count += (uint64_t)PQntuples(result);
+    if (columns->row_count > 1 && columns->of_current_result != 0) {
+        columns->of_several_rows |= columns->of_current_result;
+        columns->several_count = columns->row_count;
+    }
+}
+
+void columns_describe_lost_rows(const struct columns *columns, char ret[COLUMNS_PROBLEM_SIZE])
+{
+    ret[0] = '\0';
+    if (columns->of_several_rows != 0) {
+        (void)snprintf(ret, COLUMNS_PROBLEM_SIZE,
+                       "the query has %" PRIu64 " rows, and only the first gives the outputs; "
+                       "combine the rows with string_agg or json_agg, or add LIMIT 1",
+                       columns->several_count);
     }
 }
 

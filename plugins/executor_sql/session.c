@@ -32,8 +32,12 @@ static void on_notice(void *arg, const PGresult *notice)
 {
     struct session *s = arg;
 
-    if (!s->is_held || !has_state(notice, active_transaction)) {
-        run_say(s->thread, PQresultErrorMessage(notice));
+    if (s->is_held && has_state(notice, active_transaction)) {
+        return;
+    }
+    run_say(s->thread, PQresultErrorMessage(notice));
+    if (s->is_sent) { /* A warning at the login is about the database, and not about the job's work. */
+        notices_take(&s->notices, notice);
     }
 }
 
@@ -261,6 +265,7 @@ static bool add_rows(struct session *s, const PGresult *result)
     if (!s->has_names && run_outputs_of(s->thread)->count > 0) {
         columns_take(&s->columns, run_outputs_of(s->thread), result);
     }
+    columns_count_rows(&s->columns, result);
     bool fits = s->has_names || rows_add_names(&s->text, result);
 
     s->has_names = true;

@@ -5,6 +5,7 @@
 #include <libpq-fe.h>
 
 #include "columns.h"
+#include "notices.h"
 #include "rows.h"
 #include "sql_job.h"
 #include "statement.h"
@@ -30,6 +31,7 @@ struct session {
     bool is_held;             /* the statement runs in a transaction that we have begun */
     bool has_own_transaction; /* the job's text has begun or committed one */
     struct columns columns;
+    struct notices notices;
 };
 
 bool session_connect(struct session *s);

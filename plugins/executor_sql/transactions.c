@@ -271,16 +271,34 @@ static bool run_job(struct session *s)
     return run_outputs_of(s->thread)->count > 0 ? run_for_outputs(s) : run_statement(s);
 }
 
+/* Returns all warnings of a success as one text, which the caller frees. NULL: there is none, or no memory. */
+static char *write_warning(const struct session *s)
+{
+    char of_server[NOTICES_TEXT_SIZE], of_rows[COLUMNS_PROBLEM_SIZE];
+    notices_describe(&s->notices, of_server);
+    columns_describe_lost_rows(&s->columns, of_rows);
+    const bool changes_pool = s->is_pooled && s->statement.sets_session;
+    const char *const parts[] = {
+        of_server, of_rows,
+        changes_pool ? "behind a pool, SET also changes what other clients run; write SET LOCAL" : ""};
+
+    char text[RUN_MESSAGE_SIZE] = "";
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        const size_t used = strlen(text);
+        if (parts[i][0] != '\0') {
+            (void)snprintf(text + used, sizeof(text) - used, "%s%s", used > 0 ? "; " : "", parts[i]);
+        }
+    }
+    return text[0] != '\0' ? strdup(text) : NULL;
+}
+
 void transactions_run(void *job, struct run_thread *thread, struct run_end *ret)
 {
     struct session s = {.job = job, .thread = thread, .end = ret};
 
     if (run_job(&s)) {
         ret->outcome = CHRONOS_OUTCOME_SUCCESS;
-        if (s.is_pooled && s.statement.sets_session) {
-            run_outputs_of(thread)->warning =
-                strdup("behind a pool, SET also changes what other clients run; write SET LOCAL");
-        }
+        run_outputs_of(thread)->warning = write_warning(&s);
     }
     session_close(&s);
 }
