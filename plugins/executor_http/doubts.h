@@ -9,10 +9,19 @@
 /* True if the body is a JSON object whose `ok` or `success` is false. This fails a notification. */
 bool body_denies_success(const char *data, size_t size);
 
+/* The last bytes of a body, because PHP writes its error after all that the page has printed. It begins empty. */
+enum { BODY_END_SIZE = 4096 };
+struct body_end {
+    size_t size;
+    char data[BODY_END_SIZE];
+};
+void body_end_add(struct body_end *end, const char *data, size_t size);
+
 /* Each of these returns a static warning, or NULL. */
 
 /* `data` is the first part of the body. */
 const char *doubt_of_body(const char *data, size_t size);
+const char *doubt_of_body_end(const struct body_end *end);
 /* `value` is that of the header Age. */
 const char *doubt_of_age(const char *value);
 /* `url` is the target of a redirect. */

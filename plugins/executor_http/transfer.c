@@ -148,6 +148,7 @@ static size_t on_body(char *data, size_t one, size_t size, void *arg)
         if (!t->has_body && t->doubt == NULL) {
             t->doubt = doubt_of_body(data, size);
         }
+        body_end_add(&t->body_end, data, size);
         t->has_body = true;
     }
     return size;

@@ -4,6 +4,7 @@
 #define EXECUTOR_HTTP_TRANSFER_H
 
 #include "breaker.h"
+#include "doubts.h"
 #include "groups.h"
 #include "http_job.h"
 #include "networks.h"
@@ -73,6 +74,7 @@ struct transfer {
     int redirects;
     long post_lost_to; /* the status of the redirect that has turned the POST into a GET; 0: none */
     const char *doubt; /* about the last response; see doubts.h */
+    struct body_end body_end;
     bool has_location, has_body, cut;
     bool is_resolved, has_begun_tls;
     bool sent, repeat_refused; /* see on_send */
