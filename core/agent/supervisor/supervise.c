@@ -324,8 +324,10 @@ static void write_result(struct supervisor *s)
         report->outcome = RUN_LOST;
         verdict_set_error(attempt, "the host ended the run, because it lost its link to the cluster");
     }
-    report->error = (struct bytes){attempt->message, strlen(attempt->message)};
     const bool needs_store = report_output(s);
+    if (!s->given.host->replaces_cron) /* Nobody can edit the job of such a line. */
+        verdict_hint_at_guarded(attempt);
+    report->error = (struct bytes){attempt->message, strlen(attempt->message)};
     guards_judge(report);
     if (s->given.host->failed_output != NULL && report->outcome != RUN_SUCCESS)
         failed_output_keep(s->given.host->failed_output, &s->given.assignment->job_id, report, s->output);

@@ -18,6 +18,8 @@
 #include "lib/base/wake.h"
 #include "lib/plugin/call.h"
 #include "lib/plugin/thread.h"
+#include "lib/shell/command_uses.h"
+#include "lib/shell/ssh.h"
 #include "exec/attempt/crash_notes.h"
 #include "exec/attempt/guard_notice.h"
 #include "exec/attempt/params.h"
@@ -125,10 +127,39 @@ static int32_t start_or_find(const struct dispatcher *dispatcher, const struct a
                              : dispatcher->ops->start(self, run, err);
 }
 
+static void note_script(struct attempt *attempt, const char *script)
+{
+    attempt->script_errors = script_find_errors(script);
+    attempt->runs_ssh = ssh_script_leaves_command(script);
+}
+
+/* Reads `argv: [ssh, ...]` and `argv: [SHELL, -c, SCRIPT]`. */
+static void note_arguments(struct attempt *attempt, const struct chronos_run *run)
+{
+    struct ssh_arguments ssh = {.has_destination = false};
+    const char *program = NULL, *before = "";
+    for (uint64_t i = 0; i < run->n_params; i++) {
+        if (strcmp(run->params[i].name, "argv") != 0)
+            continue;
+
+        const char *word = run->params[i].value.data;
+        if (program == NULL)
+            program = command_base_name(word);
+        else if (strcmp(program, "ssh") == 0)
+            (void)ssh_take_argument(&ssh, word);
+        else if (strcmp(before, "-c") == 0)
+            note_script(attempt, word);
+        before = word;
+    }
+    attempt->runs_ssh |= ssh_leaves_command(&ssh);
+}
+
 /* The verdict needs these facts when the options of the run are gone. */
 static void note_command(struct attempt *attempt, const struct chronos_run *run)
 {
     attempt->is_of_shell = true;
+    note_arguments(attempt, run);
+
     bool chooses_directory = false;
     for (uint64_t i = 0; i < run->n_params; i++) {
         const struct chronos_param *param = &run->params[i];
@@ -136,7 +167,7 @@ static void note_command(struct attempt *attempt, const struct chronos_run *run)
         if (strcmp(param->name, "command") != 0)
             continue;
 
-        attempt->script_errors = script_find_errors(param->value.data);
+        note_script(attempt, param->value.data);
         chooses_directory |= strstr(param->value.data, "cd ") != NULL; /* A wrong match only loses a hint. */
     }
     attempt->has_default_directory = !chooses_directory;
@@ -219,6 +250,8 @@ static int32_t start_or_order(const struct dispatcher *dispatcher, struct attemp
 {
     if (!attempt->is_supervised)
         return start_noted(dispatcher, attempt, run, err);
+
+    note_command(attempt, run); /* for verdict_hint_at_guarded */
     if (!dispatcher->config.write_order(attempt, run))
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
     return CHRONOS_OK;

@@ -71,6 +71,11 @@ bool expectation_is_valid(struct bytes rules)
     return decode(rules, &decoded);
 }
 
+bool expectation_judges_output(struct bytes rules)
+{
+    return rules.size > sizeof(int64_t);
+}
+
 /* --- the watch --- */
 
 enum { STREAMS = 3, PIECE_SIZE = 8192, CARRY_MAX = EXPECT_TEXT_MAX - 1 };
@@ -93,7 +98,7 @@ struct output_watch {
 bool output_watch_new(struct bytes rules, struct output_watch **ret)
 {
     *ret = NULL;
-    if (rules.size <= sizeof(int64_t))
+    if (!expectation_judges_output(rules))
         return true;
     struct output_watch *watch = *ret = calloc(1, sizeof *watch + rules.size);
     if (watch == NULL)

@@ -9,7 +9,8 @@
 
 /* `expect` is the member of a stored job; NULL: it has none, and nothing is written. Check out->failed. */
 void expectation_encode(const cJSON *expect, struct buffer *out);
-bool expectation_is_valid(struct bytes rules); /* for untrusted bytes; the other functions need valid ones */
+bool expectation_is_valid(struct bytes rules);      /* for untrusted bytes; the other functions need valid ones */
+bool expectation_judges_output(struct bytes rules); /* whether the rules have a text */
 
 /* Looks for the texts of the rules in output as it comes, before it is masked, in linear time. Escape sequences of
  * terminals are skipped. Any thread. It has a lock of its own, and takes no other. The last reference frees it. */

@@ -80,13 +80,29 @@ static bool take_suffix(struct bytes *output, const char *text)
     return true;
 }
 
+/* Removes GUARD_NOTICE_OF_PROBE with its number from the end of the output. False: the output does not end with it. */
+static bool take_probe_notice(struct guard_notices *notices, struct bytes *output)
+{
+    struct bytes rest = *output;
+    if (!take_suffix(&rest, "\n") || rest.size == 0)
+        return false;
+
+    const int number = ((const char *)rest.data)[--rest.size] - '0';
+    if (number < 1 || number > GUARD_PROBES_MAX || !take_suffix(&rest, GUARD_NOTICE_OF_PROBE))
+        return false;
+
+    notices->declined_probe = (uint32_t)number;
+    *output = rest;
+    return true;
+}
+
 static bool take_notice(struct guard_notices *notices, struct bytes *output)
 {
     if (take_suffix(output, GUARD_NOTICE_WITH_OUTPUT "\n"))
         notices->is_output_of_guard = notices->has_guard_declined = true;
     else if (take_suffix(output, GUARD_NOTICE "\n"))
         notices->has_guard_declined = true;
-    else if (!take_suffix(output, GUARD_NOTICE_OF_FILTER "\n"))
+    else if (!take_suffix(output, GUARD_NOTICE_OF_FILTER "\n") && !take_probe_notice(notices, output))
         return false;
 
     notices->has_declined = true;

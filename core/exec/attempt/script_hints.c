@@ -4,7 +4,9 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#include "exec/attempt/error_words.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/escape.h"
 #include "lib/shell/script.h"
 
 enum {
@@ -14,6 +16,7 @@ enum {
     EXIT_SYNTAX = 2,
     EXIT_CANNOT_RUN = 126,
     EXIT_NOT_FOUND = 127,
+    EXIT_OF_SSH = 255,
 };
 
 #define LACKS_INTERPRETER "if the file exists, its #! line has a Windows line ending or names a missing interpreter"
@@ -165,8 +168,22 @@ static const char *inspect(struct capture *output, const char *(*judge)(const ch
     return found;
 }
 
+static const char *hint_of_ssh(const char *line)
+{
+    static const struct hint hints[] = {
+        {"Host key verification failed.*",
+         "ssh does not know the host's key; the job's user has its own ~/.ssh, so add the key to that known_hosts, or "
+         "run the job as the user who has it"},
+        {NULL, NULL},
+    };
+    return match(hints, line);
+}
+
 const char *script_hint(int exit_code, struct capture *output)
 {
+    if (exit_code == EXIT_OF_SSH)
+        return inspect(output, hint_of_ssh);
+
     const bool is_of_shell = exit_code == EXIT_GENERAL || exit_code == EXIT_SYNTAX || exit_code == EXIT_CANNOT_RUN ||
                              exit_code == EXIT_NOT_FOUND;
     return is_of_shell ? inspect(output, hint_of_line) : NULL;
@@ -177,7 +194,8 @@ const char *script_hint_of_directory(struct capture *output)
     return inspect(output, hint_of_relative_path);
 }
 
-const char *script_warning(struct capture *output, bool has_default_directory, enum warning_kind *ret_kind)
+/* `warning` may be NULL. */
+static enum warning_kind kind_of_warning(const char *warning)
 {
     static const struct {
         const char *text;
@@ -188,31 +206,70 @@ const char *script_warning(struct capture *output, bool has_default_directory, e
                  {needs_terminal, WARNING_NEEDS_TERMINAL},
                  {lacks_cwd, WARNING_RELATIVE_PATH}};
 
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        if (kinds[i].text == warning)
+            return kinds[i].kind;
+    return WARNING_NONE;
+}
+
+const char *script_warning(struct capture *output, bool has_default_directory, enum warning_kind *ret_kind)
+{
     const char *warning = inspect(output, warning_of_line);
     if (warning == NULL && has_default_directory)
         warning = script_hint_of_directory(output);
 
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-        if (kinds[i].text == warning)
-            *ret_kind = kinds[i].kind;
+    *ret_kind = kind_of_warning(warning);
     return warning;
+}
+
+/* --- the lines of a warning --- */
+
+enum { DISTINCT_LINES_MAX = 64 };
+
+/* The hash of some lines, for which their order and repetitions do not count. It begins with all zeros. */
+struct line_set {
+    uint32_t hash;
+    size_t count;
+    uint32_t seen[DISTINCT_LINES_MAX];
+};
+
+static void line_set_add(struct line_set *set, const char *line)
+{
+    const uint32_t hash = warning_hash_add(0, (struct bytes){line, strlen(line)});
+    for (size_t i = 0; i < set->count; i++)
+        if (set->seen[i] == hash)
+            return;
+
+    set->hash += hash;
+    if (set->count < DISTINCT_LINES_MAX)
+        set->seen[set->count++] = hash;
+}
+
+static bool denies_access(const char *line)
+{
+    return strstr(line, "Permission denied") != NULL || strstr(line, "Read-only file system") != NULL;
 }
 
 static bool is_complaint(const char *line)
 {
-    if (strstr(line, "Permission denied") != NULL || strstr(line, "Read-only file system") != NULL)
+    if (denies_access(line))
         return true;
     if (strlen(line) > INSPECTED_LINE_MAX)
         return false;
     return warning_of_line(line) != NULL || hint_of_relative_path(line) != NULL;
 }
 
+/* Takes the next line of output, and returns whether it is the exception that ends a traceback. */
+static bool ends_traceback(bool *is_in_traceback, const char *line)
+{
+    const bool is_exception = *is_in_traceback && line[0] != ' '; /* The frames before it are indented. */
+    *is_in_traceback = strcmp(line, TRACEBACK_LINE) == 0 || (*is_in_traceback && !is_exception);
+    return is_exception;
+}
+
 uint32_t script_hash_complaints(struct capture *output)
 {
-    enum { DISTINCT_MAX = 64 };
-    uint32_t seen[DISTINCT_MAX];
-    size_t count = 0;
-    uint32_t sum = 0;
+    struct line_set complaints = {.count = 0};
     bool is_in_traceback = false;
 
     auto_buffer struct buffer text = {.size = 0};
@@ -220,21 +277,127 @@ uint32_t script_hash_complaints(struct capture *output)
         read_ends(output, &text);
     for (char *rest = text.data; rest != NULL;) {
         const char *line = strsep(&rest, "\n");
-        const bool is_exception = is_in_traceback && line[0] != ' '; /* The frames before it are indented. */
-        is_in_traceback = strcmp(line, TRACEBACK_LINE) == 0 || (is_in_traceback && !is_exception);
-        if (!is_exception && !is_complaint(line))
-            continue;
-
-        const uint32_t hash = warning_hash_add(0, (struct bytes){line, strlen(line)});
-        size_t at = 0;
-        while (at < count && seen[at] != hash)
-            at++;
-        if (at == count)
-            sum += hash;
-        if (at == count && count < DISTINCT_MAX)
-            seen[count++] = hash;
+        if (ends_traceback(&is_in_traceback, line) || is_complaint(line))
+            line_set_add(&complaints, line);
     }
-    return sum;
+    return complaints.hash;
+}
+
+/* --- error words --- */
+
+/* Returns the last place in the text where it can be cut without splitting a line, or else a word; or NULL. */
+static char *find_last_break(char *text, size_t size)
+{
+    char *newline = memrchr(text, '\n', size);
+    return newline != NULL ? newline : memrchr(text, ' ', size);
+}
+
+static char *find_first_break(char *text, size_t size)
+{
+    char *newline = memchr(text, '\n', size - 1);
+    return newline != NULL ? newline : memchr(text, ' ', size);
+}
+
+/* As read_ends, with two differences that would change the ids of the other kinds. It reads the real end of a long
+ * output, which capture_read shows only after the close. And it leaves out the lines that the limits have cut. */
+static void read_whole_lines(struct capture *output, struct buffer *text)
+{
+    const size_t both_ends = (size_t)2 * INSPECTED_BYTES_MAX;
+    text->limit = 2 * both_ends;
+    auto_buffer struct buffer rest = {.limit = both_ends};
+    const uint64_t total = capture_read_rest(output, INSPECTED_BYTES_MAX, &rest);
+    const uint64_t shown = capture_read(output, 0, total <= both_ends ? both_ends : INSPECTED_BYTES_MAX, text);
+
+    const size_t head_size = text->size, missing = INSPECTED_BYTES_MAX - rest.size;
+    const uint64_t from = shown > head_size + missing ? shown - missing : head_size;
+    (void)capture_read(output, from, missing, text);
+    buffer_append(text, rest.data, rest.size);
+    const bool has_gap = total > text->size && head_size > 0 && text->size > head_size;
+    if (!has_gap || text->failed != STATUS_OK)
+        return;
+
+    char *head_end = find_last_break(text->data, head_size);
+    char *tail_begin = find_first_break(text->data + head_size, text->size - head_size);
+    if (head_end == NULL)
+        head_end = text->data;
+    if (tail_begin == NULL)
+        tail_begin = text->data + text->size;
+    memset(head_end, '\n', (size_t)(tail_begin - head_end));
+}
+
+/* Whether Python writes this line between the tracebacks of chained exceptions. */
+static bool joins_tracebacks(const char *line)
+{
+    return strcmp(line, "During handling of the above exception, another exception occurred:") == 0 ||
+           strcmp(line, "The above exception was the direct cause of the following exception:") == 0;
+}
+
+/* Whether the line causes a warning of this kind. */
+static bool causes_warning(const char *line, enum warning_kind kind)
+{
+    if (kind == WARNING_ACCESS_DENIED)
+        return denies_access(line);
+    if (strlen(line) > INSPECTED_LINE_MAX)
+        return false;
+    if (kind == WARNING_RELATIVE_PATH)
+        return hint_of_relative_path(line) != NULL;
+    return kind_of_warning(warning_of_line(line)) == kind;
+}
+
+/* Returns the line without escape sequences. `scratch` may hold the result. */
+static const char *strip_escapes(const char *line, struct buffer *scratch)
+{
+    if (strchr(line, ESCAPE) == NULL)
+        return line;
+
+    buffer_clear(scratch);
+    buffer_append_string(scratch, line);
+    if (scratch->failed != STATUS_OK)
+        return line;
+
+    enum escape_state state = ESCAPE_NONE;
+    scratch->data[escape_strip(&state, scratch->data, scratch->size, scratch->data)] = '\0';
+    return scratch->data;
+}
+
+/* 0 would say that the set is empty. */
+static uint32_t hash_of_error_lines(const struct line_set *set)
+{
+    return set->count > 0 && set->hash == 0 ? 1 : set->hash;
+}
+
+struct error_lines script_find_error_lines(struct capture *output, enum warning_kind kind)
+{
+    auto_buffer struct buffer text = {.size = 0};
+    read_whole_lines(output, &text);
+    auto_buffer struct buffer scratch = {.limit = text.limit};
+
+    const bool is_of_complaints = kind >= WARNING_MISSING_COMMAND && kind <= WARNING_ACCESS_DENIED;
+    struct line_set beyond_kind = {.count = 0}, beyond_id = {.count = 0};
+    bool is_in_traceback = false;
+    for (size_t at = 0; at < text.size;) {
+        char *line = text.data + at;
+        char *end = strchrnul(line, '\n'); /* A NUL of binary output ends a line, too. */
+        *end = '\0';
+        at = (size_t)(end - text.data) + 1;
+
+        const bool is_exception = is_of_complaints && ends_traceback(&is_in_traceback, line);
+        if (!error_words_are_in(strip_escapes(line, &scratch)))
+            continue;
+        if (!is_of_complaints) {
+            line_set_add(&beyond_kind, line);
+            line_set_add(&beyond_id, line);
+            continue;
+        }
+
+        const bool is_of_traceback = is_exception || is_in_traceback || joins_tracebacks(line);
+        const bool is_of_kind = kind == WARNING_TRACEBACK ? is_of_traceback : causes_warning(line, kind);
+        if (!is_of_kind)
+            line_set_add(&beyond_kind, line);
+        if (!is_of_traceback && !is_complaint(line))
+            line_set_add(&beyond_id, line);
+    }
+    return (struct error_lines){hash_of_error_lines(&beyond_kind), hash_of_error_lines(&beyond_id)};
 }
 
 /* --- failures without output --- */

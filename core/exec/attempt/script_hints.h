@@ -24,5 +24,8 @@ const char *script_hint_of_directory(struct capture *output); /* for a job that 
 const char *script_warning(struct capture *output, bool has_default_directory, enum warning_kind *ret_kind);
 /* Returns the hash of the lines that give a reason for a warning. Their order and repetitions do not count. */
 uint32_t script_hash_complaints(struct capture *output);
+/* Hashes the lines with an error word in the first and the last 8 KiB of the output, which must not be NULL. `kind` is
+ * that of the run's other warning, or WARNING_NONE. */
+struct error_lines script_find_error_lines(struct capture *output, enum warning_kind kind);
 
 #endif

@@ -8,6 +8,7 @@
 #include "exec/attempt/expectation.h"
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
+#include "exec/attempt/run_variables.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/logging.h"
 #include "state/policy/exit_code.h"
@@ -18,11 +19,20 @@ enum {
     SHELL_SIGNAL_BASE = 128, /* shells add the number of the signal that has ended a program */
 };
 
+static const char ssh_leaves_work[] =
+    "only the local ssh was stopped, so the command on the other machine may still run";
+
 void verdict_set_error(struct attempt *attempt, const char *text)
 {
     size_t size = utf8_cut(text, strlen(text), sizeof attempt->message - 1);
     memmove(attempt->message, text, size);
     attempt->message[size] = '\0';
+}
+
+static void append_error(struct attempt *attempt, const char *text)
+{
+    const size_t size = strlen(attempt->message);
+    (void)snprintf(attempt->message + size, sizeof attempt->message - size, "%s%s", size > 0 ? "; " : "", text);
 }
 
 static enum run_status outcome_of(int32_t outcome)
@@ -101,11 +111,25 @@ static void add_script_hint(struct attempt *attempt)
         hint = script_hint_of_silence(attempt->report.exit_code, attempt->script_errors);
     if (hint == NULL && attempt->has_default_directory)
         hint = script_hint_of_directory(attempt->capture);
-    if (hint == NULL)
+    if (hint != NULL)
+        append_error(attempt, hint);
+}
+
+void verdict_hint_at_guarded(struct attempt *attempt)
+{
+    const struct run_report *report = &attempt->report;
+    const bool is_exit_1 = report->outcome == RUN_FAILED && report->exit_code == 1 && report->cause.size == 0;
+    const bool shows_errors = attempt->is_of_shell && attempt->script_errors == SCRIPT_ERRORS_CAPTURED;
+    const bool is_silent = report->output_bytes == 0 && !report->is_output_lost && !attempt->has_dropped_output;
+    if (!is_exit_1 || !shows_errors || !is_silent)
         return;
 
-    const size_t size = strlen(attempt->message);
-    (void)snprintf(attempt->message + size, sizeof attempt->message - size, "; %s", hint);
+    /* The job of `chronos --jobs` may be a crontab line, which has no fields. A call does not know the last success. */
+    const bool has_fields = attempt->check == 0 && attempt->trigger != TRIGGER_NOTIFICATION && !attempt->logs_output;
+    const bool has_never_succeeded = attempt->facts.last_success_ms == 0 && id_is_zero(&attempt->call_id);
+    if (has_fields && has_never_succeeded)
+        append_error(attempt, "it printed nothing and has never succeeded; if 1 only means that there was nothing to "
+                              "do, as for pkill or a last test, set --guarded, which also hides a silent failure");
 }
 
 /* `message`: that of the executor. Returns "" if there is nothing to add. */
@@ -114,6 +138,8 @@ static const char *timeout_detail(const struct attempt *attempt, const char *mes
     /* Such an executor can tell what the attempt was waiting for. */
     if (attempt->detaching != NULL)
         return message;
+    if (attempt->runs_ssh)
+        return ssh_leaves_work;
 
     if (attempt->script_errors != SCRIPT_ERRORS_CAPTURED && !has_output(attempt))
         return script_hint_of_silence(0, attempt->script_errors);
@@ -183,6 +209,8 @@ static void judge(struct attempt *attempt)
     } else if (attempt->cancel != REASON_NONE) {
         report->outcome = RUN_CANCELLED;
         report->reason = attempt->cancel;
+        if (attempt->runs_ssh)
+            append_error(attempt, ssh_leaves_work);
     } else if (report->outcome == RUN_CANCELLED) {
         report->outcome = RUN_FAILED;
         verdict_set_error(attempt, "the executor ended the run as cancelled, but the node had not cancelled it");
@@ -231,6 +259,8 @@ static void warn_of_pipe(struct attempt *attempt)
     const struct guard_notices *guards = &attempt->guards;
     struct reported_warning *warning = &attempt->report.warning;
     warning->is_filtered = guards->has_declined && !guards->has_guard_declined;
+    if (attempt->report.reason == REASON_SKIPS_REST)
+        warning->declined_probe = guards->declined_probe;
     if (!guard_notices_describe(guards, attempt->message, sizeof attempt->message))
         return;
 
@@ -288,6 +318,25 @@ static void identify_warning(struct attempt *attempt)
         warning->output_hash = hash_output(attempt->capture, (uint32_t)attempt->guards.failed_code);
 }
 
+/* A program runs as a command. The output of other executors is a response or rows, in which any word may stand. */
+static bool runs_process(const struct attempt *attempt)
+{
+    return attempt->dispatcher != NULL && executor_takes_run_variables(dispatcher_component(attempt->dispatcher)->id);
+}
+
+void verdict_find_error_lines(struct attempt *attempt, struct capture *output)
+{
+    struct run_report *report = &attempt->report;
+    if (output == NULL || report->outcome != RUN_SUCCESS)
+        return;
+
+    const bool has_worked = report->reason == REASON_NONE || report->warning.is_filtered;
+    const bool is_judged =
+        attempt->values.size > 0 && expectation_judges_output(run_values_of(buffer_bytes(&attempt->values)).expect);
+    if (has_worked && !is_judged && runs_process(attempt))
+        report->warning.error_lines = script_find_error_lines(output, (enum warning_kind)report->warning.kind);
+}
+
 static struct run_usage usage_of(const struct chronos_result *result)
 {
     return (struct run_usage){
@@ -317,6 +366,7 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
     warn_of_pipe(attempt);
     warn_of_script(attempt);
     identify_warning(attempt);
+    verdict_find_error_lines(attempt, attempt->capture);
     attempt->report.cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
 }
 

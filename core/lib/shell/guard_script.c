@@ -26,7 +26,7 @@ struct writer {
 
     /* For notices: what the line has before the place of the writer. */
     bool has_guard;
-    bool has_probe;
+    int probe_count;
     bool has_printing_probe;
     bool has_preparation;
     bool may_ignore_error;  /* of a preparation, as in "cd DIR;" */
@@ -425,23 +425,35 @@ static bool has_role(const struct script_token *first, const struct script_token
     return false;
 }
 
+/* A group of nothing but tests has the role of a probe, too. */
+static bool has_probe_program(const struct script_token *first, const struct script_token *end)
+{
+    for (; first < end; first++)
+        if (runs_program(first->command, GREPS "pgrep pidof cmp "))
+            return true;
+    return false;
+}
+
 static void notice_test(struct writer *w, enum role role, const struct script_token *first,
                         const struct script_token *end)
 {
     const struct script_token *sign = pipeline_end(first);
     for (const struct script_token *token = first; token < sign; token++)
         w->has_printing_probe |= runs_program(token->command, " pgrep pidof cmp ") && !is_quiet(token->command);
-    w->has_probe |= role == ROLE_PROBE;
+    w->probe_count += role == ROLE_PROBE;
     w->has_guard = true;
 
     const bool would_lose_message =
         w->is_in_filtered && role == ROLE_DESCRIPTOR_LOCK && has_role(first, end, ROLE_MESSAGE);
-    const enum role guard = role == ROLE_TEST && w->has_probe ? ROLE_PROBE : role;
+    const enum role guard = role == ROLE_TEST && w->probe_count > 0 ? ROLE_PROBE : role;
     if (would_lose_message || !declines(guard, false, sign, end))
         return;
 
     buffer_append_string(insert_at(w, first->begin), " { ");
     begin_notice(w, sign[-1].end, 1);
+    if (role == ROLE_PROBE && has_probe_program(first, sign))
+        buffer_appendf(w->out, "echo '" GUARD_NOTICE_OF_PROBE "%d' >&2 && ",
+                       w->probe_count < GUARD_PROBES_MAX ? w->probe_count : GUARD_PROBES_MAX);
     end_notice(w);
 }
 

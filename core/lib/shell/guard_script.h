@@ -36,6 +36,11 @@ struct guard_plan guard_script_write(const char *script, enum guard_shell shell,
  * a filter. Some of these print their answer. This line says that all output of the script comes from its guards. */
 #define GUARD_NOTICE_WITH_OUTPUT "chronos: a guard printed that there is nothing to do"
 
+/* The notice of such a probe follows this line, which ends with the number of the probe in the script, from 1 to 9. A
+ * probe may as well check a result, so its run gets a warning. */
+#define GUARD_NOTICE_OF_PROBE "chronos: the guard was probe "
+enum { GUARD_PROBES_MAX = 9 };
+
 /* A command before a last grep writes this text and its exit code to stderr if it fails. GUARD_PIPE_DOUBT follows the
  * two codes with which a program has done most of its work. */
 #define GUARD_PIPE_LINE "chronos: a command before grep exited with code "

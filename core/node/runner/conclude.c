@@ -140,6 +140,7 @@ static void name_sandbox(struct runner *runner, struct attempt *attempt, struct 
         report->cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
         report->warning.kind = WARNING_ACCESS_DENIED;
         report->warning.lines_hash = script_hash_complaints(capture);
+        verdict_find_error_lines(attempt, capture);
     }
 }
 
@@ -240,6 +241,8 @@ static void fit_warning(const struct runner *runner, struct attempt *attempt)
 {
     attempt->report.error = (struct bytes){attempt->message, strlen(attempt->message)};
     report_fit_warning(&attempt->report, cluster_feature_level(runner->cluster));
+    if (attempt->report.warning.kind == WARNING_SECOND_GUARD) /* queue_finished takes the text from the attempt */
+        verdict_set_error(attempt, attempt->report.error.data);
 }
 
 void attempt_report_detached(struct runner *runner, struct attempt *attempt, enum reason reason, const char *error)
@@ -273,6 +276,7 @@ void attempt_completed(struct runner *runner, struct attempt *attempt)
         judge_own_result(attempt, &times);
     fit_to_level(runner, &attempt->report);
     keep_output(runner, attempt);
+    verdict_hint_at_guarded(attempt);
     fit_warning(runner, attempt);
     runner->finished += attempt->check == 0;
     queue_finished(runner, attempt);

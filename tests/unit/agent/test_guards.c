@@ -75,6 +75,7 @@ static struct ended run_with_notices(const char *shell, const char *script)
     (void)guard_script_write_notices(script, shell, &text);
     struct ended ended = run(shell, text.data, false);
 
+    (void)remove_lines(ended.output, GUARD_NOTICE_OF_PROBE);
     const bool has_notice = remove_lines(ended.output, GUARD_NOTICE);
     const bool has_printed = remove_lines(ended.output, GUARD_NOTICE_WITH_OUTPUT);
     if (ended.code == 1 && (has_printed || (has_notice && ended.output[0] == '\0')))

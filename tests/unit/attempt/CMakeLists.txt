@@ -1,5 +1,6 @@
 chronos_unit_test(execute_assignment tier=main SOURCES test_assignment.c USES chronos_attempt)
 chronos_unit_test(execute_dotenv tier=main SOURCES test_dotenv.c USES chronos_attempt)
+chronos_unit_test(execute_error_words tier=main SOURCES test_error_words.c USES chronos_attempt)
 
 # Runs real commands.
 if(TARGET chronos_agent AND TARGET chronos_runner AND TARGET executor_shell AND TARGET executor_http)
