@@ -5,11 +5,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "exec/attempt/expectation.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/operation.h"
 #include "node/api/request/route.h"
+#include "state/jobs/selection.h"
+#include "state/level.h"
 
 enum { EXIT_CODE_MAX = 255, BODY_MAX = 256, RID_SIZE = 256, HEADERS_SIZE = 96 };
 
@@ -72,8 +76,39 @@ static int64_t due_time_for(const struct api *api, const struct job_spec *spec, 
     return is_near ? next_ms : 0;
 }
 
+/* Appends the encoded rules of the job's `expect`, if it has any. */
+static enum status read_expectation(struct state_view *view, const struct id *job, struct buffer *out,
+                                    struct error *err)
+{
+    struct job_row row;
+    TRY(state_get_job(view, job, &row, err));
+    const struct bytes text = document_member(row.document, "expect");
+    if (text.size == 0)
+        return STATUS_OK;
+
+    auto_json cJSON *expect = cJSON_ParseWithLength(text.data, text.size);
+    expectation_encode(expect, out);
+    return expect != NULL && out->failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
+}
+
+/* Writes the error if the body breaks a rule, and otherwise "". */
+static enum status judge_body(const struct http_request *request, struct bytes rules, char ret[ERROR_TEXT_SIZE],
+                              struct error *err)
+{
+    ret[0] = '\0';
+    struct attempt_facts facts = {.is_output_lost = request->body_left_out > 0};
+    if (!output_watch_new(rules, &facts.watch))
+        return error_no_memory(err);
+
+    output_watch_write(facts.watch, CHRONOS_STREAM_STDOUT, request->body);
+    (void)expectation_is_broken(rules, &facts, ret);
+    output_watch_unref(facts.watch);
+    return STATUS_OK;
+}
+
+/* `rules` gets those of the job's `expect`, if the ping reports a success. */
 static enum status find_job(const struct api *api, struct bytes key, int64_t now_ms, struct ping *ret,
-                            struct error *err)
+                            struct buffer *rules, struct error *err)
 {
     struct state_view view;
     struct job_spec spec;
@@ -87,6 +122,10 @@ static enum status find_job(const struct api *api, struct bytes key, int64_t now
         ret->due_time_ms = due_time_for(api, &spec, now_ms);
     else if (status == STATUS_NOT_FOUND)
         (void)error_set(err, status, "no job has this ping_url");
+
+    const bool is_judged = ret->kind == PING_SUCCESS && cluster_feature_level(api->config.cluster) >= LEVEL_ALERTS;
+    if (status == STATUS_OK && is_judged)
+        status = read_expectation(&view, &spec.id, rules, err);
     state_view_end(&view);
     return status;
 }
@@ -152,6 +191,7 @@ static void handle_ping(void *arg, const struct http_request *request, const str
     int64_t now_ms = cluster_wall_ms(api->config.cluster);
     struct ping ping = {.execution = scheduler_new_id(api->config.scheduler, now_ms)};
     struct bytes kind = match->param_count > 1 ? match->params[1] : (struct bytes){"", 0};
+    auto_buffer struct buffer rules = {.limit = JOB_DOCUMENT_MAX};
     enum status status = STATUS_OK;
     if (!parse_kind(kind, &ping))
         status = error_set(&err, STATUS_NOT_FOUND,
@@ -159,9 +199,14 @@ static void handle_ping(void *arg, const struct http_request *request, const str
                            "%d",
                            EXIT_CODE_MAX);
     else
-        status = find_job(api, match->params[0], now_ms, &ping, &err);
+        status = find_job(api, match->params[0], now_ms, &ping, &rules, &err);
     if (status == STATUS_NOT_FOUND && api_confirm(api, request))
         return;
+
+    char broken[ERROR_TEXT_SIZE] = "";
+    if (status == STATUS_OK && rules.size > 0)
+        status = judge_body(request, buffer_bytes(&rules), broken, &err);
+    ping.broken_expectation = (struct bytes){broken, strlen(broken)};
     if (status == STATUS_OK)
         propose(api, request, &ping);
     else
