@@ -676,6 +676,12 @@ static void read_every_run_counts(struct parsing *p, const struct job_target *to
                      "needs the cluster, and an autonomous job runs without it; remove one of the two");
 }
 
+static enum mistakes_answer has_parameter(void *arg, const char *name)
+{
+    const struct parsing *p = arg;
+    return references_find_parameter(p->defaults, p->input, p->job, name);
+}
+
 /* A notifier or a trial cannot ignore advice, and a watched job cannot follow it. */
 static void warn_of_mistakes(struct parsing *p)
 {
@@ -687,6 +693,8 @@ static void warn_of_mistakes(struct parsing *p)
         .input = p->input,
         .stored = p->stored,
         .find_shells = p->job->spec.rules.hosts.size == 0 ? mistakes_find_local_shells : NULL,
+        .has_parameter = has_parameter,
+        .arg = p,
         .spec = &p->job->spec,
         .default_timeout_ms = defaults->settings->execution_timeout_ms,
         .default_multiplier_thousandths = defaults->settings->retry.multiplier_thousandths,

@@ -327,6 +327,34 @@ void references_warn_of_required(const struct job_defaults *defaults, const cJSO
     state_view_end(&view);
 }
 
+enum mistakes_answer references_find_parameter(const struct job_defaults *defaults, const cJSON *input,
+                                               const struct job_document *job, const char *name)
+{
+    if (value_names_have(job->spec.rules.param_names, name))
+        return MISTAKES_YES;
+    if (defaults->files != NULL)
+        return defaults->files->may_declare(defaults->files->arg, NULL, name) ? MISTAKES_UNKNOWN : MISTAKES_NO;
+    if (member_of(input, "changing") != NULL || defaults->state == NULL)
+        return MISTAKES_UNKNOWN;
+    if (job->depends.size == 0)
+        return MISTAKES_NO;
+
+    struct state_view view;
+    struct error ignored; /* then there is no advice */
+    if (state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
+        return MISTAKES_UNKNOWN;
+
+    struct lineage above;
+    lineage_init(&above, &view, &parents_table);
+    lineage_add_depends(&above, buffer_bytes(&job->depends));
+    enum mistakes_answer answer = lineage_declares(&above, name) ? MISTAKES_YES : MISTAKES_NO;
+    if (above.status != STATUS_OK)
+        answer = MISTAKES_UNKNOWN;
+    lineage_deinit(&above);
+    state_view_end(&view);
+    return answer;
+}
+
 /* "${param:-x}" and "${outputs[0]}" are expansions of a shell. */
 static bool has_typo(const char *text)
 {

@@ -4,6 +4,7 @@
 #define CHRONOS_MODEL_REFERENCES_H
 
 #include "model/document.h"
+#include "model/mistakes/mistakes.h"
 #include "model/read_member.h"
 
 /* The job whose config has the references. */
@@ -28,6 +29,11 @@ void references_warn_of_typos(const cJSON *config, struct warnings *warnings);
 
 /* Warns of a required parameter of a dependent job that no job above it passes on. */
 void references_warn_of_required(const struct job_defaults *defaults, const cJSON *input, struct job_document *job);
+
+/* Whether the job or one before it declares a parameter of this name. It is UNKNOWN if a job before it is missing, or
+ * is about to change. */
+enum mistakes_answer references_find_parameter(const struct job_defaults *defaults, const cJSON *input,
+                                               const struct job_document *job, const char *name);
 
 /* Replaces the ids in the references of a JSON text by the present names, from `begin` on. The id of a deleted job
  * stays. It reads the view only if there is such an id. Any thread. */

@@ -8,7 +8,7 @@
 
 /* --- sh -c --- */
 
-static bool is_quoted(const struct script_token *token)
+bool mistake_is_quoted(const struct script_token *token)
 {
     const char quote = token->text[0];
     if (quote != '\'' && quote != '"')
@@ -93,17 +93,18 @@ bool finds_shell_hides_failure(const struct review *review, struct mistake *out)
         if (!mistake_is_work(command) || !script_find_inner_shell(command, &call))
             continue;
         const bool may_lack_bash = command_is_among(call.name, " ash ksh zsh ");
-        if (may_lack_bash || !is_quoted(call.text))
+        if (may_lack_bash || !mistake_is_quoted(call.text))
             continue;
 
         auto_free char *text = strndup(call.text->begin + 1, (size_t)(call.text->end - call.text->begin) - 2);
         if (text == NULL)
             return false;
 
-        struct review inner = {
-            .job = review->job,
-            .shell = {
-                .is_argv = true, .has_errexit = call.options.has_errexit, .has_pipefail = call.options.has_pipefail}};
+        struct review inner = {.job = review->job,
+                               .shell = {.is_argv = true,
+                                         .place = review->shell.place,
+                                         .has_errexit = call.options.has_errexit,
+                                         .has_pipefail = call.options.has_pipefail}};
         job_shell_read_text(text, &inner.shell);
         const char *observed = mistake_find_observed_pipe(review);
         const bool is_inside = observed != NULL && observed > call.text->begin && observed < call.text->end;
@@ -207,7 +208,7 @@ static bool has_work_with_status(const struct script *script, bool has_guards)
     SCRIPT_EACH_COMMAND(command, script) {
         const bool is_filter = has_guards && script_command_is(command, " grep egrep fgrep zgrep ") &&
                                script_find_option(command, 'q') == NULL;
-        const bool is_harmless = is_filter || script_command_is(command, " test [ [[ echo cd exit true : ");
+        const bool is_harmless = is_filter || script_command_is(command, " test [ [[ echo cd exit true : pkill ");
         if (!is_harmless && command->end->kind != WORD_PIPE)
             return true;
     }

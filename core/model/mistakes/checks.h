@@ -9,7 +9,13 @@
 /* A later SHELL line would undo the first one. */
 #define PLACE_OF_SHELL_LINE "at the top of the crontab and in place of each line that sets SHELL to sh"
 
-/* How the shell executor will run the job. */
+/* Such a timeout stands for "no limit", as in the jobs that come from a crontab. */
+enum { LONG_TIMEOUT_MS = 7 * 24 * 3600 * 1000 };
+
+/* Only on the job's own machine are the shell, the programs and the environment known. */
+enum script_place { SCRIPT_IS_LOCAL, SCRIPT_IN_CONTAINER, SCRIPT_BEHIND_SSH };
+
+/* How a shell will run the script of the job. */
 struct job_shell {
     struct script script; /* SCRIPT_UNREAD also if the job has no script for sh or bash */
     bool is_bash;
@@ -18,9 +24,14 @@ struct job_shell {
     bool is_file; /* the script has "#!", so it is no argument of the shell */
     bool has_errexit, has_pipefail, reads_profile;
     bool is_elaborate; /* see mistake_is_elaborate */
+    enum script_place place;
+    bool has_terminal;        /* behind `ssh -tt` */
+    bool is_expanded_locally; /* behind ssh, in double quotes */
 };
 /* Free ret->script with script_deinit. */
 void job_shell_read(const cJSON *config, struct job_shell *ret);
+/* The same for a container that runs `sh -c SCRIPT`. `program` is the option that comes before `args`. */
+void job_shell_read_container(const cJSON *config, const char *program, struct job_shell *ret);
 /* Adds a script to a shell whose options are known. The shell borrows the text. */
 void job_shell_read_text(const char *text, struct job_shell *shell);
 
@@ -44,6 +55,23 @@ struct mistake {
     const char *general_fix; /* used if `fix` is empty or too long */
     bool has_no_fix;         /* no correction is safe, so the remedy is a whole sentence */
 };
+
+/* The scripts that a job gives to ssh, each as one argument. Their reviews have no config. */
+enum { REMOTE_SCRIPTS_MAX = 4 };
+struct remote_scripts {
+    size_t count;
+    struct remote_script {
+        struct review review;
+        char *text;
+        const char *at; /* in the local script; NULL: it is in argv */
+        char quote;     /* around it in the local script; '\0': it is in argv */
+    } items[REMOTE_SCRIPTS_MAX];
+};
+void remote_scripts_read(const struct review *local, struct remote_scripts *ret);
+void remote_scripts_deinit(struct remote_scripts *scripts);
+/* Turns a mistake in that script into one of the job. `remedy` and `fix` are the texts that the advice would have. */
+void remote_script_adapt_advice(const struct remote_script *script, const char *remedy, const char *fix,
+                                struct mistake *out);
 
 /* Sets the fix to the line of the script, with `replacement` in place of the text from `begin` to `end`. Sets none if
  * the script may contain a secret, or if `replacement` is NULL. */
@@ -83,6 +111,13 @@ const struct script_command *mistake_find_filter(const struct script *script, co
 /* Whether "2&1" begins at this token, which is a typo and not meant to start a program in the background. */
 bool mistake_lacks_arrow(const struct script_token *token);
 
+/* Whether the whole word stands between one pair of quotes. */
+bool mistake_is_quoted(const struct script_token *token);
+
+/* `name` may be in any case. */
+enum mistakes_answer mistake_has_parameter(const struct review *review, const char *name);
+/* Whether each command has this variable. */
+bool mistake_is_always_set(const char *name);
 /* Whether only bash sets the variable whose name begins the text. */
 bool mistake_is_bash_variable(const char *text);
 
@@ -110,6 +145,10 @@ mistake_check finds_dispatcher_skips_minute;
 /* environment.c */
 mistake_check finds_unset_variable, finds_unknown_variable, finds_script_directory, finds_env_not_expanded,
     finds_env_reference_on_hosts, finds_webhook_not_expanded;
+/* parameters.c */
+mistake_check finds_parameter_by_name, finds_unknown_parameter, finds_foreign_template;
+/* ssh.c */
+mistake_check finds_ssh_outlives_attempt;
 /* schedules.c */
 mistake_check finds_every_minute, finds_every_hour, finds_either_day;
 /* settings.c */

@@ -35,7 +35,7 @@ static bool read_variable(const char *dollar, char out[VARIABLE_SIZE])
 
 /* --- in the script --- */
 
-static bool is_always_set(const char *name)
+bool mistake_is_always_set(const char *name)
 {
     static const char always[] =
         " PATH HOME USER LOGNAME SHELL LANG TRACEPARENT PWD OLDPWD PPID IFS OPTARG OPTIND LINENO"
@@ -55,7 +55,7 @@ static const char *find_inherited(const struct review *review, const char *name)
 
 static bool is_provided(const struct review *review, const char *name)
 {
-    if (is_always_set(name) || mistake_is_bash_variable(name))
+    if (mistake_is_always_set(name) || mistake_is_bash_variable(name))
         return true;
     return json_get(json_get(review->config, "env"), name) != NULL || find_inherited(review, name) != NULL;
 }
@@ -165,6 +165,8 @@ bool finds_unset_variable(const struct review *review, struct mistake *out)
             continue;
         searches++;
         if (is_provided(review, name) || is_optional(name) || is_handled(script->text, name))
+            continue;
+        if (mistake_has_parameter(review, name) == MISTAKES_YES) /* parameter_by_name has the right fix */
             continue;
 
         /* Within a word, the name may be the rest of a password that has a "$". */
@@ -297,7 +299,7 @@ static struct dollar_counts rewrite_value(const struct review *review, const cJS
         }
 
         const bool is_own = strcmp(name, variable->string) == 0;
-        if (is_always_set(name) || (!is_own && json_get(json_get(review->config, "env"), name) != NULL)) {
+        if (mistake_is_always_set(name) || (!is_own && json_get(json_get(review->config, "env"), name) != NULL)) {
             counts.by_shell++;
             buffer_append_char(out, *at++);
             continue;

@@ -11,10 +11,17 @@ enum { SUBJECT_BYTES_MAX = 128, FIX_BYTES_MAX = 240 };
 /* Most jobs are one simple command, for which the later targets save the time of their checks. */
 enum target { ANY_JOB, HTTP_JOB, SHELL_JOB, VALID_SCRIPT, SEVERAL_COMMANDS, TARGET_COUNT };
 
+/* A check of scripts applies to the job's own machine, and to these places. */
+enum {
+    CONTAINERS = 1 << SCRIPT_IN_CONTAINER,
+    ELSEWHERE = 1 << SCRIPT_IN_CONTAINER | 1 << SCRIPT_BEHIND_SSH,
+};
+
 /* The message is "SUBJECT CONSEQUENCE; REMEDY `FIX`EFFECT [CODE]". */
 struct check {
     const char *code; /* jobs and programs refer to it, so it never changes */
     mistake_check *finds;
+    unsigned places;
     enum target target;
     const char *field; /* NULL: the command */
     const char *consequence, *remedy;
@@ -23,84 +30,88 @@ struct check {
 
 static mistake_check finds_unknown_advice;
 
-#define CHECK(code) #code, finds_##code
+#define CHECK_ALSO(places, code) #code, finds_##code, places
+#define CHECK(code) #code, finds_##code, 0
 
 /* clang-format off */
 static const struct check checks[] = {
-    {CHECK(shell_syntax), SHELL_JOB, NULL,
+    {CHECK_ALSO(ELSEWHERE, shell_syntax), SHELL_JOB, NULL,
      "is a syntax error, at which the shell stops", "add", ""},
     {CHECK(bash_redirect), VALID_SCRIPT, NULL,
      "&> needs bash, and /bin/sh of Debian and Ubuntu starts the program in the background instead, so the run always "
      "succeeds", "write", "COMMAND >> FILE 2>&1"},
     {CHECK(bash_syntax), VALID_SCRIPT, NULL,
      "needs bash, and does not work in /bin/sh of Debian and Ubuntu", "begin the command with the separate line", "#!/bin/bash"},
-    {CHECK(redirect_typo), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, redirect_typo), VALID_SCRIPT, NULL,
      "the redirection has a typo, so it writes to a file named 1 or starts the program in the background", "write", "2>&1"},
-    {CHECK(escaped_percent), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(CONTAINERS, escaped_percent), VALID_SCRIPT, NULL,
      "only a crontab needs \\%, and here the backslash stays in the text", "write", "date '+%F'"},
     {CHECK(crontab_fields), VALID_SCRIPT, NULL,
      "the command begins with a time field or a user of a crontab, which the shell runs as a program",
      "use schedule and user for those, and write", "COMMAND"},
     {CHECK(url_as_command), VALID_SCRIPT, NULL,
      "is a URL, which the shell takes for a program and does not find", "write", "webhook: {url: URL, method: GET}"},
-    {CHECK(argv_without_shell), SHELL_JOB, NULL,
+    {CHECK_ALSO(CONTAINERS, argv_without_shell), SHELL_JOB, NULL,
      "reaches the program as an argument, because argv uses no shell", "write", "command: PROGRAM ARGUMENT ..."},
 
-    {CHECK(pipe_hides_failure), SEVERAL_COMMANDS, NULL,
+    {CHECK_ALSO(ELSEWHERE, pipe_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the run succeeds, because only the last program of a pipe counts", "set", "strict: true"},
-    {CHECK(line_hides_failure), SEVERAL_COMMANDS, NULL,
+    {CHECK_ALSO(ELSEWHERE, line_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the run succeeds, because only the last command counts",
      "end the script with `exit ${failed:-$?}`, and write each command that must succeed as", "COMMAND || failed=$?"},
-    {CHECK(and_hides_failure), SEVERAL_COMMANDS, NULL,
+    {CHECK_ALSO(ELSEWHERE, and_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the script continues, because strict and set -e ignore a failure before &&", "write",
      "FIRST && SECOND || exit"},
-    {CHECK(or_hides_failure), SEVERAL_COMMANDS, NULL,
+    {CHECK_ALSO(ELSEWHERE, or_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the run succeeds, because the message after || succeeds", "write",
      "COMMAND || { MESSAGE; exit 1; }"},
-    {CHECK(shell_hides_failure), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, shell_hides_failure), VALID_SCRIPT, NULL,
      "can fail while the run succeeds, because -c starts another shell, in which only the last program counts even with "
      "strict", "use bash with pipefail, as in", "bash -o pipefail -c '...'"},
-    {CHECK(export_hides_failure), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, export_hides_failure), VALID_SCRIPT, NULL,
      "succeeds even if the command in $(...) fails, so strict and set -e do not stop the script", "write",
      "NAME=$(...); export NAME"},
-    {CHECK(wait_hides_failure), SEVERAL_COMMANDS, NULL,
+    {CHECK_ALSO(ELSEWHERE, wait_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the run succeeds, because wait without a process id always succeeds", "wait for each process, as in",
      "FIRST & a=$!; SECOND & b=$!; wait $a || failed=$?; wait $b || failed=$?; ...; exit ${failed:-0}"},
     {CHECK(guard_hides_failure), SHELL_JOB, "/guarded",
      "also counts a failure of the work as a success, if the work exits with 1 and prints nothing or logs to a file",
      "set", "guarded: false"},
-    {CHECK(filter_fails_run), SEVERAL_COMMANDS, NULL,
+    {CHECK_ALSO(ELSEWHERE, filter_fails_run), SEVERAL_COMMANDS, NULL,
      "grep -v fails if it prints no line, so a good run can fail", "write", "COMMAND | { grep ... || [ $? = 1 ]; }"},
-    {CHECK(unchecked_cd), SEVERAL_COMMANDS, NULL,
+    {CHECK_ALSO(ELSEWHERE, unchecked_cd), SEVERAL_COMMANDS, NULL,
      "runs in the wrong directory if cd fails", "write", "cd DIRECTORY || exit"},
-    {CHECK(words_after_cd), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, words_after_cd), VALID_SCRIPT, NULL,
      "takes one directory, so the words after it never run, and the run can succeed without its work",
      "if > in YAML has joined two lines, use | instead; quote a directory that has spaces; otherwise write",
      "cd DIRECTORY && COMMAND"},
-    {CHECK(background_command), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, background_command), VALID_SCRIPT, NULL,
      "& starts the program in the background, so the run does not wait for it and misses its failure",
      "remove the &, as in", "COMMAND"},
-    {CHECK(unquoted_url), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, unquoted_url), VALID_SCRIPT, NULL,
      "the shell cuts the URL at & and starts the program in the background", "quote the URL, as in",
      "'https://HOST/PATH?a=1&b=2'"},
 
-    {CHECK(docker_needs_terminal), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, docker_needs_terminal), VALID_SCRIPT, NULL,
      "docker fails with -it, because a job has no terminal (TTY)", "write", "docker exec -i ..."},
-    {CHECK(prune_needs_force), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, prune_needs_force), VALID_SCRIPT, NULL,
      "prune asks for confirmation, gets none, and deletes nothing", "write", "docker system prune -f"},
     {CHECK(exec_outlives_timeout), VALID_SCRIPT, NULL,
      "exec leaves the program running in the container after a timeout, so a retry or the next run starts a second copy",
      "limit the time inside the container, as in", "docker exec CONTAINER timeout SECONDS COMMAND"},
-    {CHECK(curl_ignores_status), VALID_SCRIPT, NULL,
+    {CHECK(ssh_outlives_attempt), SHELL_JOB, NULL,
+     "a timeout or a broken connection ends only the local ssh, so the command keeps running on the other machine, and a "
+     "retry starts a second copy", "lock it and limit its time there, as in", "ssh HOST flock -n LOCK_FILE COMMAND"},
+    {CHECK_ALSO(ELSEWHERE, curl_ignores_status), VALID_SCRIPT, NULL,
      "curl succeeds even if the server responds with an error such as 500", "write", "curl --fail ..."},
     {CHECK(wget_keeps_copies), VALID_SCRIPT, NULL,
      "wget saves the response in a new file at each run", "if you only call the URL, write", "wget -O /dev/null ..."},
-    {CHECK(asks_for_input), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, asks_for_input), VALID_SCRIPT, NULL,
      "asks for input and fails, because a job has no terminal", "write", "apt-get -y ..."},
-    {CHECK(pgrep_finds_itself), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, pgrep_finds_itself), VALID_SCRIPT, NULL,
      "-f also matches the shell of this job, whose arguments contain the pattern", "begin the command with the separate line",
      "#!/bin/sh"},
-    {CHECK(unquoted_pattern), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(ELSEWHERE, unquoted_pattern), VALID_SCRIPT, NULL,
      "the shell expands the pattern if a file in the working directory matches, and find then fails or misses files",
      "write", "-name '*.log'"},
     {CHECK(stops_own_node), VALID_SCRIPT, NULL,
@@ -113,8 +124,16 @@ static const struct check checks[] = {
     {CHECK(unset_variable), VALID_SCRIPT, NULL,
      "is empty, because a job does not inherit the environment of the node, the agent or your shell",
      "set it in env_file or in env, as in", "env: {NAME: VALUE}"},
-    {CHECK(unknown_variable), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(CONTAINERS, unknown_variable), VALID_SCRIPT, NULL,
      "is empty, because Chronos sets no variable of that name", "write a name such as", "$CHRONOS_SCHEDULED_DATE"},
+    {CHECK_ALSO(ELSEWHERE, parameter_by_name), VALID_SCRIPT, NULL,
+     "is empty, because a command gets a parameter only with a prefix and in capitals", "write", "$CHRONOS_PARAM_NAME"},
+    {CHECK_ALSO(CONTAINERS, unknown_parameter), VALID_SCRIPT, NULL,
+     "is empty, because neither this job nor one before it declares that parameter",
+     "write", "$CHRONOS_PARAM_NAME"},
+    {CHECK(foreign_template), SHELL_JOB, "/config",
+     "is the syntax of another tool, which Chronos does not expand", "put a secret into env, and for a parameter write",
+     "$CHRONOS_PARAM_NAME"},
     {CHECK(script_directory), VALID_SCRIPT, NULL,
      "does not lead to the directory of your script, because Chronos runs a copy of its text",
      "use $PWD for the directory, and set", "cwd: /path/to/directory"},
@@ -243,27 +262,45 @@ bool mistake_has_own_fix(const struct review *review, const struct mistake *mist
     return !review->shell.is_line || mistakes_fits_log(mistake->fix.data); /* only the log shows advice for a crontab */
 }
 
-static void report(const struct review *review, const struct check *check, const struct mistake *mistake,
-                   struct warnings *warnings)
+static const char *field_of_script(const struct review *review)
 {
-    struct warning warning = {.code = check->code, .field = check->field, .fix = check->fix, .is_advice = true};
-    if (check->field == NULL)
-        warning.field = review->shell.is_argv ? "/config/argv" : "/config/command";
-    if (mistake->general_fix != NULL)
-        warning.fix = mistake->general_fix;
-    if (mistake_has_own_fix(review, mistake)) {
-        warning.fix = mistake->fix.data;
-        warning.fix_line = mistake->fix_line;
-    }
+    if (review->shell.place == SCRIPT_IN_CONTAINER)
+        return json_get(review->config, "args") != NULL ? "/config/args" : "/config";
+    return review->shell.is_argv ? "/config/argv" : "/config/command";
+}
+
+static const char *fix_of(const struct review *review, const struct check *check, const struct mistake *mistake)
+{
+    if (mistake_has_own_fix(review, mistake))
+        return mistake->fix.data;
+    return mistake->general_fix != NULL ? mistake->general_fix : check->fix;
+}
+
+static const char *remedy_of(const struct check *check, const struct mistake *mistake)
+{
+    return mistake->remedy != NULL ? mistake->remedy : check->remedy;
+}
+
+/* `is_remote`: the mistake is in a script that the job gives to ssh. */
+static void report(const struct review *review, const struct check *check, const struct mistake *mistake,
+                   bool is_remote, struct warnings *warnings)
+{
+    struct warning warning = {.code = check->code,
+                              .field = check->field != NULL ? check->field : field_of_script(review),
+                              .fix = fix_of(review, check, mistake),
+                              .fix_line = mistake_has_own_fix(review, mistake) ? mistake->fix_line : 0,
+                              .is_advice = true};
 
     auto_buffer struct buffer front = {.limit = (size_t)2 * SUBJECT_BYTES_MAX};
     if (mistake->at != NULL)
         append_line_number(review->shell.script.text, mistake->at, &front);
+    if (is_remote)
+        buffer_append_string(&front, "in the remote command of ssh, ");
     if (mistake->subject.size > 0)
         buffer_appendf(&front, "%s ", mistake->subject.data);
 
     const char *consequence = mistake->consequence != NULL ? mistake->consequence : check->consequence;
-    const char *remedy = mistake->remedy != NULL ? mistake->remedy : check->remedy;
+    const char *remedy = remedy_of(check, mistake);
     if (mistake->has_no_fix) {
         warning.fix = NULL;
         warnings_put(warnings, &warning, "%s%s; %s [%s]", front.size > 0 ? front.data : "", consequence, remedy,
@@ -274,32 +311,86 @@ static void report(const struct review *review, const struct check *check, const
                  warning.fix, mistake->effect.size > 0 ? mistake->effect.data : "", check->code);
 }
 
-void mistakes_warn(const struct mistakes_job *job, struct warnings *warnings)
+/* Sets which targets the review has. */
+static void find_targets(const struct review *review, bool ret[TARGET_COUNT])
 {
-    struct review review = {.job = job, .config = json_get(job->input, "config")};
-    bool applies[TARGET_COUNT] = {[ANY_JOB] = true,
-                                  [HTTP_JOB] = strcmp(job->spec->executor, "http") == 0,
-                                  [SHELL_JOB] = strcmp(job->spec->executor, "shell") == 0};
-    if (applies[SHELL_JOB])
-        job_shell_read(review.config, &review.shell);
-    review.shell.is_line = job->source != MISTAKES_IN_JOB;
-    applies[VALID_SCRIPT] = review.shell.script.state == SCRIPT_VALID;
-    applies[SEVERAL_COMMANDS] = applies[VALID_SCRIPT] && review.shell.script.command_count > 1;
+    const char *executor = review->job->spec->executor;
+    ret[ANY_JOB] = true;
+    ret[HTTP_JOB] = strcmp(executor, "http") == 0;
+    ret[SHELL_JOB] = strcmp(executor, "shell") == 0 || review->shell.place != SCRIPT_IS_LOCAL;
+    ret[VALID_SCRIPT] = review->shell.script.state == SCRIPT_VALID;
+    ret[SEVERAL_COMMANDS] = ret[VALID_SCRIPT] && review->shell.script.command_count > 1;
+}
 
-    for (const struct check *check = checks; check < checks + CHECK_COUNT; check++) {
-        if (!applies[check->target])
-            continue;
+static bool knows_place(const struct check *check, enum script_place place)
+{
+    return place == SCRIPT_IS_LOCAL || check->target < SHELL_JOB || (check->places & 1U << place) != 0;
+}
 
-        struct mistake mistake = {
-            .subject.limit = SUBJECT_BYTES_MAX, .fix.limit = FIX_BYTES_MAX, .effect.limit = FIX_BYTES_MAX};
-        if (check->finds(&review, &mistake))
-            report(&review, check, &mistake, warnings);
-        if (mistake.subject.data == NULL && mistake.fix.data == NULL && mistake.effect.data == NULL)
-            continue;
+/* Runs the check on the job, or on `remote` if that is not NULL. Returns whether it has found its mistake. */
+static bool run_check(const struct review *review, const struct remote_script *remote, const struct check *check,
+                      struct warnings *warnings)
+{
+    struct mistake mistake = {
+        .subject.limit = SUBJECT_BYTES_MAX, .fix.limit = FIX_BYTES_MAX, .effect.limit = FIX_BYTES_MAX};
+    const bool is_found = check->finds(remote != NULL ? &remote->review : review, &mistake);
+    if (is_found && remote != NULL)
+        remote_script_adapt_advice(remote, remedy_of(check, &mistake), fix_of(review, check, &mistake), &mistake);
+    if (is_found)
+        report(review, check, &mistake, remote != NULL, warnings);
+
+    const bool has_memory = mistake.subject.data != NULL || mistake.fix.data != NULL || mistake.effect.data != NULL;
+    if (has_memory) {
         buffer_deinit(&mistake.subject);
         buffer_deinit(&mistake.fix);
         buffer_deinit(&mistake.effect);
     }
+    return is_found;
+}
+
+/* Reports the first of these scripts that has the mistake. */
+static void check_remote_scripts(const struct review *review, const struct remote_scripts *scripts,
+                                 const struct check *check, struct warnings *warnings)
+{
+    for (size_t i = 0; i < scripts->count; i++) {
+        bool has_target[TARGET_COUNT];
+        find_targets(&scripts->items[i].review, has_target);
+        if (has_target[check->target] && run_check(review, &scripts->items[i], check, warnings))
+            return;
+    }
+}
+
+static void read_script(struct review *review)
+{
+    const char *executor = review->job->spec->executor;
+    if (strcmp(executor, "shell") == 0)
+        job_shell_read(review->config, &review->shell);
+    else if (strcmp(executor, "container") == 0)
+        job_shell_read_container(review->config, "entrypoint", &review->shell);
+    else if (strcmp(executor, "kubernetes") == 0)
+        job_shell_read_container(review->config, "command", &review->shell);
+    review->shell.is_line = review->job->source != MISTAKES_IN_JOB;
+}
+
+void mistakes_warn(const struct mistakes_job *job, struct warnings *warnings)
+{
+    struct review review = {.job = job, .config = json_get(job->input, "config")};
+    read_script(&review);
+    bool has_target[TARGET_COUNT];
+    find_targets(&review, has_target);
+
+    struct remote_scripts remote;
+    remote.count = 0;
+    if (has_target[SHELL_JOB])
+        remote_scripts_read(&review, &remote);
+
+    for (const struct check *check = checks; check < checks + CHECK_COUNT; check++) {
+        const bool applies = has_target[check->target] && knows_place(check, review.shell.place);
+        const bool is_found = applies && run_check(&review, NULL, check, warnings);
+        if (remote.count > 0 && !is_found && (check->places & 1U << SCRIPT_BEHIND_SSH) != 0)
+            check_remote_scripts(&review, &remote, check, warnings);
+    }
+    remote_scripts_deinit(&remote);
     script_deinit(&review.shell.script);
 
     remove_ignored(json_get(job->input, "ignore_advice"), warnings);

@@ -25,6 +25,8 @@ enum mistakes_shells {
 };
 enum mistakes_shells mistakes_find_local_shells(void); /* looks at /bin */
 
+enum mistakes_answer { MISTAKES_UNKNOWN, MISTAKES_NO, MISTAKES_YES };
+
 struct mistakes_job {
     enum mistakes_source source;
     const cJSON *input;  /* with its short forms expanded */
@@ -36,6 +38,9 @@ struct mistakes_job {
     /* For a crontab: the value that its commands get from the node, or NULL. Optional. */
     const char *(*inherited)(const char *name);
     enum mistakes_shells (*find_shells)(void); /* NULL: the machine is not known, and probably has bash */
+    /* Whether the job, or a job before it, declares this parameter. Optional. */
+    enum mistakes_answer (*has_parameter)(void *arg, const char *name);
+    void *arg;
 };
 
 /* Whether the log shows the text without escapes, so that it can be pasted from there. */

@@ -5,9 +5,6 @@
 #include "lib/base/json_get.h"
 #include "model/mistakes/checks.h"
 
-/* Such a timeout stands for "no limit", as in the jobs that come from a crontab. */
-enum { LONG_TIMEOUT_MS = 7 * 24 * 3600 * 1000 };
-
 static bool has_input(const struct review *review, const struct script_command *command)
 {
     const bool reads_pipe = command->first > review->shell.script.tokens && command->first[-1].kind == WORD_PIPE;
@@ -30,6 +27,9 @@ static const struct script_token *end_of_options(const struct script_command *co
 
 bool finds_docker_needs_terminal(const struct review *review, struct mistake *out)
 {
+    if (review->shell.has_terminal)
+        return false;
+
     SCRIPT_EACH_COMMAND(command, &review->shell.script) {
         if (!script_command_is(command, " docker "))
             continue;

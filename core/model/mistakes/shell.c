@@ -50,33 +50,48 @@ static const char *script_of_command(const char *command, struct job_shell *shel
     return take_interpreter(command + 2, shell) ? command : NULL;
 }
 
-static const char *script_of_argv(const cJSON *argv, struct job_shell *shell)
+/* The words of the list `more` follow those of `argv`. It may be NULL. */
+static const char *script_of_argv(const cJSON *argv, const cJSON *more, struct job_shell *shell)
 {
     const cJSON *word = cJSON_GetArrayItem(argv, 0);
     if (!cJSON_IsString(word) || !take_program(word->valuestring, shell))
         return NULL;
 
     struct shell_options options = {.has_ended = false};
-    for (word = word->next; cJSON_IsString(word); word = word->next) {
+    for (word = word->next;; word = word->next) {
+        if (word == NULL) {
+            word = cJSON_GetArrayItem(more, 0);
+            more = NULL;
+        }
+        if (!cJSON_IsString(word))
+            return NULL;
         if (shell_options_take(&options, word->valuestring) != SHELL_TEXT)
             continue;
         add_options(&options, shell);
         return word->valuestring;
     }
-    return NULL;
 }
 
 void job_shell_read(const cJSON *config, struct job_shell *ret)
 {
     const char *text = json_get_string(config, "command");
     *ret = (struct job_shell){.is_argv = text == NULL};
-    text = ret->is_argv ? script_of_argv(json_get(config, "argv"), ret) : script_of_command(text, ret);
+    text = ret->is_argv ? script_of_argv(json_get(config, "argv"), NULL, ret) : script_of_command(text, ret);
     if (text == NULL)
         return;
 
     if (json_has_true(config, "strict"))
         ret->is_bash = ret->has_errexit = ret->has_pipefail = true;
     job_shell_read_text(text, ret);
+}
+
+void job_shell_read_container(const cJSON *config, const char *program, struct job_shell *ret)
+{
+    *ret = (struct job_shell){.is_argv = true, .place = SCRIPT_IN_CONTAINER};
+    const cJSON *first = json_get_given(config, program), *arguments = json_get(config, "args");
+    const char *text = first != NULL ? script_of_argv(first, arguments, ret) : script_of_argv(arguments, NULL, ret);
+    if (text != NULL)
+        job_shell_read_text(text, ret);
 }
 
 void job_shell_read_text(const char *text, struct job_shell *shell)
@@ -111,6 +126,8 @@ enum mistakes_shells mistakes_find_local_shells(void)
 
 enum mistakes_shells mistake_find_shells(const struct review *review)
 {
+    if (review->shell.place != SCRIPT_IS_LOCAL)
+        return MISTAKES_ONLY_SH; /* It may have more, but advice must work everywhere. */
     if (review->job->find_shells == NULL)
         return MISTAKES_HAS_BASH;
     return review->job->find_shells();

@@ -312,8 +312,15 @@ bool finds_url_as_command(const struct review *review, struct mistake *out)
 
 bool finds_argv_without_shell(const struct review *review, struct mistake *out)
 {
+    const bool is_container = review->shell.place == SCRIPT_IN_CONTAINER;
+    if (is_container) {
+        out->consequence = "reaches the program as an argument, because args uses no shell";
+        out->remedy = "give the container the three arguments";
+        out->general_fix = "sh -c 'PROGRAM ARGUMENT ...'";
+    }
+
     const cJSON *word;
-    cJSON_ArrayForEach(word, json_get(review->config, "argv")) {
+    cJSON_ArrayForEach(word, json_get(review->config, is_container ? "args" : "argv")) {
         /* ssh passes its arguments to a shell. */
         if (!cJSON_IsString(word) || strstr(word->valuestring, "ssh") != NULL)
             return false;
