@@ -29,6 +29,8 @@ from servers import BenchError, Nginx  # noqa: E402
 NOISE = 1.03
 WARM_UP = 10  # the first requests and runs initialise libraries
 STEPS = 100
+OUTPUT_BYTES, OUTPUT_WARM_UP, OUTPUT_RUNS = 1_000_000, 2, 5
+TARGETS = {"command": 1.01}
 FIRST_CHECK_S = 30  # a node checks each job so long after its creation, which must not count
 IDLE_SHARE = 0.01  # of a CPU
 # Callgrind counts each byte of `rep stosb` and `rep movsb` as an instruction, so memset and memcpy must use their loops.
@@ -147,6 +149,22 @@ def due_at_once(node, count, **work):
     return node.instructions_until(WARM_UP + count) / count
 
 
+def output(node, count):
+    """Many short words that begin as error words do are the most work for the scan."""
+    command = f"yes 'copied a file and its index from the cache to the new directory in 12 ms' | head -c {OUTPUT_BYTES}"
+    node.create(name="job", schedule="@manually", command=command)
+    for _ in range(OUTPUT_WARM_UP):
+        node.ended(node.trigger("job")["id"])
+
+    count = min(count, OUTPUT_RUNS)
+    total = 0
+    node.instructions()
+    for number in range(1, count + 1):
+        node.trigger("job")
+        total += node.instructions_until(OUTPUT_WARM_UP + number)
+    return total / count
+
+
 def webhook(node, count):
     with tempfile.TemporaryDirectory(prefix="chronos-bench-") as folder, Nginx(Path(folder)) as nginx:
         return due_at_once(node, count, webhook=f"http://127.0.0.1:{nginx.ports[0]}/hook")
@@ -166,7 +184,7 @@ def step(node, _count):
 COUNTED = {"create": partial(create, **WEBHOOK_JOB),
            "create_command": partial(create, command="/opt/backup.sh --full"),
            "create_script": partial(create, command="cd /srv/app && nice ./report.sh daily >>report.log 2>&1"),
-           "read": read, "command": partial(due_at_once, command="true"), "webhook": webhook, "step": step}
+           "read": read, "command": partial(due_at_once, command="true"), "output": output, "webhook": webhook, "step": step}
 FIGURES = [*COUNTED, "memory"]
 
 
@@ -205,7 +223,7 @@ def main():
 
     for name in options.names:
         old, new = measure(options, name, options.old.resolve(), "old"), measure(options, name, BUILD, "new")
-        ratio, target = new / old, NOISE
+        ratio, target = new / old, TARGETS.get(name, NOISE)
         print(json.dumps({"name": name, "old": round(old), "new": round(new), "ratio": round(ratio, 3), "target": target, "met": ratio <= target}), flush=True)
 
 

@@ -9,20 +9,28 @@ from support.world import CtlCase, Fleet, Node, listens
 from support.world_cases.commands import PLACES
 
 DONE, NOTHING, FAILED, WARNING = "done", "nothing to do", "failed", "warning"
+PROBED = "nothing to do, with a warning about the second guard"
 PROGRAM = '#!/bin/sh\n[ -z "$2" ] || echo "$2" >&2\nexit $1\n'  # its arguments are its exit code and its message
 GUARDS = {
-    "[ -d . ] && grep -q a /dev/null && ./work 1": NOTHING,
+    "[ -d . ] && grep -q a /dev/null && ./work 1": PROBED,
     "[ -d . ] && grep -q a absent 2>/dev/null && ./work 0": FAILED,
-    "[ -d . ] && pgrep -x absent && ./work 1": NOTHING,
+    "[ -d . ] && pgrep -x absent && ./work 1": PROBED,
     "[ -d . ] && ! pgrep -x absent && ./work 1": FAILED,
-    "[ -d . ] && pidof absent && ./work 1": NOTHING,
-    "[ -d . ] && ! cmp -s work tar && ./work 1": NOTHING,
-    "[ -d . ] || exit 0; cmp work /etc/passwd && ./work 1": NOTHING,
+    "[ -d . ] && pidof absent && ./work 1": PROBED,
+    "[ -d . ] && ! cmp -s work tar && ./work 1": PROBED,
+    "[ -d . ] || exit 0; cmp work /etc/passwd && ./work 1": PROBED,
     "[ -d . ] && cd absent; cmp work /etc/passwd && ./work 1": FAILED,
     "[ -d . ] && echo a | grep -q b && ./work 0": FAILED,
     "[ -d . ] && pgrep -x absent": FAILED,
     "[ -d . ] && pgrep -x absent && pgrep -x other": FAILED,
     "[ -f . ] && pgrep -x absent": NOTHING,
+    "[ -f . ] && pgrep -x absent && ./work 0": NOTHING,
+    "[ -d . ] && ( [ -f . ] || [ -e absent ] ) && ./work 0": NOTHING,
+    "flock -n free -c 'pgrep -x absent && ./work 0'": PROBED,
+    "flock -n taken -c 'pgrep -x absent && ./work 0'": NOTHING,
+    "( flock -n 7 && grep -q a /dev/null && ./work 0 ) 7>free": PROBED,
+    "[ -f absent ] && . ./absent; pgrep -x absent && ./work 0": PROBED,
+    "( [ -d . ] && grep -q a /dev/null && ./work 0 ) | grep -v noise": PROBED,
     "pgrep -x absent && ./work 0": FAILED,
     "( pgrep -x absent || [ -f . ] ) && ./work 0": FAILED,
     "[ -d . ] && ./work 0 && grep -q a /dev/null && ./work 0": FAILED,
@@ -74,13 +82,37 @@ class Guards(CtlCase):
 
     def result(self, command, **fields):
         run = self.run_command(command, **fields)
-        self.assertNotIn("nothing to do", run.get("output") or "", command)
+        self.assertNotRegex(run.get("output") or "", "nothing to do|probe", command)
         if run["status"] != "success":
             return run["status"]
+        if "after the first guard" in run.get("warning", ""):
+            self.assertEqual(run["reason"], "skips_rest", command)
+            return PROBED
         return WARNING if run.get("warning") else NOTHING if run["reason"] else DONE
 
     def test_guards(self):
         self.assertEqual({command: self.result(command) for command in GUARDS}, GUARDS)
+
+    def test_the_owner_accepts_each_second_guard_once(self):
+        self.fleet.add("web-1")
+        state = self.fleet.folder / "state"
+        for place, fields in {**PLACES, "streams": {"streams": "separate"}}.items():
+            with self.subTest(place):
+                state.write_text("-")
+                name = self.run_command("[ -s state ] && grep -q new state && grep -q complete state && ./work 0", **fields)["job_name"]
+
+                def warnings(name=name):
+                    return self.node.get(f"/api/v1/jobs/{name}/attention").json.get("run_warnings", [])
+
+                warning, = warnings()
+                self.assertEqual(warning["warning_kind"], "second_guard")
+                self.out("job", "update", name, "--add-accepted-warning", warning["warning_id"])
+                self.fleet.run(name)
+                self.assertEqual(warnings(), [])
+
+                state.write_text("new")
+                self.fleet.run(name)
+                self.assertEqual([one["warning_kind"] for one in warnings()], ["second_guard"])
 
     def test_filters(self):
         for fields in {}, {"streams": "separate"}:

@@ -5,6 +5,7 @@ import unittest
 from support.world import CtlCase, Fleet, Node, listens
 
 from support.harness import Receiver
+from support.world_cases.commands import PLACES
 
 RESPONSES = {
     "/private": (302, {"Location": "/login?next=/private"}, b""),
@@ -13,6 +14,12 @@ RESPONSES = {
     "/refused": (200, {}, b'{"data": {}, "status": "error"}'),
     "/not-ok": (200, {}, b'{"ok": false}'),
     "/bots": (200, {}, b"<html><noscript>This site requires Javascript</noscript>"),
+    "/locked": (200, {}, b'\n{"error": "database is locked"}'),
+    "/nested": (200, {}, b'{"error": {"code": 5, "trace": "' + b"a" * 5000 + b'"}}'),
+    "/php": (200, {}, b"<p>row</p>" * 9000 + b"<br />\n<b>Fatal error</b>:  Uncaught PDOException in cron.php:5"),
+    "/php-text": (200, {}, b"\nFatal error: Allowed memory size exhausted in cron.php on line 5"),
+    **{f"/empty-{i}": (200, {}, body) for i, body in enumerate((
+        b'{"error": null}', b'{"error": ""}', b'{"error": {}}', b'{"error": false}', b'{"last": {"error": "a"}}', b"No Fatal error: all is well"))},
     "/cached": (200, {"Age": "86400"}, b"done"),
     "/fine": (200, {"Age": "0"}, b'{"status": "ok", "errors": 0, "last": {"status": "error"}, "dry_run": false}'),
 }
@@ -79,7 +86,42 @@ class Hints(CtlCase):
             for run in self.on_node_and_host(command, timeout="5s"):
                 self.assertIn(hint, run["error"], command)
         for command in (f"false >{log}", f"false 2>&1 >{log}", f"echo >{log}; false 2>&1", "true 2>/dev/null; false", "false '2>x'", "echo why; false 2>/dev/null"):
-            self.assertEqual(self.run_once(command=command)["error"], "the process exited with code 1", command)
+            self.assertNotRegex(self.run_once(command=command)["error"], "to a file|/dev/null", command)
+
+    def test_a_silent_exit_code_1_names_guarded_until_the_first_success(self):
+        self.fleet.add("web-1")
+        plain = "the process exited with code 1"
+        for place, fields in PLACES.items():
+            with self.subTest(place):
+                marker = self.fleet.folder / place
+                name = self.run_once(command=f"test -e {marker}", **fields)["job_name"]
+                self.assertRegex(self.out("run", "get", self.fleet.run(name)["id"]), r"(?s)--guarded,\s+which\s+also\s+hides\s+a\s+silent\s+failure")
+                marker.touch()
+                self.node.clock.step(1)
+                self.fleet.run(name)
+                marker.unlink()
+                self.node.clock.step(1)
+                self.assertNotIn("--guarded", self.out("run", "get", self.fleet.run(name)["id"]))
+
+        name = self.run_once(command="false")["job_name"]
+        self.out("job", "update", name, "--guarded")
+        self.assertEqual(self.fleet.run(name)["status"], "success")
+        self.assertEqual(self.run_once(command="echo why; false")["error"], plain)
+        for fields in {"command": "exit 2"}, {"command": "false 2>/dev/null"}, {"executor": "shell", "argv": ["sh", "-c", "false 2>/dev/null"]}:
+            self.assertNotIn("--guarded", self.run_once(**fields)["error"], fields)
+
+    def test_a_stopped_ssh_leaves_its_command(self):
+        self.fleet.add("web-1")
+        ssh = self.fleet.folder / "ssh"
+        ssh.write_text('#!/bin/sh\n[ "$1" != new ] || { echo "Host key verification failed."; exit 255; }\nsleep 90\n')
+        ssh.chmod(0o755)
+        for command in f"{ssh} db1 backup", f"cd / && nice {ssh} -p 22 -t db1 <{ssh}", f"sh -c '{ssh} db1 backup'":
+            for run in self.on_node_and_host(command, timeout="5s"):
+                self.assertIn("the other machine may still run", run["error"], command)
+        self.assertIn("may still run", self.run_once(executor="shell", argv=[str(ssh), "db1", "backup"], timeout="5s")["error"])
+        for command in f"{ssh} -tt db1 backup", "echo ssh db1 backup; sleep 90":
+            self.assertNotIn("may still run", self.run_once(command=command, timeout="5s")["error"], command)
+        self.assertIn("known_hosts", self.run_once(command=f"{ssh} new backup")["error"])
 
     def test_script_that_continues(self):
         self.fleet.add("web-1")
@@ -119,11 +161,14 @@ class Hints(CtlCase):
 
         for path, hint in (("/private", "login page"), ("/done", "success_codes"), ("/get-only", "set method")):
             self.assertIn(hint, call(path)["error"])
-        for path, hint in (("/refused", "assert.json"), ("/not-ok", "assert.json"), ("/bots", "JavaScript"), ("/cached", "cache"), ("/private", "login page")):
+        for path, hint in (("/refused", "assert.json"), ("/not-ok", "assert.json"), ("/bots", "JavaScript"), ("/cached", "cache"), ("/private", "login page"),
+                           ("/locked", "has an error"), ("/nested", "has an error"), ("/php", "PHP"), ("/php-text", "PHP")):
             run = call(path, method="GET", follow_redirects=True)
             self.assertEqual(run["status"], "success")
             self.assertIn(hint, run["warning"])
-        self.assertNotIn("warning", call("/fine"))
+        for path in "/fine", *(path for path in RESPONSES if path.startswith("/empty")):
+            self.assertNotIn("warning", call(path), path)
+        self.assertNotIn("warning", call("/php", **{"assert": {"contains": "row"}}))
         self.assertNotIn("warning", call("/not-ok", **{"assert": {"contains": "false"}}))
 
 

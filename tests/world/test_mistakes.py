@@ -27,6 +27,14 @@ def observed(command):
     return {"command": command, "observe_guards": True}
 
 
+def with_parameter(command, **more):
+    return {"command": command, "params": {"customer": {"default": "a"}}, **more}
+
+
+def retried(command):
+    return {"command": command, "timeout": "10m", "retry_policy": {"max_attempts": 3}}
+
+
 # The code, a command or the fields of a job, and the corrected text.
 MISTAKES = [
     ("shell_syntax", "if check; then backup", "fi"),
@@ -122,6 +130,23 @@ MISTAKES = [
     ("url_as_command", f"{URL}?a=1&b=2", "webhook: {url: URL, method: GET}"),
     ("prune_needs_force", "docker image prune -a --filter until=24h", "docker image prune -f -a --filter until=24h"),
     *(("invalid_json", {"webhook": URL, "body": body}, '{"name": "value"}') for body in ("{'a': 1}", '{"a": "b "c""}', "[1,]")),
+    *(("parameter_by_name", with_parameter(command), "$CHRONOS_PARAM_CUSTOMER") for command in (
+        "rm -rf exports/$customer", 'run --customer "${customer}"', "run customer=$customer", "run $CUSTOMER", "run ${customer:-all}",
+        "run $CHRONOS_PARAM_customer", ". ./env && run $customer", 'ssh db1 "run $customer"')),
+    *(("parameter_by_name", with_parameter(f"ssh db1 'run ${name}'"), None) for name in ("customer", "CHRONOS_PARAM_CUSTOMER")),
+    ("unknown_parameter", with_parameter("run $CHRONOS_PARAM_CUSTOMR"), "$CHRONOS_PARAM_CUSTOMER"),
+    ("unknown_parameter", "run $CHRONOS_PARAM_DAY", None),
+    ("foreign_template", with_parameter("run {{ params.customer }}"), "$CHRONOS_PARAM_NAME"),
+    ("foreign_template", {"command": "run", "env": {"A": "${{ secrets.A }}"}}, "${var:NAME}"),
+    *(("ssh_outlives_attempt", fields, "ssh HOST flock -n LOCK_FILE timeout 600 COMMAND") for fields in (
+        retried("ssh db1 backup"), retried("timeout 60 ssh -p 22 -t db1 backup"), retried("flock lock -c 'ssh db1 backup'"),
+        {**retried(None), "executor": "shell", "argv": ["ssh", "db1", "backup"]})),
+    *(("pipe_hides_failure", fields, None) for fields in (
+        "ssh db1 'pg_dump shop | gzip > a.gz'", strict('ssh -i key -p$PPID db1 -- "pg_dump shop | gzip > a.gz"'),
+        {"executor": "shell", "argv": ["ssh", "db1", "pg_dump shop | gzip > a.gz"]})),
+    ("line_hides_failure", "ssh db1 'backup; date'", SAVE),
+    ("line_hides_failure", 'ssh db1 "backup; date"', None),
+    ("docker_needs_terminal", "ssh db1 'docker exec -it app backup'", "docker exec -i app backup"),
     ("unknown_advice", {"command": "run", "ignore_advice": ["every_minut"]}, "every_minute"),
 ]
 
@@ -134,7 +159,7 @@ SOUND = [
                     "( backup || exit $(($?==2?0:$?)) ) | grep -v noise")),
     "app stop && backup; code=$?; app start; exit $code", "bash -o pipefail -c 'a | b'", "su app -c 'set -o pipefail; a | b'", "sh -ec 'a; b'",
     "flock lock psql -c 'vacuum; analyze'", "bash run.sh -c 'a | b'", "a & p=$!; wait $p", 'echo "usage: $(basename "$0")"', "java $JAVA_OPTS a",
-    "run $CHRONOS_PARAM_DAY $CHRONOS_OUTPUTS", LONG + "helper a | sort\nhelper b\ndate", "dpkg -L a | sort", "a | b || true", "[ -x a ] && exec a; b",
+    "run ${CHRONOS_PARAM_DAY:-1} $CHRONOS_OUTPUTS", LONG + "helper a | sort\nhelper b\ndate", "dpkg -L a | sort", "a | b || true", "[ -x a ] && exec a; b",
     *map(strict, ("app stop; trap 'app start' EXIT; backup", "app stop; backup || failed=$?; app start; exit ${failed:-0}", FILTERED,
                   "app stop; sleep 5; app start", "docker stop old; move; docker start new", "export DAY=$(date +%F) N=$((1 + 2)); run",
                   "if a; then app stop; b; c; else app start; fi", "T=$(login); export T; run")),
@@ -158,6 +183,13 @@ SOUND = [
     {"webhook": URL, "body": '{"a": "b=c"}'},
     {"webhook": URL, "body": '{"a": ${param:a}, "b": "${param:a}"}', "params": {"a": {"default": "1"}}},
     {"webhook": URL, "body": "{}\n{}", "headers": {"Content-Type": "application/x-ndjson"}},
+    *map(with_parameter, ("run $CHRONOS_PARAM_CUSTOMER", "customer=$CHRONOS_PARAM_CUSTOMER; run $customer", "for customer in a b; do run $customer; done",
+                          "echo a | while read -r id customer; do run $customer; done", "run $customers '$customer'",
+                          'echo "$CHRONOS_PARAM_CUSTOMER" | ssh db1 \'read -r customer && run "$customer"\'')),
+    with_parameter("run $customer", env={"customer": "${param:customer}"}), {"command": "run $USER", "params": {"user": {"default": "a"}}},
+    "docker ps --format '{{ .Names }}'", "ssh db1 backup", *map(retried, ("ssh -tt db1 backup", "ssh db1 'timeout 9m backup'", "ssh -V")),
+    "ssh db1 'set -o pipefail; dump | gzip'", "ssh db1 'source env && run $TARGET &> log'", "ssh -tt db1 'docker exec -it app backup'",
+    "ssh -o 'ProxyCommand a | b' db1 backup",
     "docker system prune -af", "yes | docker volume prune", "docker exec app restic prune",
     f"wget -qO- {URL}", f"wget -N {URL}", f"wget {URL} && load",
 ]
@@ -179,6 +211,31 @@ class Mistakes(CtlCase):
                 self.assertEqual([(one["code"], one.get("fix")) for one in self.advice(fields)], [(code, fix)])
                 self.assertEqual(self.advice(fields, ignore_advice=[code]), [])
 
+    def test_the_parameters_of_earlier_jobs_count(self):
+        self.node.create(**document(with_parameter("true"), name="first"))
+        self.node.create(name="second", depends_on=["first"], command="true")
+        commands = {"run $customer": ["parameter_by_name"], "run $CHRONOS_PARAM_CUSTOMER": [], "run $CHRONOS_PARAM_DAY": ["unknown_parameter"]}
+        for command, codes in commands.items():
+            self.assertEqual([one["code"] for one in self.advice(command, schedule=None, depends_on=["second"])], codes)
+
+        later = {"name": "later", "depends_on": ["new"], "command": "run $CHRONOS_PARAM_CUSTOMER"}
+        path = self.file("jobs.json", json.dumps([later, document(with_parameter("true"), name="new")]))
+        for command in ["validate"], ["job", "diff"], ["job", "apply", "--dry-run"], ["job", "apply"]:
+            self.assertNotIn("unknown_parameter", "".join(self.ctl(*command, "-f", path)), command)
+
+    def test_a_container_gets_the_advice_of_a_command(self):
+        def codes(executor, **config):
+            path = self.file("job.json", json.dumps(document({"executor": executor, "config": config, "params": {"customer": {"default": "a"}}})))
+            return re.findall(r"\[(\w+)\]", "".join(self.ctl("validate", path, "--fail-on", "warning")))
+
+        for script, expected in (("pg_dump shop | gzip > a.gz", ["pipe_hides_failure"]), ("backup; date", ["line_hides_failure"]),
+                                 ("rm -r exports/$customer", ["parameter_by_name"]), ("source env && run $PGDATA", [])):
+            self.assertEqual(codes("container", exec="db", args=["sh", "-c", script]), expected)
+            self.assertEqual(codes("container", image="db", entrypoint=["/bin/sh", "-c"], args=[script]), expected)
+            self.assertEqual(codes("kubernetes", image="db", command=["sh", "-c", script]), expected)
+        self.assertEqual(codes("container", exec="db", args=["bash", "-o", "pipefail", "-c", "pg_dump shop | gzip > a.gz"]), [])
+        self.assertEqual(codes("container", exec="db", args=["pg_dump", "shop", ">", "a"]), ["argv_without_shell"])
+
     def test_a_job_can_ignore_advice_about_values(self):
         fields = {"command": "dump | gzip", "params": {"day": {"default": "$(date)"}}}
         for ignored, codes in (([], ["value_not_expanded", "pipe_hides_failure"]), (["value_not_expanded"], ["pipe_hides_failure"])):
@@ -190,7 +247,7 @@ class Mistakes(CtlCase):
                 self.assertEqual(self.advice(fields), [])
 
     def test_each_check_has_an_example_and_a_row_in_the_manual(self):
-        codes = set(re.findall(r"{CHECK\((\w+)\)", (ROOT / "core/model/mistakes/mistakes.c").read_text()))
+        codes = set(re.findall(r"{CHECK\w*\((?:\w+, )?(\w+)\)", (ROOT / "core/model/mistakes/mistakes.c").read_text()))
         self.assertEqual(codes, {code for code, _, _ in MISTAKES})
         tables = (ROOT / "docs/guides/preflight.md").read_text().split("## Advice on classic mistakes")[1]
         self.assertEqual(codes, set(re.findall(r"(?m)^\| `(\w+)`", tables)))

@@ -43,6 +43,32 @@ class PingTest(PingCase):
             self.assertEqual(node.ended(opened)["status"], "cancelled")
 
 
+class Expectations(PingCase):
+    RULES = {"output_contains": "saved", "output_lacks": "ERROR"}
+
+    def report(self, node, url, body):
+        self.assertEqual(node.post(url, body).status, 200)
+        run = self.newest(node)
+        return run["status"], run["error"]
+
+    def test_the_body_of_a_success_must_meet_them(self):
+        with Node() as node:
+            url = self.create(node, expect=self.RULES)
+            node.patch("/api/v1/jobs/nas", {"ping": {"grace": "10m"}})
+            self.assertEqual(self.report(node, url, "done"), ("failed", 'the output does not contain "saved" (expect.output_contains)'))
+            self.assertEqual(self.newest(node)["attempts"][0]["cause"], "expectation")
+            self.assertEqual(self.report(node, url, "12 files saved"), ("success", None))
+            self.assertEqual(self.report(node, url + "/0", "saved\nERROR: 1"), ("failed", 'the output contains "ERROR" (expect.output_lacks)'))
+            self.assertEqual(self.report(node, url + "/3", "done"), ("failed", None))
+            self.assertEqual(self.report(node, url + "/start", "ERROR")[0], "running")
+            self.assertRegex(self.report(node, url, "a\n" * 100_000 + "saved")[1], "a part of the output is lost")
+
+    def test_they_need_feature_level_9(self):
+        with Node("", {"CHRONOS_TEST_FEATURE_LEVEL": "8"}) as node:
+            response = node.post("/api/v1/jobs", {"name": "nas", "schedule": "@daily", "ping": {"grace": "5m"}, "expect": self.RULES})
+            self.problem(response, 422, "INVALID", contains="feature level 9", field="/expect")
+
+
 class Senders(PingCase):
     def test_the_end_of_logs_stays_without_a_last_ping(self):
         with Node() as node:

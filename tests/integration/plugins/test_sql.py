@@ -66,6 +66,30 @@ class SqlTest(TestCase):
             with self.assertRaisesRegex(AssertionError, f"/config/{name}"):
                 steps.create("sql", {**config, name: text}, {"text": ""})
 
+    def test_further_rows_give_a_warning(self):
+        steps, rows = Steps(self.node), "SELECT generate_series(1, 4) AS"
+        for url in self.database.url, self.pool.url:
+            for statement, warns in ((f"{rows} a", True), (f"{rows} a; SELECT 1 AS b", True), (f"{rows} a LIMIT 1", False),
+                                     (f"SELECT 1 AS a; {rows} b", False), (f"{rows} a; SELECT 1 AS a", False)):
+                run = steps.run("sql", {"url": url, "password": "${env:DATABASE_PASSWORD}", "statement": statement}, outputs=["a"],
+                                name=f"rows.{len(steps.given)}")
+                self.assertEqual((run["outputs"], "has 4 rows, and only the first" in run.get("warning", "")), ({"a": "1"}, warns), statement)
+        self.assertNotIn("warning", self.run_job("only-rows", f"{rows} a")[0])
+
+    def test_a_warning_of_the_server_is_that_of_the_run(self):
+        def warning_id(name, *texts):
+            raised = "".join(f"RAISE WARNING '{text}';" for text in texts)
+            self.assertIn(f"the server sent a WARNING: {texts[0]}", self.run_job(name, f"DO $$ BEGIN {raised} END $$")[0]["warning"])
+            return self.node.get(f"/api/v1/jobs/{name}/attention").json["run_warnings"][0]["warning_id"]
+
+        self.assertEqual(warning_id("said-1", "row 1", "a", "b"), warning_id("said-2", "row 20", "b", "row 3", "a"))
+        self.assertNotEqual(warning_id("said-3", "row 1", "a", "b"), warning_id("said-4", "row 1", "a", "c"))
+        for number, url in enumerate((self.database.url, self.pool.url)):
+            run, _ = self.run_job(f"skipped-{number}", "SET LOCAL ROLE pg_monitor; ANALYZE pg_authid", url=url)
+            self.assertEqual(run["status"], "success")
+            self.assertIn("pg_authid", run["warning"])
+            self.assertNotIn("warning", self.run_job(f"notice-{number}", "DROP TABLE IF EXISTS absent; COMMIT", url=url)[0])
+
     def test_outputs_are_checked_before_the_commit(self):
         self.database.ask("CREATE TABLE held (t text UNIQUE DEFERRABLE INITIALLY DEFERRED); CREATE PROCEDURE hold(t text, INOUT a text) "
                           "LANGUAGE plpgsql AS $$ BEGIN INSERT INTO held VALUES (t); COMMIT; END $$")

@@ -101,6 +101,10 @@ ROWS = [
     setting("unset_variable", {}, command='work "$PLACE/tmp"', does="work /srv/tmp"),
     setting("unset_variable", {}, command='export PLACE="${PLACE}"; work "$PLACE/tmp"', does="work /srv/tmp"),
     Row("unknown_variable", "work $CHRONOS_ATEMPT", "work 1", fill=example(form="work {}")),
+    *(setting(code, {"params": {"place": "a"}}, "--param place=a", command=command, fill=example("NAME", "PLACE", form="work {}")) for code, command in (
+        ("parameter_by_name", "work $place"), ("unknown_parameter", "work $CHRONOS_PARAM_PLAEC"), ("foreign_template", "work {{ params.place }}"))),
+    setting("ssh_outlives_attempt", {"retry_policy": {"max_attempts": 2}}, "--max-attempts 2", command="ssh db1 work",
+            fill=example("HOST", "db1", "LOCK_FILE", "lock", "COMMAND", "work")),  # commands/test_ssh.py runs it
     Row("script_directory", 'work "$(dirname "$0")"', "work /usr", fill=lambda fix: {"command": 'work "$PWD"', "cwd": "/usr"}),
     Row("env_not_expanded", 'work "$TO"', "work /home/ann/dumps", {"env": {"TO": "~/dumps"}}),
     Row("env_not_expanded", 'work "$TO/tmp"', "work /srv/shop/tmp", {"env": {"TO": "${SHOP}"}}),
@@ -192,7 +196,7 @@ class Corrections(CtlCase):
         self.assert_works(row, stored.get("config"))
 
     def test_each_check_has_a_row(self):
-        self.assertEqual(set(re.findall(r"{CHECK\((\w+)\)", (ROOT / "core/model/mistakes/mistakes.c").read_text())), {row.code for row in ROWS})
+        self.assertEqual(set(re.findall(r"{CHECK\w*\((?:\w+, )?(\w+)\)", (ROOT / "core/model/mistakes/mistakes.c").read_text())), {row.code for row in ROWS})
 
     def test_in_yaml(self):
         for row in ROWS:

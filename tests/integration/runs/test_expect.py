@@ -84,7 +84,7 @@ class Expect(CtlCase):
             with self.subTest(expect):
                 self.problem(self.send("wrong", expect=expect, timeout="2h"), 422, "INVALID", contains=text, field="/expect" + field)
         answer = self.send("wrong", expect={"min_duration": "1s"}, schedule="@daily", ping={"grace": "5m"}, command=None, retry_policy=None)
-        self.problem(answer, 422, "INVALID", contains="runs elsewhere", field="/expect")
+        self.problem(answer, 422, "INVALID", contains="runs elsewhere", field="/expect/min_duration")
 
     def test_a_success_that_breaks_a_rule_fails(self):
         for place, fields in PLACES.items():
