@@ -65,14 +65,19 @@ static void drop_replaced_executor(const struct plugin_registry *registry, const
 /* A job has either an executor or `ping`, and the newer one wins. */
 static void drop_other_kind(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
 {
-    static const char *const of_executors[] = {"executor",   "config",  "placement",     "rollout",
-                                               "autonomous", "locks",   "retry_policy",  "skip_exit_codes",
-                                               "expect",     "guarded", "observe_guards"};
+    static const char *const of_executors[] = {"executor",   "config",        "placement",    "rollout",
+                                               "autonomous", "locks",         "retry_policy", "skip_exit_codes",
+                                               "guarded",    "observe_guards"};
     const cJSON *member;
     bool names_executor = json_get_given(patch, "executor") != NULL;
     if (json_get_given(patch, "ping") != NULL)
         for (size_t i = 0; i < sizeof of_executors / sizeof *of_executors; i++)
             cJSON_DeleteItemFromObjectCaseSensitive(base, of_executors[i]);
+
+    /* Rules for the output of a command say nothing about the body of a ping. */
+    if (json_get_given(patch, "ping") != NULL && json_get(base, "ping") == NULL)
+        cJSON_DeleteItemFromObjectCaseSensitive(base, "expect");
+
     cJSON_ArrayForEach(member, patch)
         names_executor |= !cJSON_IsNull(member) && plugin_find_shorthand(registry, member->string) != NULL;
     if (names_executor)
