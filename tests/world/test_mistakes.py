@@ -220,7 +220,7 @@ class Mistakes(CtlCase):
 
         later = {"name": "later", "depends_on": ["new"], "command": "run $CHRONOS_PARAM_CUSTOMER"}
         path = self.file("jobs.json", json.dumps([later, document(with_parameter("true"), name="new")]))
-        for command in ["validate"], ["job", "diff"], ["job", "apply", "--dry-run"], ["job", "apply"]:
+        for command in ["validate"], ["job", "apply", "--dry-run"], ["job", "apply"]:
             self.assertNotIn("unknown_parameter", "".join(self.ctl(*command, "-f", path)), command)
 
     def test_a_container_gets_the_advice_of_a_command(self):

@@ -129,7 +129,8 @@ void verdict_hint_at_guarded(struct attempt *attempt)
     const bool has_never_succeeded = attempt->facts.last_success_ms == 0 && id_is_zero(&attempt->call_id);
     if (has_fields && has_never_succeeded)
         append_error(attempt, "it printed nothing and has never succeeded; if 1 only means that there was nothing to "
-                              "do, as for pkill or a last test, set --guarded, which also hides a silent failure");
+                              "do, as for pkill or a last test, set --guarded, which also hides a silent failure "
+                              "(for flock -n or a test before the work, use --observe-guards)");
 }
 
 /* `message`: that of the executor. Returns "" if there is nothing to add. */
