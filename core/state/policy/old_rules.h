@@ -199,6 +199,9 @@ enum rule {
     RULE_JOBS_STAY = 8,            /* each command can leave its home, also one that runs outside the sandbox */
     RULE_OVERLAP_NOTICES = 8,      /* no row says which jobs have skipped a due time for overlap */
 
+    RULE_CRONTAB_PROBLEMS = 9, /* an edit of an imported crontab is no problem */
+    RULE_PUNCTUAL_RUNS = 9,    /* a run that has waited for a boot starts, however short its catchup_window is */
+
     RULE_WARNINGS_BY_KIND = 9, /* a job's warnings share one alert, so an open warning hides one of another kind */
     RULE_ERROR_WORDS = 9,      /* no success has a warning for an error word */
     /* The usual duration counts runs that had nothing to do, and no run blocks its job because later runs decline. */
