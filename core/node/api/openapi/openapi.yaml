@@ -3502,7 +3502,7 @@ rules:
       then:
         propertyNames: {not: {enum: [executor, config, placement, locks, retry_policy, each]}}
         properties:
-          expect: {maxProperties: 0}
+          expect: {propertyNames: {not: {const: min_duration}}}
           params: {maxProperties: 0}
           outputs: &empty {type: [object, array], maxItems: 0, maxProperties: 0}
           skip_exit_codes: *empty

@@ -225,13 +225,11 @@ function Expectations({job, set, errorOf}) {
   };
   const texts = (name, label, help) =>
     h(Texts, {label, hint: "one text per line", help, value: [].concat(expect[name] || []), error: errorOf(`expect/${name}`), onChange: setRule(name)});
-  return h(Folded, {title: job.ping ? "Deadline" : "Deadline and expectations", isNeeded: Boolean(job.expect || job.deadline || errorOf("expect", "deadline"))},
+  return h(Folded, {title: "Deadline and expectations", isNeeded: Boolean(job.expect || job.deadline || errorOf("expect", "deadline"))},
     h(Field, {label: "Deadline", help: "A time of day such as 06:00, or a duration after the due time such as 2h. It covers the jobs that run after this one, too.", value: job.deadline || "", error: errorOf("deadline"), onChange: (event) => set("deadline", event.target.value || undefined)}),
-    !job.ping && h(Fragment, null,
-      h(Field, {label: "Minimum duration", help: "Such as 10m.", value: expect.min_duration || "", error: errorOf("expect/min_duration"), onChange: (event) => setRule("min_duration")(event.target.value)}),
-      texts("output_contains", "Output must contain", "Plain text. A run fails unless it prints each of them."),
-      texts("output_lacks", "Output must not contain", "A run fails if it prints one of them, also with exit code 0."),
-    ),
+    !job.ping && h(Field, {label: "Minimum duration", help: "Such as 10m.", value: expect.min_duration || "", error: errorOf("expect/min_duration"), onChange: (event) => setRule("min_duration")(event.target.value)}),
+    texts("output_contains", "Output must contain", "Plain text. A run fails unless it prints each of them."),
+    texts("output_lacks", "Output must not contain", "A run fails if it prints one of them, also with exit code 0."),
   );
 }
 
