@@ -53,7 +53,7 @@ static enum status save_repetition(struct apply *a, const struct open_run *run, 
     return save_notice(a, run->serial, NOTICE_REPEATED, &notice);
 }
 
-static const char *words_of(enum reason reason)
+static const char *words_of(const struct apply *a, enum reason reason)
 {
     switch (reason) {
     case REASON_SHUTDOWN:
@@ -61,7 +61,7 @@ static const char *words_of(enum reason reason)
     case REASON_NODE_RESTART:
         return "restarted";
     case REASON_EXECUTOR_FAILED:
-        return "lost the process that watched the run";
+        return has_rule(a, RULE_LOST_CONTACT) ? "lost contact with the run" : "lost the process that watched the run";
     default:
         return "or its executor was lost";
     }
@@ -86,7 +86,7 @@ enum status notice_repetition(struct apply *a, const struct open_run *run, enum 
         return STATUS_OK;
 
     char text[ERROR_TEXT_SIZE];
-    (void)snprintf(text, sizeof text, "node %s %s, " DONE_TWICE "%s", run->node, words_of(reason),
+    (void)snprintf(text, sizeof text, "node %s %s, " DONE_TWICE "%s", run->node, words_of(a, reason),
                    reason == REASON_SHUTDOWN ? "; use chronosctl node drain --wait before a stop" : "");
     if (has_rule(a, RULE_NOTICES))
         TRY(save_repetition(a, run, text));
