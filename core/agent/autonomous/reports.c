@@ -196,7 +196,10 @@ static void withhold_output(const struct copies *copies, const struct copy *copy
     report->output_head = report->output_tail = (struct bytes){NULL, 0};
     memset(report->output_digest, 0, sizeof report->output_digest);
     report->warning.lines_hash = report->warning.output_hash = 0;
-    report->warning.error_lines = (struct error_lines){0, 0};
+
+    /* The cluster learns that there were error words, but gets no hash with which it could guess the lines. */
+    struct error_lines *lines = &report->warning.error_lines;
+    *lines = (struct error_lines){lines->beyond_kind != 0, lines->beyond_id != 0};
 }
 
 static void tell_attempt(const struct copies *copies, const struct copy *copy, struct due_result *result, bool has_more)

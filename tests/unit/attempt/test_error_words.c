@@ -36,7 +36,7 @@ static const char *const errors[] = {
     "mysqldump: Got error: 1045: Access denied", "[ERROR] x", "level=error msg=x", "Saving...failed", "It failed.",
     "10 failed", "12:00:00 ERROR x", "md-0 failed", "v1.0 failed", "failed: 1", "failed=10", "failed: 0.5",
     "error: 0 bytes written", "error: 0x8007", "error: none of the hosts responds", "0 failed, 1 error",
-    "shard 0 could not start", "Erreur\xC2\xA0: x", "\xE2\x80\x98" "error\xE2\x80\x99", "{\"error\": \"locked\"}"};
+    "shard 0 could not start", "Erreur\xC2\xA0: x", "‘error’", "{\"error\": \"locked\"}"};
 
 static const char *const harmless[] = {
     "", "0 errors", "no errors", "No error", "failed: 0", "12 passed, 0 failed", "(0 failed)", "ok=3 failed=0 skipped=1",
