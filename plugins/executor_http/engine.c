@@ -1,10 +1,12 @@
 #include "engine.h"
 
 #include <poll.h>
+#include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <chronos/plugin_error.h>
 
@@ -16,6 +18,7 @@
 #include "lookups.h"
 #include "outcome.h"
 #include "queue.h"
+#include "stale_connection.h"
 
 enum {
     POLL_MS = 60000,
@@ -639,6 +642,12 @@ int32_t engine_new(const struct chronos_host *host, const struct engine_options 
                                              .streams = &e->streams,
                                              .networks = options->networks,
                                              .defer = host->ops->get_extension(host, CHRONOS_DEFER)};
+    e->settings.watch_fd = stale_connection_open_watch();
+    if (e->settings.watch_fd < 0) {
+        const int reason = errno;
+        free(e);
+        return plugin_error(err, CHRONOS_IO, reason, "watch the HTTP executor's connections");
+    }
     e->settings.ignored_proxy = find_ignored_proxy(e->settings.proxy);
     e->breaker = (struct breaker){.failures_max = options->breaker_failures, .pause_ms = options->breaker_pause_ms};
     queue_init(&e->queue, (size_t)options->max_connections, (size_t)options->max_connections_per_host, &e->breaker);
@@ -662,6 +671,7 @@ fail_lock:
     (void)pthread_mutex_destroy(&e->lock);
 fail_multi:
     (void)curl_multi_cleanup(e->multi);
+    (void)close(e->settings.watch_fd);
     free(e);
     return err->code;
 }
@@ -680,6 +690,7 @@ void engine_free(struct engine *e)
     lookups_deinit(&e->lookups);
     handles_deinit(&e->handles);
     (void)curl_multi_cleanup(e->multi);
+    (void)close(e->settings.watch_fd);
     breaker_deinit(&e->breaker);
     networks_deinit(&e->settings.networks);
     free(e);

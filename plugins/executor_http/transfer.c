@@ -221,7 +221,12 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl
     if (networks_deny(&t->settings->networks, &address->addr, t->denied)) {
         return CURL_SOCKET_BAD;
     }
-    return curl_open_socket(NULL, purpose, address);
+
+    const curl_socket_t fd = curl_open_socket(NULL, purpose, address);
+    if (fd != CURL_SOCKET_BAD) {
+        stale_connection_watch(t->settings->watch_fd, fd);
+    }
+    return fd;
 }
 
 #if LIBCURL_VERSION_NUM >= 0x075000
@@ -234,24 +239,16 @@ static int on_send(void *arg, char *remote_ip, char *local_ip, int remote_port, 
 
     (void)remote_ip;
     (void)local_ip;
-    (void)remote_port;
-    (void)local_port;
+    /* Nothing is sent on a stale connection, so the hop is repeated. The other idle connections may be stale, too. */
+    if (!t->sent && stale_connection_shut_down(t->settings->watch_fd, t->easy, local_port, remote_port)) {
+        t->stream.is_unprocessed = true;
+        t->needs_new_connection = true;
+        return CURL_PREREQFUNC_ABORT;
+    }
+
     t->repeat_refused = t->sent;
     t->sent = true;
     return t->repeat_refused ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
-}
-
-/* Nothing is sent on a stale connection, so the hop is repeated. The other idle connections may be stale, too. */
-static int on_send_unless_stale(void *arg, char *remote_ip, char *local_ip, int remote_port, int local_port)
-{
-    struct transfer *t = arg;
-
-    if (t->sent || !stale_connection_shut_down(t->easy, local_port)) {
-        return on_send(arg, remote_ip, local_ip, remote_port, local_port);
-    }
-    t->stream.is_unprocessed = true;
-    t->needs_new_connection = true;
-    return CURL_PREREQFUNC_ABORT;
 }
 #endif
 
@@ -336,7 +333,7 @@ static bool set_reuse(struct transfer *t)
     version = version != 0 ? version : curl_version_info(CURLVERSION_NOW)->version_num;
     SET(CURLOPT_MAXAGE_CONN, version >= 0x080f00 ? 1L : 0L);
     SET(CURLOPT_FRESH_CONNECT, (long)t->needs_new_connection);
-    SET(CURLOPT_PREREQFUNCTION, version >= 0x080f00 ? on_send_unless_stale : on_send);
+    SET(CURLOPT_PREREQFUNCTION, on_send);
     SET(CURLOPT_PREREQDATA, t);
 #else
     SET(CURLOPT_FRESH_CONNECT, 1L); /* this version of libcurl has no other way to prevent a second sending */

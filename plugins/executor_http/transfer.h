@@ -30,6 +30,7 @@ struct transfer_settings {
     const char *no_proxy;      /* "": no exceptions */
     const char *ignored_proxy; /* the name of a proxy variable that is set while `proxy` is not; or NULL */
     struct line *streams;      /* see stream.h */
+    int watch_fd;              /* see stale_connection.h */
     struct networks networks;
     const struct chronos_defer *defer; /* NULL: the host does not have it */
 };

@@ -1,4 +1,5 @@
 # ctest: tier=ci once sanitized
+# ctest: tier=long part=faults full -- -k nginx
 """A webhook is repeated within its attempt only if the server proves that it has not processed it."""
 import collections
 import contextlib
@@ -31,7 +32,7 @@ http {{
     access_log requests short;
     keepalive_requests {limit};
     server {{
-        listen 127.0.0.1:{port} ssl http2;
+        listen 127.0.0.1:{port} ssl {http2};
         ssl_certificate cert.pem;
         ssl_certificate_key key.pem;
         return 200 ok;
@@ -168,13 +169,17 @@ class Http2Test(TestCase):
     def test_nginx_gets_each_request_once_with_a_limit(self):
         self.send_to_nginx(limit=100, reloads=False)
 
-    def send_to_nginx(self, limit, reloads):
+    def test_nginx_without_http_2_gets_each_request_once_through_reloads(self):
+        """Each burst finds connections that nginx has just closed. HTTP/1.1 has no proof for a request that crosses the close."""
+        self.send_to_nginx(limit=100000, reloads=False, http2=False)
+
+    def send_to_nginx(self, limit, reloads, http2=True):
         if not NGINX:
             self.skipTest("needs nginx")
         port, log, errors = free_port("127.0.0.1"), self.work / "requests", self.work / "errors"
         log.write_text("")
         errors.write_text("")
-        (self.work / "nginx.conf").write_text(NGINX_CONFIG.format(port=port, limit=limit))
+        (self.work / "nginx.conf").write_text(NGINX_CONFIG.format(port=port, limit=limit, http2="http2" * http2))
         nginx = self.enterContext(subprocess.Popen([NGINX, "-p", self.work, "-c", "nginx.conf", "-e", errors, "-g", "error_log errors notice;"]))
         self.addCleanup(nginx.terminate)
         wait_for((self.work / "pid").exists, "nginx to listen")
@@ -196,12 +201,15 @@ class Http2Test(TestCase):
                 wait_for(lambda count=burst: errors.read_text().count("gracefully shutting down") > count, "the reload")
             runs = wait_for(ended_runs, "the burst to end")
             self.assertEqual([run["error"] for run in runs if run["status"] != "success"], [])
+            if not http2:
+                nginx.send_signal(signal.SIGHUP)
+                wait_for(lambda count=burst: errors.read_text().count("exited with code") > count, "the old worker to end")
 
         nginx.terminate()
         nginx.wait(DEADLINE_S)
         keys, methods, protocols = zip(*(line.split() for line in log.read_text().splitlines()), strict=True)
         self.assertEqual(collections.Counter(collections.Counter(keys).values()), {1: size * bursts})
-        self.assertEqual({*methods, *protocols}, {"POST", "HTTP/2.0"})
+        self.assertEqual({*methods, *protocols}, {"POST", "HTTP/2.0" if http2 else "HTTP/1.1"})
 
 
 if __name__ == "__main__":
