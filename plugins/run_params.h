@@ -84,6 +84,8 @@ static inline void text_free_secret(char *text)
 
 /* The cause of a run that its timeout has cancelled, if the message says where the run hung. */
 #define CAUSE_HUNG "hung"
+/* The cause of a cancelled run whose work may continue elsewhere, as the message says. It gets no further attempt. */
+#define CAUSE_STILL_RUNNING "still_running"
 /* The cause of a command that has not started because its directory or its program does not exist. */
 #define CAUSE_MISSING_PATH "missing_path"
 

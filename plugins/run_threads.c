@@ -138,6 +138,7 @@ static void *thread_main(void *arg)
                                     .exit_code = end.exit_code,
                                     .retry = end.retry,
                                     .message = end.message[0] != '\0' ? end.message : NULL,
+                                    .cause = end.cause,
                                     .flags = end.is_output_lost ? CHRONOS_RESULT_OUTPUT_LOST : 0};
     run_outputs_give(&run->outputs, &result);
     (void)run->host->ops->complete(run->host, run->token, &result); /* NOTFOUND: the host has given up the run */

@@ -16,6 +16,7 @@ struct run_end {
     int32_t exit_code;
     int32_t retry;                  /* enum chronos_retry */
     char message[RUN_MESSAGE_SIZE]; /* "": none */
+    const char *cause;              /* a constant; NULL: none */
     bool is_output_lost;
 };
 

@@ -7,9 +7,11 @@
 
 #include "../run_params.h"
 #include "authorities.h"
+#include "cancel_request.h"
 #include "hosts.h"
 
 enum { NS_PER_MS = 1000000, MS_PER_S = 1000, FLUSH_AT = 32 * 1024 };
+enum { CANCEL_INTERVAL_MS = 500, CANCEL_REQUESTS_MAX = 20 };
 
 bool session_end(struct session *s, int32_t outcome, const char *why)
 {
@@ -51,17 +53,32 @@ static void flush_rows(struct session *s)
 
 /* ---- Waiting ---- */
 
-/* Asks the server once; it then answers with an error, or with the result if it was faster. */
-static void ask_server(struct session *s)
+/* Sends the next request to cancel if it is due, and returns the time of the one after it, or 0 for never. The server
+ * then answers the statement with an error, or with the result if it was faster.
+ *
+ * One request is not enough, because a load balancer can give it to a pool that does not know the statement. */
+static int64_t ask_server(struct session *s)
 {
-    char reason[256];
-    PGcancel *cancel = PQgetCancel(s->connection);
+    const int64_t now_ns = run_now_ns(s->thread);
 
-    s->has_asked = true;
-    if (cancel == NULL || !PQcancel(cancel, reason, sizeof(reason))) {
-        run_say(s->thread, "the server did not accept the cancellation\n");
+    if (s->cancel_requests < CANCEL_REQUESTS_MAX && now_ns >= s->next_request_ns) {
+        cancel_request_send(s->connection);
+        s->cancel_requests++;
+        s->next_request_ns = now_ns + (int64_t)CANCEL_INTERVAL_MS * NS_PER_MS;
     }
-    PQfreeCancel(cancel);
+    return s->cancel_requests < CANCEL_REQUESTS_MAX ? s->next_request_ns : 0;
+}
+
+/* Ends a run whose cancellation has no answer. Another attempt could run beside the statement, so there is none. */
+static bool end_unconfirmed(struct session *s)
+{
+    if (s->end->outcome == 0) {
+        s->end->retry = CHRONOS_RETRY_NO;
+        s->end->cause = CAUSE_STILL_RUNNING;
+    }
+    return session_end(s, CHRONOS_OUTCOME_CANCELLED,
+                       "the server did not confirm the cancellation, so the statement may still be running and the run "
+                       "is not retried; look for it in pg_stat_activity");
 }
 
 /* Waits for the socket or `until_ns` (0: without end). False: the session has ended. */
@@ -73,12 +90,11 @@ static bool wait_for(struct session *s, short events, int64_t until_ns)
         run_say(s->thread, "the statement was not sent: the server or its pool had not answered yet\n");
         return session_end(s, CHRONOS_OUTCOME_CANCELLED, "cancelled before the statement was sent");
     }
-    if (wish != RUN_GO_ON &&
-        !s->has_asked) { /* also if the grace period is 0: without it the statement keeps running */
-        ask_server(s);
+    if (wish != RUN_GO_ON) { /* also if the grace period is 0: without it the statement keeps running */
+        until_ns = ask_server(s);
     }
     if (wish == RUN_FORCE) {
-        return session_end(s, CHRONOS_OUTCOME_CANCELLED, "cancelled; the server did not confirm it in time");
+        return end_unconfirmed(s);
     }
     run_wait(s->thread, PQsocket(s->connection), events, until_ns);
     return true;
@@ -96,13 +112,17 @@ static const char *setting(const PQconninfoOption *url, const char *keyword)
 }
 
 /* Later settings win, so the URL can change those before it. passfile: never the daemon's own
- * passwords. No file can have this name; for /dev/null libpq would print a warning. */
+ * passwords. No file can have this name; for /dev/null libpq would print a warning.
+ *
+ * Linux ends a connection that has received nothing for tcp_user_timeout, however few probes it has sent. So this limit
+ * covers the idle time, an outage of a minute, and the next probe or retransmission. */
 static PGconn *begin_connection(const struct sql_job *job, const PQconninfoOption *url)
 {
     char application[64];
     const char *authorities = authorities_choose(setting(url, "sslmode"), setting(url, "sslrootcert"));
     const char *const names[] = {"tcp_user_timeout",
                                  "keepalives_idle",
+                                 "keepalives_interval",
                                  "fallback_application_name",
                                  "dbname",
                                  "passfile",
@@ -111,15 +131,11 @@ static PGconn *begin_connection(const struct sql_job *job, const PQconninfoOptio
                                  "sslrootcert",
                                  "sslmode",
                                  NULL};
-    const char *const values[] = {"30000",
-                                  "60",
-                                  application,
-                                  job->url,
-                                  "/dev/null/none",
-                                  "UTF8",
-                                  job->password,
-                                  authorities,
-                                  authorities != NULL ? "verify-full" : NULL,
+    const char *const values[] = {"120000",    "30",
+                                  "10",        application,
+                                  job->url,    "/dev/null/none",
+                                  "UTF8",      job->password,
+                                  authorities, authorities != NULL ? "verify-full" : NULL,
                                   NULL};
 
     (void)snprintf(application, sizeof(application), "chronos %s", job->name != NULL ? job->name : "");
@@ -230,6 +246,9 @@ bool session_lost(struct session *s)
     if (!s->is_sent) {
         return session_end(s, CHRONOS_OUTCOME_FAILED, "the server ended the new session");
     }
+    if (s->cancel_requests > 0) {
+        return end_unconfirmed(s);
+    }
     return session_end(s, CHRONOS_OUTCOME_LOST,
                        "the connection ended before the server's answer; the statement may have taken effect");
 }
@@ -237,7 +256,7 @@ bool session_lost(struct session *s)
 /* The code query_canceled has several causes besides statement_timeout. */
 static int32_t ended_early(const struct session *s, const char *message)
 {
-    if (s->has_asked) {
+    if (s->cancel_requests > 0) {
         return CHRONOS_OUTCOME_CANCELLED;
     }
     bool is_by_others = message != NULL && strstr(message, "user request") != NULL; /* pg_cancel_backend */

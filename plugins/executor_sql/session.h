@@ -20,8 +20,9 @@ struct session {
     int hidden;               /* the next results are those of so many statements that the job has not written */
     int hidden_rows;          /* of the newest of these */
     int syncs;                /* that the server has answered in a pipeline */
+    int cancel_requests;      /* that were sent */
+    int64_t next_request_ns;  /* when the next one is due */
     bool is_sent;             /* the server may have the statement */
-    bool has_asked;           /* the server was asked to cancel it */
     bool has_refused_copy;    /* see ended_early */
     bool is_pooled;           /* a pool may give each transaction another session of the server */
     bool is_first_try;        /* the statement follows our BEGIN, and has had no result yet */

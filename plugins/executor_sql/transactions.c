@@ -62,6 +62,21 @@ static bool set_values_unless_pooled(struct session *s)
     return is_good;
 }
 
+/* Lets the server end the statement when this connection has closed, as after a crash of the node. Otherwise the next
+ * attempt would run beside it. A pool would pass the setting on to other clients, and some systems refuse it. */
+static bool end_statement_with_connection(struct session *s)
+{
+    enum { FIRST_VERSION_WITH_CHECK = 140000 };
+    static const char query[] =
+        "SELECT set_config('client_connection_check_interval', '250ms', false) "
+        "WHERE current_setting('client_connection_check_interval', true) = '0' AND version() LIKE '%linux%'";
+
+    if (s->is_pooled || PQserverVersion(s->connection) < FIRST_VERSION_WITH_CHECK) {
+        return true;
+    }
+    return run_hidden(s, query, 0, NULL);
+}
+
 static struct statement read_statement(const struct session *s)
 {
     const char *conforms = PQparameterStatus(s->connection, "standard_conforming_strings");
@@ -265,6 +280,9 @@ static bool run_for_outputs(struct session *s)
 static bool run_job(struct session *s)
 {
     if (!session_connect(s) || !set_values_unless_pooled(s)) {
+        return false;
+    }
+    if (!end_statement_with_connection(s)) {
         return false;
     }
     s->statement = read_statement(s);

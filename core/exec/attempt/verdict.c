@@ -11,6 +11,7 @@
 #include "exec/attempt/run_variables.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/logging.h"
+#include "state/notices/notices.h"
 #include "state/policy/exit_code.h"
 #include "exec/attempt/script_hints.h"
 
@@ -175,6 +176,12 @@ static void allow_retry_of_missing_path(struct attempt *attempt)
         attempt->report.retry = CHRONOS_RETRY_BY_OUTCOME;
 }
 
+/* A bundled executor marks a cancelled run whose work may continue with this cause (plugins/run_params.h). */
+static bool may_still_run(const struct attempt *attempt)
+{
+    return attempt->report.retry == CHRONOS_RETRY_NO && strcmp(attempt->cause, "still_running") == 0;
+}
+
 /* The timeout had passed when this node attached, but the work had failed by itself, or is missing. */
 static bool has_ended_unwatched(const struct attempt *attempt)
 {
@@ -198,8 +205,9 @@ static void judge(struct attempt *attempt)
         char text[DURATION_TEXT_SIZE], error[ERROR_TEXT_SIZE + DURATION_TEXT_SIZE + 48];
         duration_format(attempt->timeout_ms, text);
         const size_t progress = run_progress_size(attempt->message);
-        const char *detail = timeout_detail(attempt, attempt->message + progress);
-        const char *hang = take_hang(attempt, attempt->message + progress);
+        const char *message = attempt->message + progress;
+        const char *detail = may_still_run(attempt) ? message : timeout_detail(attempt, message);
+        const char *hang = take_hang(attempt, message);
         if (snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)%s%s%s%s", (int)progress,
                      attempt->message, text, detail[0] != '\0' ? "; " : "", detail, hang[0] != '\0' ? "; " : "",
                      hang) < 0)
@@ -207,6 +215,9 @@ static void judge(struct attempt *attempt)
         report->outcome = RUN_TIMEOUT;
         report->reason = REASON_TIMEOUT;
         verdict_set_error(attempt, error);
+    } else if (reason_is_interruption(attempt->cancel) && may_still_run(attempt)) {
+        report->outcome = RUN_LOST; /* An interrupted attempt would be repeated, but a final loss is not. */
+        report->reason = attempt->cancel;
     } else if (attempt->cancel != REASON_NONE) {
         report->outcome = RUN_CANCELLED;
         report->reason = attempt->cancel;
