@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 enum {
-    WORKERS_PER_SERVER = 8,             /* mail servers refuse clients that open many connections */
+    WORKERS_PER_SERVER = 3,             /* Microsoft 365 refuses more connections for a mailbox */
     WORKERS_SHARED = 32,                /* from this number on, only a server without a thread gets one */
     WORKERS_MAX = WORKERS_SHARED + 100, /* a cluster has at most 100 notifiers */
 };
