@@ -116,8 +116,9 @@ static const struct index_ops credentials_ops = {credentials_open, credentials_c
 /* --- the list --- */
 
 /* An index may read those before it. */
-static const struct index_ops *const list[] = {&jobs_ops,     &job_order_ops,   &job_catalog_ops, &team_census_ops,
-                                               &timeline_ops, &credentials_ops, &copy_table_ops,  &host_table_ops};
+static const struct index_ops *const list[] = {&jobs_ops,        &job_order_ops,  &job_catalog_ops,
+                                               &team_census_ops, &timeline_ops,   &credentials_ops,
+                                               &copy_table_ops,  &host_table_ops, &recipient_cache_ops};
 enum { INDEX_COUNT = sizeof list / sizeof list[0] };
 
 bool indexes_open(struct indexes *indexes)

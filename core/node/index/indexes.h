@@ -11,6 +11,7 @@
 #include "node/index/host_table.h"
 #include "node/index/job_metrics.h"
 #include "node/index/last_runs.h"
+#include "node/index/recipient_cache.h"
 #include "node/index/session_table.h"
 #include "node/index/token_table.h"
 #include "lib/plugin/registry.h"
@@ -34,6 +35,7 @@ struct indexes {
     struct all_tags tags;
     struct job_order *job_order;
     struct job_catalog *job_catalog;
+    struct recipient_cache recipients;
     struct teams teams; /* team_census.c keeps them */
     struct team_census *team_census;
     struct host_table hosts;
@@ -62,6 +64,6 @@ struct index_ops {
     void (*free)(struct indexes *indexes);
 };
 extern const struct index_ops job_order_ops, job_catalog_ops, team_census_ops, timeline_ops, copy_table_ops,
-    host_table_ops;
+    host_table_ops, recipient_cache_ops;
 
 #endif

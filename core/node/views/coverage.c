@@ -5,9 +5,7 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
-#include "model/resource_scope.h"
 #include "state/health/rows.h"
-#include "state/jobs/selection.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -30,67 +28,17 @@ static int64_t asked_events(const struct job_rules *job)
     return events;
 }
 
-/* --- the stored notifiers --- */
-
-struct sender {
-    char name[JOB_NAME_TEXT_SIZE];
-    int64_t events;
-    cJSON *tags;
-};
-
-struct senders {
-    uint32_t count;
-    struct sender items[NOTIFIERS_MAX];
-};
-
-static void senders_deinit(struct senders *senders)
-{
-    for (uint32_t i = 0; i < senders->count; i++)
-        cJSON_Delete(senders->items[i].tags);
-}
-
-static enum status read_sender(struct state_view *view, const struct id *id, struct sender *ret, struct error *err)
-{
-    struct job_row row;
-    TRY(state_get_job(view, id, &row, err));
-    ret->tags = document_member_parse(row.document, "tags");
-
-    struct job_spec spec;
-    TRY(state_get_spec(view, row.serial, &spec, err));
-    (void)snprintf(ret->name, sizeof ret->name, "%.*s", (int)sizeof ret->name - 1, spec.name + strlen(NOTIFIER_PREFIX));
-    ret->events = spec.rules.tells;
-    return STATUS_OK;
-}
-
-static enum status read_senders(struct state_view *view, struct senders *senders, struct error *err)
-{
-    struct rows rows = rows_of(view, KEY(&names_table, NOTIFIER_PREFIX), err);
-    enum status status = STATUS_OK;
-    for (struct id id; status == STATUS_OK && senders->count < NOTIFIERS_MAX && rows_next(&rows, &id);)
-        status = read_sender(view, &id, &senders->items[senders->count++], err);
-    return rows_end(&rows, status);
-}
-
-static int64_t sent_events(const struct senders *senders, const struct job_rules *job, const cJSON *tags)
-{
-    int64_t events = 0;
-    for (const struct sender *sender = senders->items; sender < senders->items + senders->count; sender++)
-        if (tags_include(tags, sender->tags) || texts_have(job->notify, sender->name))
-            events |= sender->events;
-    return events;
-}
-
 /* --- a job is saved --- */
 
-static void warn_of_needless_names(const struct senders *senders, const struct job_rules *job,
+static void warn_of_needless_names(const struct recipients *recipients, const struct job_rules *job,
                                    struct warnings *warnings)
 {
-    for (const struct sender *sender = senders->items; sender < senders->items + senders->count; sender++)
-        if (cJSON_GetArraySize(sender->tags) == 0 && texts_have(job->notify, sender->name))
+    for (uint32_t i = 0; i < recipients->count; i++)
+        if (recipients->items[i].tag_count == 0 && texts_have(job->notify, recipients->items[i].name))
             warnings_put(warnings, &(struct warning){.code = "no_effect", .field = "/notify", .is_advice = true},
                          "the notifier %s has no tags, so it reports all jobs anyway; with a tag that no job has, it "
                          "reports only the jobs that name it",
-                         sender->name);
+                         recipients->items[i].name);
 }
 
 enum status coverage_warn_of_job(const struct state *state, const struct job_rules *job, struct bytes document,
@@ -101,18 +49,18 @@ enum status coverage_warn_of_job(const struct state *state, const struct job_rul
         return STATUS_OK;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
-    __attribute__((cleanup(senders_deinit))) struct senders senders = {.count = 0};
+    struct recipients recipients;
     TRY(state_view_begin(state, &view, err));
-    TRY(read_senders(&view, &senders, err));
-    if (senders.count == 0)
+    TRY(recipients_load(&view, RECIPIENTS_AS_CONFIGURED, &recipients, err));
+    if (recipients.count == 0)
         return STATUS_OK;
 
-    warn_of_needless_names(&senders, job, warnings);
+    warn_of_needless_names(&recipients, job, warnings);
 
-    auto_json cJSON *tags = document_member_parse(document, "tags");
-    const int64_t sent = sent_events(&senders, job, tags);
+    const struct recipient_set choosing = recipients_choosing(&recipients, job, document);
     for (int i = 0; i < COVERAGE_FIELDS; i++) {
-        if ((fields[i].troubles & asked) == 0 || (fields[i].troubles & sent) != 0)
+        const struct recipient_set sending = recipients_sending(&recipients, fields[i].troubles);
+        if ((fields[i].troubles & asked) == 0 || recipient_sets_meet(choosing, sending))
             continue;
 
         /* As advice, it stops no deployment that has passed --fail-on warning so far. */
@@ -125,84 +73,105 @@ enum status coverage_warn_of_job(const struct state *state, const struct job_rul
 
 /* --- a notifier is changed --- */
 
+void coverage_loss_add(struct coverage_loss *loss, const char *job)
+{
+    if (loss->jobs < COVERAGE_NAMED_MAX)
+        (void)snprintf(loss->first[loss->jobs], sizeof *loss->first, "%s", job);
+    loss->jobs++;
+}
+
+bool coverage_keeps_jobs(const struct recipient *before, const struct recipient *after)
+{
+    uint32_t known = 0;
+    for (uint32_t i = 0; i < after->tag_count; i++)
+        for (uint32_t j = 0; j < before->tag_count; j++)
+            known += after->tags[i] == before->tags[j];
+    return known == after->tag_count;
+}
+
 struct comparison {
-    struct senders before, after;
+    struct recipients before, after;
     struct coverage_losses losses;
 };
 
-static void comparison_deinit(struct comparison *comparison)
+/* `before` and `after` are the notifiers that choose a job. */
+static bool loses_events(const struct comparison *c, struct recipient_set before, struct recipient_set after,
+                         int64_t events)
 {
-    senders_deinit(&comparison->before);
-    senders_deinit(&comparison->after);
+    return !recipient_sets_meet(after, recipients_sending(&c->after, events)) &&
+           recipient_sets_meet(before, recipients_sending(&c->before, events));
 }
 
-static void change_sender(struct senders *senders, const struct notifier_change *change)
-{
-    for (struct sender *sender = senders->items; sender < senders->items + senders->count; sender++) {
-        if (strcmp(sender->name, change->name) != 0)
-            continue;
-
-        sender->events = change->events;
-        if (change->events == 0)
-            return;
-        cJSON_Delete(sender->tags);
-        sender->tags = document_member_parse(change->document, "tags");
-    }
-}
-
-static enum status compare_job(struct comparison *comparison, struct state_view *view, uint64_t serial,
+static enum status compare_job(struct comparison *c, struct state_view *view, uint64_t serial,
                                const struct scope *scope, struct error *err)
 {
     struct job_spec job;
     TRY(state_get_spec(view, serial, &job, err));
-    const int64_t asked = job.enabled ? asked_events(&job.rules) : 0;
-    if (asked == 0 || !scope_has_job(view, serial, scope))
+    if (!job.enabled || job_name_is_hidden(job.name) || !scope_has_job(view, serial, scope))
         return STATUS_OK;
 
     struct job_row row;
     TRY(state_get_job(view, &job.id, &row, err));
-    auto_json cJSON *tags = document_member_parse(row.document, "tags");
-    const int64_t before = asked & sent_events(&comparison->before, &job.rules, tags);
-    const int64_t after = sent_events(&comparison->after, &job.rules, tags);
+    const struct recipient_set before = recipients_choosing(&c->before, &job.rules, row.document);
+    const struct recipient_set after = recipients_choosing(&c->after, &job.rules, row.document);
+    if (loses_events(c, before, after, TROUBLE_FAILED))
+        coverage_loss_add(&c->losses.of_failures, job.name);
 
-    for (int i = 0; i < COVERAGE_FIELDS; i++) {
-        if ((fields[i].troubles & before) == 0 || (fields[i].troubles & after) != 0)
-            continue;
-
-        struct coverage_loss *loss = &comparison->losses.of_field[i];
-        if (loss->jobs++ == 0)
-            memcpy(loss->first, job.name, sizeof loss->first);
-    }
+    const int64_t asked = asked_events(&job.rules);
+    for (int i = 0; i < COVERAGE_FIELDS; i++)
+        if ((fields[i].troubles & asked) != 0 && loses_events(c, before, after, fields[i].troubles))
+            coverage_loss_add(&c->losses.of_field[i], job.name);
     return STATUS_OK;
 }
 
-static void warn_of_loss(int field, const struct coverage_loss *loss, struct warnings *warnings)
+void coverage_warn_of_failures(const struct coverage_loss *loss, struct warnings *warnings)
+{
+    if (loss->jobs == 0)
+        return;
+
+    char names[COVERAGE_NAMED_MAX * (JOB_NAME_TEXT_SIZE + sizeof ", ") + sizeof " and 4294967295 more"];
+    char *end = stpcpy(names, loss->first[0]);
+    for (uint32_t i = 1; i < loss->jobs && i < COVERAGE_NAMED_MAX; i++)
+        end = stpcpy(stpcpy(end, ", "), loss->first[i]);
+    if (loss->jobs > COVERAGE_NAMED_MAX)
+        (void)snprintf(end, sizeof names - (size_t)(end - names), " and %" PRIu32 " more",
+                       loss->jobs - COVERAGE_NAMED_MAX);
+
+    warnings_add_about(warnings, "loses_notifier", "", SUBJECT("job", loss->first[0]),
+                       "with this change, %" PRIu32 " %s nobody of a failure: %s", loss->jobs,
+                       loss->jobs == 1 ? "job alerts" : "jobs alert", names);
+}
+
+static void warn_of_field(int field, const struct coverage_loss *loss, struct warnings *warnings)
 {
     char others[sizeof " and 4294967295 more"] = "";
     if (loss->jobs > 1)
         (void)snprintf(others, sizeof others, " and %" PRIu32 " more", loss->jobs - 1);
 
-    const struct warning warning = {.code = "no_notifier", .subject = SUBJECT("job", loss->first), .is_advice = true};
-    warnings_put(warnings, &warning,
+    const char *job = loss->first[0];
+    warnings_put(warnings, &(struct warning){.code = "no_notifier", .subject = SUBJECT("job", job), .is_advice = true},
                  "%s of the job %s%s alerts nobody, because no other notifier sends %s for it; add that to the events "
                  "of a notifier",
-                 fields[field].pointer + 1, loss->first, others, fields[field].events);
+                 fields[field].pointer + 1, job, others, fields[field].events);
 }
 
 void coverage_warn_of_losses(const struct coverage_losses *losses, struct warnings *warnings)
 {
+    coverage_warn_of_failures(&losses->of_failures, warnings);
     for (int i = 0; i < COVERAGE_FIELDS; i++)
         if (losses->of_field[i].jobs > 0)
-            warn_of_loss(i, &losses->of_field[i], warnings);
+            warn_of_field(i, &losses->of_field[i], warnings);
 }
 
-enum status coverage_find_losses(struct state_view *view, const struct notifier_change *change,
+enum status coverage_find_losses(struct state_view *view, const char *name, const struct recipient *changed,
                                  const struct scope *scope, struct coverage_losses *ret, struct error *err)
 {
-    __attribute__((cleanup(comparison_deinit))) struct comparison comparison = {.before.count = 0};
-    TRY(read_senders(view, &comparison.before, err));
-    TRY(read_senders(view, &comparison.after, err));
-    change_sender(&comparison.after, change);
+    struct comparison comparison = {.before.count = 0};
+    TRY(recipients_load(view, RECIPIENTS_AS_CONFIGURED, &comparison.before, err));
+    comparison.after = comparison.before;
+    for (uint32_t i = 0; i < comparison.after.count; i++)
+        if (strcmp(comparison.after.items[i].name, name) == 0)
+            comparison.after.items[i] = *changed;
 
     struct rows rows = rows_of(view, KEY(&sched_table), err);
     enum status status = STATUS_OK;

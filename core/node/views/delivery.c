@@ -8,6 +8,7 @@
 #include "lib/base/clock.h"
 #include "model/notifier_scope.h"
 #include "node/views/problems.h"
+#include "node/views/recipients.h"
 #include "state/health/delivery.h"
 #include "state/health/mutes.h"
 #include "state/health/subscriptions.h"
@@ -21,6 +22,7 @@ struct inquiry {
     struct state_view *view;
     uint64_t serial;
     int64_t troubles; /* a message about any of them counts */
+    uint64_t key_bit; /* of the event, if it is a warning (state/rows/events.h) */
     bool is_echo;     /* see problem_is_echo */
     bool is_early;    /* a run is only slower than usual, which sends no message yet */
     struct delivery_facts facts;
@@ -101,7 +103,7 @@ static enum status ask_notifier(struct inquiry *q, const char *name, const struc
     }
 
     struct alert_row alert;
-    const uint64_t subject = q->troubles == 1 << EVENT_EARLY_WARNING ? q->serial | ALERT_OF_WARNING : q->serial;
+    const uint64_t subject = q->serial | q->key_bit;
     TRY(row_get_or_zeros(q->view, KEY(&alerts_table, notifier.serial, subject), &alert, q->err));
     if (q->is_echo && (alert.delivered.troubles & TROUBLES_BEHIND_RISK) != 0)
         keep_best(q, &notifier, (struct delivery){.state = DELIVERY_DELIVERED});
@@ -304,6 +306,7 @@ enum status delivery_write_of_warning(const struct health_reader *reader, struct
     mutes_select(&all, view, job, reader->now_ms, &own);
 
     struct inquiry q = {.view = view, .serial = job, .troubles = 1 << EVENT_EARLY_WARNING, .err = err};
+    q.key_bit = job_event_type(EVENT_EARLY_WARNING)->key_bit;
     const struct mute *mute = mute_of_host(&own, warning->host != 0 ? warning->place : NULL);
     if (mute != NULL)
         q.facts.muted_until_ms = mute->until_ms;
@@ -312,47 +315,58 @@ enum status delivery_write_of_warning(const struct health_reader *reader, struct
 
 /* --- who gets the alerts of a job --- */
 
-/* NOT_FOUND: the notifier sends no failure of the job. */
-static enum status find_listener(const struct inquiry *q, const struct id *id, uint64_t *ret_serial)
+/* Appends "ops, mail and others". It names only notifiers in the scope. */
+static void append_names(struct state_view *view, const struct recipients *recipients, struct recipient_set set,
+                         const struct scope *scope, struct buffer *out)
 {
-    struct job_spec notifier;
-    TRY(state_get_spec_by_id(q->view, id, &notifier, q->err));
+    enum { NAMED_MAX = 3 };
+    uint32_t named = 0, others = 0;
+    for (uint32_t i = 0; i < recipients->count; i++) {
+        const struct recipient *notifier = &recipients->items[i];
+        if (!recipient_set_has(set, i))
+            continue;
 
-    int64_t events = 0;
-    if (notifier.enabled)
-        TRY(read_events(q, &notifier, &events));
-    *ret_serial = notifier.serial;
-    return (events & TROUBLE_FAILED) != 0 ? STATUS_OK : STATUS_NOT_FOUND;
+        const bool is_named =
+            named < NAMED_MAX && (scope_is_all(scope) || scope_has_notifier(view, notifier->serial, scope));
+        if (is_named)
+            buffer_appendf(out, "%s%s", named++ > 0 ? ", " : "", notifier->name);
+        else
+            others++;
+    }
+
+    if (others > 0)
+        buffer_append_string(out, named > 0 ? " and others" : "a notifier outside your scope");
 }
 
 enum status delivery_describe_of_job(struct state_view *view, uint64_t job, const struct scope *scope,
                                      struct buffer *out, bool *ret_is_covered, struct error *err)
 {
-    enum { NAMED_MAX = 3 };
-    const struct inquiry q = {.view = view, .serial = job, .err = err};
-    uint32_t named = 0, others = 0;
+    struct recipients recipients;
+    struct job_spec spec;
+    struct job_row row;
+    TRY(recipients_load(view, RECIPIENTS_NOW, &recipients, err));
+    TRY(state_get_spec(view, job, &spec, err));
+    TRY(state_get_job(view, &spec.id, &row, err));
+
+    const struct recipient_set told = recipients_of_failure(&recipients, &spec.rules, row.document);
+    *ret_is_covered = !recipient_set_is_empty(told);
     buffer_append_string(out, "a failure alerts ");
-
-    struct rows rows = rows_of(view, KEY(&names_table, NOTIFIER_PREFIX), err);
-    for (struct id id; rows_next(&rows, &id);) {
-        uint64_t notifier = 0;
-        const enum status status = find_listener(&q, &id, &notifier);
-        if (status == STATUS_NOT_FOUND)
-            continue;
-        if (status != STATUS_OK)
-            return rows_end(&rows, status);
-
-        const bool is_named = named < NAMED_MAX && (scope_is_all(scope) || scope_has_notifier(view, notifier, scope));
-        if (is_named)
-            buffer_appendf(out, "%s%s", named++ > 0 ? ", " : "", key_text(&rows.key, 0) + strlen(NOTIFIER_PREFIX));
-        else
-            others++;
+    if (*ret_is_covered) {
+        append_names(view, &recipients, told, scope, out);
+        return STATUS_OK;
     }
 
-    *ret_is_covered = named + others > 0;
-    if (others > 0)
-        buffer_append_string(out, named > 0 ? " and others" : "a notifier outside your scope");
-    else if (named == 0)
+    /* Finds who would be told if all notifiers could send. */
+    for (uint32_t i = 0; i < recipients.count; i++)
+        recipients.items[i].can_send = true;
+    const struct recipient_set unable = recipients_of_failure(&recipients, &spec.rules, row.document);
+    if (recipient_set_is_empty(unable)) {
         buffer_append_string(out, "nobody, because no notifier covers it");
-    return rows_end(&rows, STATUS_OK);
+        return STATUS_OK;
+    }
+
+    buffer_append_string(out, "nobody, because ");
+    append_names(view, &recipients, unable, scope, out);
+    buffer_append_string(out, " cannot send");
+    return STATUS_OK;
 }

@@ -6,18 +6,74 @@
 #include "model/notifier_scope.h"
 #include "node/views/messages/last_delivery.h"
 #include "node/views/shown_state.h"
+#include "state/homes/homes.h"
 #include "state/tables.h"
 
 enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };
 
 /* No pause covers a notifier, and a message that takes long is about to fail or to succeed: the time stays 0. */
-enum status notifier_health_read(struct state_view *view, const char *name, struct job_health *ret, struct error *err)
+static enum status read_stored_health(struct state_view *view, uint64_t serial, struct job_health *ret,
+                                      struct error *err)
 {
     static const struct scope all;
+    return job_health_read(&(struct health_reader){.scope = &all}, view, serial, ret, err);
+}
+
+/* Lets the notifier fail if none of its permitted nodes can start it (node/api/preflight/fitness.h). */
+static enum status read_refusal(struct state_view *view, uint64_t serial, struct job_health *health, struct error *err)
+{
+    bool is_unfit_somewhere = false;
+    TRY(row_exists(view, KEY(&unfit_nodes_table, serial), &is_unfit_somewhere, err));
+    if (!is_unfit_somewhere)
+        return STATUS_OK;
+
+    struct permitted_nodes nodes;
+    struct unfit_nodes unfit;
+    TRY(permitted_nodes_of(view, serial, &nodes, err));
+    TRY(row_get(view, KEY(&unfit_nodes_table, serial), &unfit, err));
+
+    const char *cause = NULL;
+    for (uint32_t i = 0; i < nodes.count; i++) {
+        cause = node_pairs_find(unfit.causes, nodes.items[i].name);
+        if (cause == NULL)
+            return STATUS_OK;
+    }
+
+    if (cause != NULL) {
+        health->state = HEALTH_FAILING;
+        (void)snprintf(health->reason, sizeof health->reason, "%s", cause);
+    }
+    return STATUS_OK;
+}
+
+enum status notifier_can_send(struct state_view *view, const struct job_spec *notifier,
+                              const struct permitted_nodes *nodes, bool *ret, struct error *err)
+{
+    struct unfit_nodes unfit;
+    TRY(row_get_or_zeros(view, KEY(&unfit_nodes_table, notifier->serial), &unfit, err));
+
+    bool has_node = false;
+    for (uint32_t i = 0; i < nodes->count; i++)
+        has_node |= !nodes->items[i].is_away && node_pairs_find(unfit.causes, nodes->items[i].name) == NULL;
+
+    bool has_trouble = false;
+    struct job_health health = {.state = HEALTH_OK};
+    TRY(row_exists(view, KEY(&health_table, notifier->serial), &has_trouble, err));
+    if (has_trouble)
+        TRY(read_stored_health(view, notifier->serial, &health, err));
+
+    *ret = notifier->enabled && has_node && health.state == HEALTH_OK;
+    return STATUS_OK;
+}
+
+enum status notifier_health_read(struct state_view *view, const char *name, struct job_health *ret, struct error *err)
+{
     struct job_row row;
     struct id id;
     TRY(notifier_get(view, name, &id, &row, err));
-    TRY(job_health_read(&(struct health_reader){.scope = &all}, view, row.serial, ret, err));
+    TRY(read_stored_health(view, row.serial, ret, err));
+    if (ret->state == HEALTH_OK)
+        TRY(read_refusal(view, row.serial, ret, err));
     if (ret->state != HEALTH_OK)
         return STATUS_OK;
 

@@ -48,7 +48,7 @@ class Overview(TestCase):
             before = node.get("/api/v1/attention").json
             health = {"ok": 1, "failing": 1, "disabled": 0, "paused": 0, "held": 0, "slow": 0, "blocked": 0, "missed": 0, "silent": 0}
             self.assertEqual(before["counts"], {"jobs": 2, "enabled": 2, "running": 0, "attention": 1, "health": health, "problems": 1,
-                                                "shown": {"attention": 1, "cannot_start": 0}})
+                                                "shown": {"attention": 1, "cannot_start": 0}, "alerts_nobody": 2})
             self.assertEqual(before["worst"], node.get("/api/v1/problems").json)
             [item] = before["attention"]
             self.assertEqual((item["job_name"], item["kind"], item["count"]), ("backup", "failing", 2))

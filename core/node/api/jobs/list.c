@@ -15,6 +15,7 @@
 #include "node/index/job_catalog.h"
 #include "node/index/job_order.h"
 #include "node/views/home_advice.h"
+#include "node/views/recipients.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 #include "lib/base/messages/cause.h"
@@ -53,7 +54,9 @@ struct list {
     bool skips_urgent; /* the candidates of the overview, which are then sorted by serial */
     struct job_filter filter;
     struct health_reader health;
-    uint32_t wanted_health; /* a bit for each state; 0: any */
+    uint32_t wanted_health;        /* a bit for each state; 0: any */
+    struct recipients *recipients; /* NULL: the query has no alerts_nobody */
+    bool wants_unalerted;          /* the value of that parameter */
     bool shows_health, shows_home;
     struct job_fields fields;
     bool wants_next; /* a selected field comes from the scheduler */
@@ -86,6 +89,7 @@ static void discard(void *data)
     struct list *list = data;
     list_overview_free(list->overview);
     health_reader_deinit(&list->health);
+    free(list->recipients);
     free(list->candidates);
     free(list->keys);
     free(list->found);
@@ -199,6 +203,14 @@ static enum status matches_runs(struct list *list, uint64_t serial, bool *ret)
     return status;
 }
 
+static enum status matches_recipients(struct list *list, const struct job_row *row, bool *ret)
+{
+    struct job_spec spec;
+    TRY(state_get_spec(list->view, row->serial, &spec, list->err));
+    *ret = recipients_leave_out(list->recipients, &spec, row->document) == list->wants_unalerted;
+    return STATUS_OK;
+}
+
 static int by_serial(const void *a, const void *b)
 {
     const struct attention_candidate *x = a, *y = b;
@@ -227,6 +239,8 @@ static enum status add_job(struct list *list, const struct job_key *key, struct 
         status = job_filter_matches(&list->filter, &row, &wanted, list->err);
     if (status == STATUS_OK && wanted && (selects_runs(&list->filter) || list->wanted_health != 0))
         status = matches_runs(list, row.serial, &wanted);
+    if (status == STATUS_OK && wanted && list->recipients != NULL)
+        status = matches_recipients(list, &row, &wanted);
     if (status != STATUS_OK || !wanted)
         return status;
     uint64_t serial = row.serial;
@@ -391,12 +405,14 @@ static bool is_by_run(const struct list *list)
 /* Asks for more jobs than the page has if some of them may not be wanted. */
 static bool ask_order(struct list *list)
 {
+    const bool drops_jobs =
+        job_filter_reads_jobs(&list->filter) || list->wanted_health != 0 || list->recipients != NULL;
     const struct job_order_query query = {
         .by_next = list->order == BY_NEXT_RUN,
         .statuses = list->filter.statuses,
         .node = list->filter.node,
         .from = first_item(list),
-        .most = job_filter_reads_jobs(&list->filter) || list->wanted_health != 0 ? SCAN_ROWS_MAX : list->page.limit,
+        .most = drops_jobs ? SCAN_ROWS_MAX : list->page.limit,
     };
     list->candidates = calloc(query.most, sizeof *list->candidates);
     if (list->candidates == NULL)
@@ -467,6 +483,8 @@ static enum status read_page(void *data, struct state_view *view, struct buffer 
     list->found = calloc(list->page.limit, sizeof *list->found);
     if (list->found == NULL)
         return error_no_memory(err);
+    if (list->recipients != NULL)
+        TRY(recipients_load(view, RECIPIENTS_NOW, list->recipients, err));
     enum status status = list->overview != NULL ? list_overview_read(list->overview, view, err) : STATUS_OK;
     if (status == STATUS_OK && is_by_state(list))
         status = choose_by_state(list, first_item(list));
@@ -708,10 +726,22 @@ static enum status read_in_command(const struct http_request *request, struct li
     return status;
 }
 
+static enum status read_alerts_nobody(const struct http_request *request, struct list *list, struct error *err)
+{
+    enum status status = STATUS_OK;
+    const bool is_given = query_bool(request, "alerts_nobody", &list->wants_unalerted, &status, err);
+    if (status != STATUS_OK || !is_given)
+        return status;
+
+    list->recipients = malloc(sizeof *list->recipients);
+    return list->recipients != NULL ? STATUS_OK : error_no_memory(err);
+}
+
 static void handle_job_list(void *arg, const struct http_request *request, const struct route_match *match)
 {
-    static const char *const known[] = {
-        "limit", "cursor", "sort", "fields", "state", "overview", "health", "in_command", JOB_FILTER_PARAMETERS, NULL};
+    static const char *const known[] = {"limit",    "cursor", "sort",       "fields",        "state",
+                                        "overview", "health", "in_command", "alerts_nobody", JOB_FILTER_PARAMETERS,
+                                        NULL};
     struct api *api = arg;
     struct error err;
     struct list *list = calloc(1, sizeof *list);
@@ -730,6 +760,8 @@ static void handle_job_list(void *arg, const struct http_request *request, const
         status = job_filter_parse(request, &list->filter, &err);
     if (status == STATUS_OK)
         status = read_in_command(request, list, &err);
+    if (status == STATUS_OK)
+        status = read_alerts_nobody(request, list, &err);
     if (status == STATUS_OK)
         status = read_order(request, list, &err);
     if (status == STATUS_OK)

@@ -8,6 +8,7 @@
 #include "node/api/monitoring/left_out.h"
 #include "node/api/monitoring/notices.h"
 #include "node/api/monitoring/run_warnings.h"
+#include "node/api/monitoring/unalerted.h"
 #include "node/api/monitoring/unusual.h"
 #include "node/api/preflight/preflight.h"
 #include "node/api/problems/problems.h"
@@ -34,6 +35,8 @@ struct overview {
     struct attention_scan scan;
     uint32_t counted; /* of the scan's entries, for `runs` */
     struct run_counts runs;
+    struct recipient_lookup recipients;
+    uint32_t unalerted; /* jobs */
     uint32_t limit, count;
     struct item *items;
     size_t notifiers_begin; /* in the text, behind the items */
@@ -43,6 +46,7 @@ static void discard(void *data)
 {
     struct overview *overview = data;
     attention_scan_deinit(&overview->scan);
+    recipient_lookup_end(&overview->recipients);
     free(overview->items);
     free(overview);
 }
@@ -103,6 +107,8 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
         status = overlaps_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
     if (status == STATUS_OK)
         status = deadlines_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
+    if (status == STATUS_OK)
+        status = unalerted_count(scan, &overview->recipients, view, &overview->unalerted, err);
     if (status == STATUS_OK)
         status = append_problems(overview, view, out, err);
     return status == STATUS_OK ? hosts_append_paused(view, &scan->caller.scope, out, err) : status;
@@ -168,6 +174,8 @@ static bool finish_attention(struct api *api, void *data, struct bytes read, str
     open_runs_append(&overview->runs, out);
     attention_scan_append_health(&overview->scan, out);
     buffer_appendf(out, ",\"problems\":%u", overview->scan.problems.count);
+    if (overview->unalerted > 0)
+        buffer_appendf(out, ",\"alerts_nobody\":%u", overview->unalerted);
     hosts_append_counts(api, &overview->scan.caller.scope, out);
     copies_append_counts(api, &overview->scan.caller.scope, out);
     buffer_append_string(out, "}}");
@@ -190,6 +198,7 @@ static void handle_attention(void *arg, const struct http_request *request, cons
         status = error_no_memory(&err);
     if (status == STATUS_OK) {
         overview->limit = (uint32_t)limit;
+        recipient_lookup_begin(&overview->recipients, &api->indexes.recipients);
         scan_start_slices(api, request, read_attention, finish_attention, overview, discard);
         return;
     }

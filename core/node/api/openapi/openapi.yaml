@@ -290,6 +290,7 @@ routes:
       source: text - only jobs that this source manages
       last_status: text - status of the newest ended run, or several separated by commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the node that had the newest run
+      alerts_nobody: boolean - true selects the enabled jobs whose failure would reach no notifier, and false the others
       in_command: boolean - true lets q match the command of shell jobs and the unmasked part of the URL of webhooks, too; not for anonymous readers
       sort: name|created_at|last_run|next_run|attention - created_at is oldest first, last_run newest first, next_run soonest first; attention has the jobs of state=shown_attention, and then the others by name; default name, or last_run with last_status or node
       health: text - one or more of HealthState, separated by commas
@@ -1572,7 +1573,7 @@ types:
     secrets_differ?: boolean - in a dry run; true if only masked values would change
     recent_skips?: RecentSkips - with overview=true, for one job, if some of its newest 50 runs were skipped
     summary?: list of text - with overview=true, for one job; its place, user, time zone, timeout, overlap policy and notifiers, for people to read
-    alerts_nobody?: boolean - with `summary`, if no notifier sends the failures of the job
+    alerts_nobody?: boolean - with `summary`, if no notifier that can send reports the failures of the job
     sandbox_summary?: text - a further sentence of the summary, if the command runs in the sandbox of a node
     zone_summary?: text - a further sentence of the summary, if the job has the default time zone and the clock of this node shows another time
     recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next four fields
@@ -2047,8 +2048,12 @@ types:
     sets?: integer - the number of parameter sets (`each`) that were started, if there are several
     executions?: list of RunId - all runs that were started, ordered by parameter set; with placement all, one for each node
     untested_nodes?: list of text - in a test of a notifier on all nodes, the nodes that got no run because they are down
+    left_out_nodes?: list of LeftOutNode - in such a test, the nodes that may not send for the notifier
     warnings?: list of text - text for people to read
     warning_details?: list of Warning
+  LeftOutNode:
+    node_id: text
+    reason: text - for people to read, such as that the node lacks the executor
   RunApproval:
     state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
     role: Role - the weakest role that may approve or refuse
@@ -3188,6 +3193,7 @@ types:
     copies?: CopyCounts
     attention: integer
     problems: integer - the number of open problems
+    alerts_nobody?: integer - the enabled jobs whose failure would reach no notifier, if there are any; a mute or a pause does not count
     health: HealthCounts
     shown?: ShownCounts
   ShownCounts:

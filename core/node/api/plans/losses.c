@@ -43,9 +43,12 @@ static enum status warn_of_notifier(const struct plan *plan, struct plan_item *i
     }
     TRY(rows_end(&rows, status));
 
-    if (lost[0] != '\0' && !gains)
-        warnings_add_about(&item->warnings, "loses_notifier", "/tags", SUBJECT("notifier", lost),
-                           "with these tags, the notifier \"%s\" does not report the job any more", lost);
+    if (lost[0] == '\0' || gains)
+        return STATUS_OK;
+
+    item->may_lose_last_notifier = false; /* One warning is enough. */
+    warnings_add_about(&item->warnings, "loses_notifier", "/tags", SUBJECT("notifier", lost),
+                       "with these tags, the notifier \"%s\" does not report the job any more", lost);
     return STATUS_OK;
 }
 
@@ -66,7 +69,11 @@ enum status plan_warn_of_losses(const struct plan *plan, struct plan_item *item,
         warnings_add(&item->warnings, "hook_loses_secret", "/hook",
                      "without a secret, everybody who knows the URL can start the job");
 
-    if (tags_include(json_get(job, "tags"), old_tags))
+    auto_json cJSON *old_names = document_member_parse(row.document, "notify");
+    const bool keeps_names = old_names == NULL || cJSON_Compare(old_names, json_get(job, "notify"), true);
+    const bool keeps_tags = tags_include(json_get(job, "tags"), old_tags);
+    item->may_lose_last_notifier = !keeps_names || !keeps_tags;
+    if (keeps_tags)
         return STATUS_OK;
     return warn_of_notifier(plan, item, view, old_tags, job, err);
 }

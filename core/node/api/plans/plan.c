@@ -40,6 +40,7 @@ static void discard(void *data)
     struct plan *plan = data;
     plan_forget_steps(plan);
     free_contents(plan);
+    recipient_lookup_end(&plan->recipients);
     share_release(&plan->hold);
     buffer_deinit(&plan->answer);
     free(plan);
@@ -133,6 +134,7 @@ static enum status review(void *data, struct state_view *view, struct buffer *ou
 static void on_checked(struct plan *plan)
 {
     plan->now_ms = cluster_wall_ms(plan->api->config.cluster);
+    recipient_lookup_begin(&plan->recipients, &plan->api->indexes.recipients);
     plan->zones = scheduler_zone_loader(plan->api->config.scheduler);
     if (goes_on(plan, STATUS_OK, NULL))
         scan_for(plan->operation, review, on_reviewed);

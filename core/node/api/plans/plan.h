@@ -5,7 +5,8 @@
  *   record.c, prune.c pool   add renames (renames.h) and deletions; read.c finds an order that the node accepts
  *   check.c           loop   makes a dry run of each item's request, on a draft that has the items before it
  *                            warnings.c adds what one item shows
- *   review.c          pool   looks at the finished draft; slips.c seeks slips, and effects.c asks the forecast
+ *   review.c          pool   looks at the finished draft; slips.c seeks slips, last_notifier.c finds jobs that will
+ *                            alert nobody, and effects.c asks the forecast
  *   write.c           loop   only to apply it: makes the requests, and records the source
  *   answer.c          pool   writes the answer
  *
@@ -59,6 +60,7 @@ struct plan_item {
     bool is_denied_to_editors; /* in the plan of a blind caller */
     bool has_tags, declares;   /* the document says `tags`; it is a variable without `value` */
     bool gets_tags, resets_tags, has_team_credit; /* see plan_part */
+    bool may_lose_last_notifier;                  /* an edit of a job drops a tag or a name in `notify` */
     bool keeps_tags;                              /* a secret has tags that its file lacks */
     bool stays_unmanaged; /* the caller may change it, but not give it to a source, which could prune it */
     bool restores;        /* its file is as it was deployed, so the change only undoes drift */
@@ -179,6 +181,8 @@ struct plan {
     int64_t planned[SHARE_COUNT];
     struct map entrants; /* team: how many jobs enter it */
 
+    struct recipient_lookup recipients; /* for last_notifier.c */
+
     /* For the forecast: */
     struct forecast_edits *edits; /* NULL: none */
     uint32_t edit_count, edits_left_out;
@@ -279,6 +283,11 @@ void plan_prepare(const struct plan_step *step); /* after a successful dry run; 
 /* `job`: the answer of the dry run of an update. The draft does not have it yet. */
 must_use enum status plan_warn_of_losses(const struct plan *plan, struct plan_item *item, struct state_view *view,
                                          const cJSON *job, struct error *err);
+
+/* --- last_notifier.c --- */
+
+must_use enum status plan_warn_of_last_notifiers(struct plan *plan, struct state_view *view,
+                                                 struct error *err); /* a scan */
 
 /* --- steps.c --- */
 

@@ -145,6 +145,8 @@ enum status plan_review(struct plan *plan, struct state_view *view, struct error
     }
     if (status == STATUS_OK && !plan->allows_past)
         status = plan_warn_of_slips(plan, view, err);
+    if (status == STATUS_OK)
+        status = plan_warn_of_last_notifiers(plan, view, err);
     if (plan->has_stamps)
         refuse_unplanned(plan);
     for (uint32_t i = 0; i < plan->count; i++)

@@ -188,6 +188,50 @@ static void appoint_for_fitness(struct patrol *patrol, uint64_t job)
         appoint(patrol, job, 0, FOR_FITNESS, 0);
 }
 
+/* No run shows that a plugin refuses a notifier until an alert is lost, so even a single node records its fitness. */
+static bool is_notifier_of_plugin(const struct job_spec *spec)
+{
+    return spec->rules.tells != 0 && stored_options_may_expire(spec->executor);
+}
+
+/* Checks the notifiers without waiting for a pass: after a start, which may bring other versions of plugins. */
+static enum status appoint_notifiers(struct patrol *patrol, struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(cluster_state(patrol->api->config.cluster), &view, err));
+
+    struct rows rows = rows_of(&view, KEY(&names_table, NOTIFIER_PREFIX), err);
+    enum status status = STATUS_OK;
+    for (struct id id; status == STATUS_OK && rows_next(&rows, &id);) {
+        struct job_spec spec;
+        status = state_get_spec_by_id(&view, &id, &spec, err);
+        if (status == STATUS_OK && is_notifier_of_plugin(&spec))
+            appoint(patrol, spec.serial, 0, FOR_FITNESS, 0);
+    }
+    return rows_end(&rows, status);
+}
+
+/* An edit or a delivered message may have ended the fault of a notifier, which is shown as failing until its check. */
+static enum status appoint_if_unfit(struct patrol *patrol, uint64_t notifier, struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    bool is_unfit = false;
+    TRY(state_view_begin(cluster_state(patrol->api->config.cluster), &view, err));
+    TRY(row_exists(&view, KEY(&unfit_nodes_table, notifier), &is_unfit, err));
+    if (is_unfit)
+        appoint(patrol, notifier, 0, FOR_FITNESS, 0);
+    return STATUS_OK;
+}
+
+static bool may_repair_notifier(const struct patrol *patrol, const struct state_change *change)
+{
+    if (change->kind == CHANGE_CLOSED)
+        return change->trigger == TRIGGER_NOTIFICATION && change->status == RUN_SUCCESS;
+
+    const bool is_edit = change->kind == CHANGE_JOB && !change->is_new;
+    return is_edit && last_runs_find(&patrol->api->indexes.jobs, change->serial) == NULL; /* It has no notifiers. */
+}
+
 /* The fitness for a step depends on the check of its home, and the fitness for the jobs above it depends on both. */
 static void appoint_pipeline(struct patrol *patrol, struct state_view *view, uint64_t step)
 {
@@ -237,6 +281,8 @@ static void follow_node(struct patrol *patrol, struct bytes row)
     patrol->wants_fitness_pass |= (is_own || is_away) && patrol->member_count > 1;
     if (is_own)
         follow_users(patrol, node.users);
+    if (is_own && patrol->member_count > 0)
+        (void)!appoint_notifiers(patrol, &ignored);
     if (wants_pass(patrol))
         wake_by(patrol, now_of(patrol));
 }
@@ -251,6 +297,10 @@ void patrol_changes(struct patrol *patrol, const struct state_changes *changes)
 {
     for (uint32_t i = 0; i < changes->count; i++) {
         const struct state_change *change = &changes->items[i];
+        struct error ignored; /* the next check comes within WATCH_MS */
+        if (may_repair_notifier(patrol, change))
+            (void)!appoint_if_unfit(patrol, change->serial, &ignored);
+
         if (change->kind == CHANGE_NODE) {
             follow_node(patrol, change->row);
         } else if (change->kind == CHANGE_JOB) {
@@ -425,7 +475,8 @@ static enum status find_uses(struct patrol *patrol, struct state_view *view, con
     TRY(or_absent(status));
 
     patrol->group.uses.warns = status == STATUS_OK;
-    patrol->group.uses.places = patrol->member_count > 1 && job_is_checked_on_nodes(spec);
+    const bool records_fitness = patrol->member_count > 1 || (patrol->member_count == 1 && is_notifier_of_plugin(spec));
+    patrol->group.uses.places = records_fitness && job_is_checked_on_nodes(spec);
     if (may_warn)
         TRY(find_use_for_log(patrol, view, spec, err));
     return patrol->group.uses.places || patrol->group.uses.logs ? STATUS_OK : status;

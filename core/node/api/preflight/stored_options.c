@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "exec/attempt/job.h"
 #include "exec/attempt/masker.h"
@@ -48,8 +49,10 @@ static struct check_result describe_refusal(const struct validation *validation)
     masker_unref(masker);
 
     char text[2 * ERROR_MESSAGE_SIZE];
-    (void)snprintf(text, sizeof text, "the executor %s refuses the job's config: %s; edit the job",
-                   validation->executor->id, cause.message);
+    const bool is_notifier = strncmp(validation->job->name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
+    const char *noun = is_notifier ? "notifier" : "job";
+    (void)snprintf(text, sizeof text, "the executor %s refuses the %s's config: %s; edit the %s",
+                   validation->executor->id, noun, cause.message, noun);
     return check_result_make(CHECK_CANNOT_START, text);
 }
 

@@ -202,7 +202,7 @@ static enum status put_notifier(struct resource_edit *edit, struct state_view *v
     return STATUS_OK;
 }
 
-/* A plan is left out, because its other changes may replace the notifier or edit the jobs. */
+/* A plan looks at its finished draft instead, because its other changes may replace the notifier or edit the jobs. */
 static enum status review_coverage(struct resource_edit *edit, struct state_view *view, const struct resource *present,
                                    struct warnings *warnings, struct error *err)
 {
@@ -211,7 +211,7 @@ static enum status review_coverage(struct resource_edit *edit, struct state_view
 
     struct job_spec stored;
     TRY(state_get_spec_by_id(view, &present->job, &stored, err));
-    const bool loses_events = (stored.rules.tells & ~edit->events) != 0;
+    const bool loses_events = (notifier_events(&stored.rules) & ~edit->changed.events) != 0;
     if (!loses_events && !edit->changes_tags)
         return STATUS_OK;
 
@@ -233,6 +233,18 @@ static enum status delete_notifier(struct resource_edit *edit, struct state_view
     if (edit->change.lists_dropped)
         TRY(review_coverage(edit, view, present, &edit->change.warnings, err));
     job_delete_encode(&delete, edit->change.command);
+    return STATUS_OK;
+}
+
+/* Warns of the alerts that will not arrive once the notifier is saved. */
+static enum status warn_of_gaps(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                                const struct notifier_document *document, struct error *err)
+{
+    const struct job_spec *spec = &document->job.spec;
+    const struct team *team = teams_find(change_teams(&edit->change), spec->name, resource_tags(document->input));
+    TRY(recipient_of_spec(view, spec, team, &edit->changed, err));
+    TRY(review_coverage(edit, view, present, &edit->warnings, err));
+    senders_warn_of_single(view, team, spec->executor, &edit->warnings);
     return STATUS_OK;
 }
 
@@ -265,15 +277,8 @@ static enum status build_notifier(struct resource_edit *edit, struct state_view 
     if (notifier_document_parse(edit->change.json, edit->name, stored, &defaults, &document, &status,
                                 edit->change.body.errors)) {
         status = put_notifier(edit, view, present, stored, &document, err);
-        edit->events = document.job.spec.rules.tells;
         if (status == STATUS_OK)
-            status = review_coverage(edit, view, present, &edit->warnings, err);
-        if (status == STATUS_OK) {
-            const struct job_spec *spec = &document.job.spec;
-            const struct team *team =
-                teams_find(change_teams(&edit->change), spec->name, resource_tags(document.input));
-            senders_warn_of_team(view, team, spec->executor, &edit->warnings);
-        }
+            status = warn_of_gaps(edit, view, present, &document, err);
         notifier_document_deinit(&document);
     } else { /* not final: a masked secret may stand for one that this node has not seen yet */
         status = error_set(err, status, "%s", "");
@@ -453,7 +458,7 @@ static enum status write_sample_ids(struct state_view *view, const struct id *fi
     return STATUS_OK;
 }
 
-/* Adds `executions` and `untested_nodes` to the run in the response. */
+/* Adds `executions`, `untested_nodes` and `left_out_nodes` to the run in the response. */
 static enum status answer_for_all(struct change *change, struct state_view *view, struct error *err)
 {
     struct found_notifier found;
@@ -471,6 +476,7 @@ static enum status answer_for_all(struct change *change, struct state_view *view
         if (senders.items[i].is_away)
             json_string(&w, senders.items[i].name);
     json_array_end(&w);
+    TRY(senders_write_left_out(view, found.row.serial, &w, err));
     json_object_end(&w);
     if (more.failed || change->out->failed)
         return error_no_memory(err);

@@ -54,7 +54,7 @@ struct resource_edit {
     unsigned reviews, passed;        /* enum resource_review: those that it needs, and those that it has passed */
     int64_t present_version;         /* for which it has passed them; 0: there was none */
     /* For REVIEW_COVERAGE: */
-    int64_t events; /* that the notifier sends afterwards */
+    struct recipient changed; /* the notifier afterwards; all zero: it is deleted */
     struct coverage_losses uncovered;
 };
 

@@ -221,8 +221,7 @@ static enum status check_runs(const struct resource_edit *edit, struct state_vie
 
 static enum status find_uncovered(struct resource_edit *edit, struct state_view *view, struct error *err)
 {
-    const struct notifier_change change = {edit->name, edit->events, buffer_bytes(&edit->written)};
-    return coverage_find_losses(view, &change, &edit->change.caller->scope, &edit->uncovered, err);
+    return coverage_find_losses(view, edit->name, &edit->changed, &edit->change.caller->scope, &edit->uncovered, err);
 }
 
 enum status resource_review(void *data, struct state_view *view, struct buffer *out, struct error *err)

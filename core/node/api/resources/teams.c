@@ -119,8 +119,8 @@ static void warn_of_effects(struct resource_edit *edit, struct state_view *view)
         warn_of_user(edit, &team);
     if (is_read && cluster_feature_level(edit->change.api->config.cluster) >= LEVEL_POLICY)
         withheld_warn_of_team(view, change_teams(&edit->change), &team, &edit->warnings);
-    if (is_read)
-        senders_warn_of_team(view, &team, "http", &edit->warnings);
+    if (is_read && team.node_tag_count > 0)
+        senders_warn_of_single(view, &team, "http", &edit->warnings);
     if (is_read && team.max_running > 0)
         warn_of_autonomous(edit, view, &team);
     if (is_read && team.node_tag_count > 0 && !has_member(edit->change.api, view, &team))
