@@ -579,6 +579,43 @@ static void append_unusual(const struct invocation *invocation, const cJSON *att
     buffer_deinit(&text);
 }
 
+/* A check finds such a fault before any message fails, so no problem names it. */
+static bool cannot_start_notifier(const cJSON *notifier)
+{
+    const cJSON *health = json_get(notifier, "health");
+    return json_has_string(health, "state", "failing") && json_get_string(health, "execution") == NULL;
+}
+
+static int count_notifiers_that_cannot_start(const cJSON *attention)
+{
+    int count = 0;
+    const cJSON *notifier;
+    cJSON_ArrayForEach(notifier, json_get(attention, "notifiers"))
+        count += cannot_start_notifier(notifier);
+    return count;
+}
+
+static void append_alerts(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+{
+    auto_buffer struct buffer text = {.limit = LINE_MAX};
+    const cJSON *notifier;
+    cJSON_ArrayForEach(notifier, json_get(attention, "notifiers")) {
+        if (!cannot_start_notifier(notifier))
+            continue;
+        buffer_appendf(&text, "the notifier %s cannot send: %s", text_in(notifier, "name"),
+                       text_in(json_get(notifier, "health"), "reason"));
+        append_line(invocation, out, "Warning:", CELL_BAD, &text);
+        buffer_clear(&text);
+    }
+
+    const int64_t jobs = json_get_int(json_get(attention, "counts"), "alerts_nobody", 0);
+    if (jobs == 0)
+        return;
+    buffer_appendf(&text, "%" PRId64 " %s nobody; see chronosctl job list --alerts-nobody", jobs,
+                   jobs == 1 ? "job alerts" : "jobs alert");
+    append_line(invocation, out, "Alerts:", CELL_PLAIN, &text);
+}
+
 static void append_counts(const struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
     const cJSON *counts = json_get(overview->attention, "counts");
@@ -643,6 +680,10 @@ static void append_headline(const struct invocation *invocation, const struct ov
     if (cannot_start > 0)
         buffer_appendf(&verdict, "%s%" PRId64 " job%s cannot start", verdict.size > 0 ? "; " : "", cannot_start,
                        cannot_start == 1 ? "" : "s");
+    const int notifiers = count_notifiers_that_cannot_start(overview->attention);
+    if (notifiers > 0)
+        buffer_appendf(&verdict, "%s%d notifier%s cannot send", verdict.size > 0 ? "; " : "", notifiers,
+                       notifiers == 1 ? "" : "s");
     if (verdict.size > 0)
         style_append(out, CELL_BAD, invocation->colour, verdict.data, verdict.size);
     else
@@ -685,6 +726,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_notices(invocation, overview->attention, out);
     append_overlaps(invocation, overview->attention, out);
     append_unusual(invocation, overview->attention, out);
+    append_alerts(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
     problems_append_by_cause(invocation, overview->problems, out);
 }

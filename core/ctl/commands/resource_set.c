@@ -13,6 +13,7 @@
 #include "ctl/commands/resources.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/options/forms.h"
 #include "ctl/client/resolve.h"
@@ -241,14 +242,16 @@ static cJSON *take_config(cJSON *notifier, const char *executor)
     return same ? cJSON_DetachItemFromObjectCaseSensitive(notifier, "config") : cJSON_CreateObject();
 }
 
-/* Returns `config`; NULL: out of memory, and it is freed. */
+/* Returns `config`; NULL: out of memory, and it is freed. A null removes an option. */
 static cJSON *merge_config(cJSON *config, cJSON *given)
 {
     for (cJSON *member = given != NULL ? given->child : NULL, *next; member != NULL; member = next) {
         next = member->next;
         (void)cJSON_DetachItemViaPointer(given, member); /* `member` itself */
         cJSON_DeleteItemFromObjectCaseSensitive(config, member->string);
-        if (config == NULL || !cJSON_AddItemToObject(config, member->string, member)) {
+        if (cJSON_IsNull(member)) {
+            cJSON_Delete(member);
+        } else if (config == NULL || !cJSON_AddItemToObject(config, member->string, member)) {
             cJSON_Delete(member);
             cJSON_Delete(config);
             return NULL;
@@ -257,8 +260,40 @@ static cJSON *merge_config(cJSON *config, cJSON *given)
     return config;
 }
 
-static int put_executor(const struct arguments *arguments, cJSON *notifier)
+static bool is_option_among(const cJSON *options, const char *name)
 {
+    const cJSON *option;
+    cJSON_ArrayForEach(option, options) {
+        const char *path = json_get_text(option, "name"); /* such as "tls.ca_file" */
+        if (strcspn(path, ".") == strlen(name) && strncmp(path, name, strlen(name)) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Removes the stored options that a new version of the executor has dropped, because the node would refuse them. */
+static void drop_unknown_options(struct invocation *invocation, const char *executor, cJSON *config)
+{
+    if (cJSON_GetArraySize(config) == 0)
+        return;
+
+    auto_json cJSON *described = rest_peek(invocation, "executors", executor, NULL);
+    const cJSON *options = json_get(json_get(described, "config"), "options");
+    if (!cJSON_IsArray(options))
+        return;
+
+    for (cJSON *member = config->child, *next; member != NULL; member = next) {
+        next = member->next;
+        if (is_option_among(options, member->string))
+            continue;
+        inform("leaving out the option \"%s\", which the executor %s does not have", member->string, executor);
+        cJSON_Delete(cJSON_DetachItemViaPointer(config, member));
+    }
+}
+
+static int put_executor(struct invocation *invocation, cJSON *notifier)
+{
+    const struct arguments *arguments = &invocation->arguments;
     struct executor_flags flags;
     struct error err;
     const struct notifier_form *form;
@@ -275,6 +310,8 @@ static int put_executor(const struct arguments *arguments, cJSON *notifier)
     if (shorthand == NULL && executor == NULL) /* --config alone */
         executor = json_get_string(notifier, "executor");
     cJSON *config = take_config(notifier, executor), *name = NULL;
+    if (shorthand == NULL && flags.config != NULL)
+        drop_unknown_options(invocation, executor, config);
     if (is_smtp)
         code = mail_flags_put(arguments, config);
     config = merge_config(config, flags.config);
@@ -323,8 +360,9 @@ static bool put_threshold_and_report(const struct arguments *arguments, cJSON *n
     return done;
 }
 
-static int put_notifier_flags(const struct arguments *arguments, cJSON *notifier)
+static int put_notifier_flags(struct invocation *invocation, cJSON *notifier)
 {
+    const struct arguments *arguments = &invocation->arguments;
     struct error err;
     const bool has_events = arguments_has(arguments, "on") || cJSON_IsArray(json_get(notifier, "on"));
     if (arguments_has(arguments, "add-on") && !has_events)
@@ -346,7 +384,7 @@ static int put_notifier_flags(const struct arguments *arguments, cJSON *notifier
         return complain_no_memory();
     if (job_flags_tags(arguments, notifier, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
-    return put_executor(arguments, notifier);
+    return put_executor(invocation, notifier);
 }
 
 static bool can_send(const cJSON *notifier)
@@ -428,7 +466,7 @@ static int set_notifier(struct invocation *invocation)
         code = resource_get_document(invocation, KIND_NOTIFIER, &notifier, etag);
     if (code != EXIT_CODE_OK)
         return code;
-    code = put_notifier_flags(arguments, notifier);
+    code = put_notifier_flags(invocation, notifier);
     if (code == EXIT_CODE_OK && *etag == '\0' && !can_send(notifier))
         code = complain_of_no_destination();
     if (code == EXIT_CODE_OK && *etag == '\0' && arguments_has(arguments, "job") && !arguments_has(arguments, "tag"))
@@ -554,7 +592,7 @@ static const struct flag flags_after_forms[] = {
     {"body", 0, FLAG_TEXT, "TEXT", "request body of the webhook, with placeholders such as {{.Event}}"},
     {"command", 0, FLAG_TEXT, "CMD", "command for the shell, with variables such as $CHRONOS_EVENT"},
     {"executor", 0, FLAG_TEXT, "NAME", "another executor, with its options in --config"},
-    {"config", 0, FLAG_TEXT, "JSON", "options of the executor, as an object"},
+    {"config", 0, FLAG_TEXT, "JSON", "options of the executor to change, as an object; null removes one"},
     {"description", 0, FLAG_TEXT, "TEXT", "text for people"},
     {"repeat", 0, FLAG_SWITCH, NULL, "notify of each failure, not only the first one in a row"},
     {"last-lines", 0, FLAG_SWITCH, NULL, "add the last lines of output to the message about a failure or a warning"},

@@ -75,12 +75,36 @@ class Senders(CtlCase):
         self.out("notifier", "set", "mail", "--email", "c@example.com", "--on", "approval")
         self.assertIn("is untested on chronos-1, chronos-2, chronos-3", self.out("cluster", "status"))
 
+    def test_an_executor_on_one_node(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        folder.chmod(0o755)
+        (folder / "chat").write_text("#!/bin/sh\n")
+        (folder / "chat").chmod(0o755)
+        (folder / "chat.yaml").write_text("id: chat\nsummary: A chat\nprogram: chat\n")
+        self.third.stop()
+        self.third.config = f"plugins: {{load: [{{path: {folder}/chat.yaml}}]}}\n{self.third.config}  chat: {{}}\n"
+        self.third.start()
+        third = f"127.0.0.1:{self.third.port}"
+        self.pass_time_until(lambda: self.node.get("/api/v1/executors/chat?cluster=true").status == 200, "the new executor")
+
+        self.assertIn("only the node chronos-3 has the executor chat", self.ctl("notifier", "set", "ops", "--executor", "chat", server=third)[1])
+        results, notes = self.ctl("notifier", "test", "ops", "--all-nodes", server=third)
+        self.assertEqual((results, re.findall(r"node (\S+) is left out, because it lacks the executor chat", notes)),
+                         ("chronos-3: sent\n", ["chronos-1", "chronos-2"]))
+
+        self.node.create(name="backup", schedule="@manually", command="false")
+        self.assertNotIn("alerts nobody", self.out("status"))
+        self.third.stop()
+        self.pass_time_until(lambda: "1 job alerts nobody" in self.out("status"), "the count")
+        self.assertIn("1 job alerts nobody of a failure: backup", self.ctl("notifier", "delete", "ops")[1])
+
     def test_the_only_node_of_a_team_dies(self):
         chat = self.enterContext(Receiver())
         warning = "send only from the node chronos-3"
         self.assertIn(warning, self.ctl("team", "set", "web", "--node-tag", "pool=web")[1])
         self.assertIn(warning, self.ctl("notifier", "set", "web", "--webhook", chat.url + "/web", "--tag", "team=web")[1])
-        self.assertEqual(self.out("notifier", "test", "web", "--all-nodes"), "chronos-3: sent\n")
+        results, notes = self.ctl("notifier", "test", "web", "--all-nodes")
+        self.assertEqual((results, notes.count("it lacks the node_tags of the team web")), ("chronos-3: sent\n", 2))
         self.out("notifier", "set", "calm", "--webhook", chat.url + "/calm", "--notify-after", "7d", "--group-wait", "1h")
         self.node.create(name="orders", schedule="@manually", command="true", tags={"team": "web"}, max_silence="1m")
         self.node.create(name="export", schedule="@manually", command="true", tags={"team": "web"})

@@ -48,11 +48,14 @@ class People(CtlCase):
         self.assertRegex(self.seen("job", "get", "backup"), r"(?s)^backup: ok\n  Command +echo done\n.*Last run +succeeded")
         self.assertRegex(self.seen("job", "list"), r"\nbackup +ok +0 4 29 2 \* \(Europe/Berlin\) +succeeded ")
         self.assertRegex(self.seen("run", "list", "backup"), rf"TIME \(Europe/Berlin\).*\nbackup +succeeded +{DAY} \d\d:\d\d")
-        self.assertEqual(self.seen("status"), "No problems (1 job, none running, 1 node)\n")
+        self.assertEqual(self.seen("status"), "No problems (1 job, none running, 1 node)\n"
+                                              "Alerts:   1 job alerts nobody; see chronosctl job list --alerts-nobody\n")
 
         self.seen("job", "pause", "backup")
         self.assertRegex(self.seen("status"), "Paused: +backup, ")
-        self.follow(self.seen("status"))
+        paused, alerts = self.seen("status").split("Alerts:")
+        self.assertIn("backup", self.follow(alerts))
+        self.follow(paused)
         self.assertIn(" Europe/Berlin, in 2h", self.seen("job", "pause", "backup", "--for", "2h"))
         self.assertRegex(self.seen("job", "get", "backup"), r"\n  Pause ends +.* Europe/Berlin, in ")
         self.assertRegex(" ".join(self.seen("audit", "list", "--action", "pause").split()), rf"until: {DAY} ")

@@ -130,6 +130,9 @@ static int run_job_list(struct invocation *invocation)
         query_append(&path, "q", arguments_text(&invocation->arguments, "search"));
         query_append(&path, "in_command", "true");
     }
+    if (arguments_has(&invocation->arguments, "alerts-nobody"))
+        query_append(&path, "alerts_nobody",
+                     arguments_switch(&invocation->arguments, "alerts-nobody", true) ? "true" : "false");
     for (size_t i = 0; i < sizeof same / sizeof *same; i++)
         if (arguments_has(&invocation->arguments, same[i]))
             query_append(&path, same[i], arguments_text(&invocation->arguments, same[i]));
@@ -160,6 +163,7 @@ static const struct flag job_list_flags[] = {
      "only jobs with this health, or one of several: failing,blocked,held,missed,..."},
     {"last-status", 0, FLAG_LIST, "STATUSES", "only jobs whose last run has one of these: failed,timeout,..."},
     {"node", 0, FLAG_TEXT, "NODE", "only jobs whose last run was on this node"},
+    {"alerts-nobody", 0, FLAG_SWITCH, NULL, "only enabled jobs whose failure would reach no notifier"},
     {"sort", 0, FLAG_TEXT, "FIELD", "name (default), created_at, last_run (the newest first) or next_run"},
     {"limit", 0, FLAG_NUMBER, "N", "show at most N jobs (default: all)"},
     WIDE_FLAG,

@@ -68,6 +68,14 @@ static void append_results(struct buffer *out, const cJSON *results)
             append_result(out, node->valuestring, "not tested: ", "the node is down");
 }
 
+/* These lines go to standard error, because scripts take each line of the results for a node that should have sent. */
+static void name_left_out(const cJSON *results)
+{
+    const cJSON *node;
+    cJSON_ArrayForEach(node, json_get(results, "left_out_nodes"))
+        inform("the node %s is left out, because %s", json_get_text(node, "node_id"), json_get_text(node, "reason"));
+}
+
 static bool have_all_sent(const cJSON *results)
 {
     const cJSON *run, *runs = json_get(results, "executions");
@@ -89,6 +97,8 @@ static int test_all_nodes(struct invocation *invocation)
     if (runs == NULL)
         return complain_no_memory();
     (void)cJSON_AddItemToObjectCS(results, "untested_nodes", cJSON_DetachItemFromObject(started, "untested_nodes"));
+    (void)cJSON_AddItemToObjectCS(results, "left_out_nodes", cJSON_DetachItemFromObject(started, "left_out_nodes"));
+    name_left_out(results);
 
     const cJSON *id;
     cJSON_ArrayForEach(id, json_get(started, "executions")) {
