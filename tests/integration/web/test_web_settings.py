@@ -4,7 +4,9 @@ import os
 import re
 import signal
 import subprocess
+import tempfile
 import unittest
+from pathlib import Path
 
 from support.harness import BUILD, Node, wait_for
 from support.laws.stage import await_feature_level
@@ -25,6 +27,38 @@ class Settings(PageCase):
             page.press("Save")
             page.sees("mail is saved")
             self.assertEqual(node.get("/api/v1/notifiers/mail").json["config"], {**addresses, "host": "127.0.0.1:465", "tls": "implicit"})
+
+    def test_jobs_that_alert_nobody_and_a_notifier_that_its_executor_refuses(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "chat").write_text("#!/bin/sh\n")
+        (folder / "chat").chmod(0o755)
+        description = "id: chat\nsummary: A chat\nprogram: chat\noptions: {%s: {help: Where to post.}}\n"
+        (folder / "chat.yaml").write_text(description % "channel")
+        with Node(f"plugins: {{load: [{{path: {folder}/chat.yaml}}]}}\nexecutors: {{chat: {{}}}}\n") as node:
+            await_feature_level(node)
+            node.put("/api/v1/notifiers/ops", {"executor": "chat", "config": {"channel": "alerts"}})
+            node.put("/api/v1/notifiers/digest", {"command": "true", "on": ["success"]})
+            node.create(name="backup", schedule="@manually", command="true")
+            node.stop()
+            (folder / "chat.yaml").write_text(description % "room")
+            node.start()
+            wait_for(lambda: node.get("/api/v1/attention").json["notifiers"], "the check of the notifier")
+
+            page = self.show(node)
+            page.sees("1 job alerts nobody")
+            page.press("See which")
+            page.sees(r"Jobs that alert nobody\s+Notifiers\s+backup")
+            page.sees("The notifier ops cannot send: the executor chat refuses")
+            page.press("See the notifier")
+            page.press("Remove channel")
+            page.write("Room", "alerts")
+            page.press("Save")
+            page.sees("ops is saved")
+            wait_for(lambda: not node.get("/api/v1/attention").json["notifiers"], "the repair")
+
+            page = self.show(node, "jobs/backup/edit")
+            page.until("return document.body.textContent.includes('ops (for all jobs)')")
+            self.assertNotIn("digest", page.script("return document.body.textContent"))
 
     def test_notifiers(self):
         with Node() as node:

@@ -1,4 +1,5 @@
 // Entry of the second script: parts/later.js loads it when somebody opens one of these views or parts.
+export {RefusedNotifiers, Unalerted} from "./parts/alerts.js";
 export {Approvals} from "./parts/approval.js";
 export {Bulk} from "./parts/bulk.js";
 export {Decide, Paused} from "./parts/decide.js";

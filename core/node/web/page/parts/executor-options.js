@@ -54,10 +54,23 @@ function Described({executor, described, config, errorOf, notesOf = (_path) => n
       notes: notesOf(pointer(option)),
       onChange: (value) => onChange(withValue(config, option.path, value) ?? {}, option.name),
     });
+  const unknown = Object.keys(config ?? {}).filter((key) => !options.some((one) => one.path[0] === key)); // a new version has dropped them
   const isPlaced = options.some((one) => errorOf(pointer(one)));
   return h(
     Fragment,
     null,
+    unknown.map((key) =>
+      h(
+        "p",
+        {key, className: "field problem"},
+        `The executor has no option ${key}. `,
+        h(
+          "button",
+          {type: "button", onClick: () => onChange(withValue(config, [key], undefined) ?? {}, key)},
+          `Remove ${key}`,
+        ),
+      ),
+    ),
     first.map(control),
     !isPlaced && errorOf("config") && h("p", {className: "field problem"}, errorOf("config")),
     others.length > 0 &&

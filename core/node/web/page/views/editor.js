@@ -183,12 +183,13 @@ const Limits = ({form, defaults, set}) =>
 function Notifiers({job, set, onNew}) {
   const known = useApi("notifiers", {topics: []}).data?.notifiers || [];
   const chosen = job.notify || [];
-  const all = [...new Set([...known.map((one) => one.name), ...chosen])];
+  const alerting = known.filter((one) => one.on.some((event) => ["failed", "missed", "recovered"].includes(event)));
+  const all = [...new Set([...alerting.map((one) => one.name), ...chosen])];
   const isForAll = (name) => known.some((one) => one.name === name && Object.keys(one.tags).length === 0);
   const change = (name) => (event) => set("notify", event.target.checked ? [...chosen, name] : chosen.filter((one) => one !== name));
   return h("fieldset", {className: "field options"},
     h("legend", null, "Notify when it fails, is missed or recovers"),
-    all.length === 0 && h("p", {className: "quiet"}, "There is no notifier yet. It can be a chat, a pager or an e-mail address."),
+    all.length === 0 && h("p", {className: "quiet"}, known.length > 0 ? "No notifier sends these events yet." : "There is no notifier yet. It can be a chat, a pager or an e-mail address."),
     all.map((name) =>
       h("label", {key: name},
         h("input", {type: "checkbox", disabled: isForAll(name), checked: isForAll(name) || chosen.includes(name), onChange: change(name)}),
@@ -197,7 +198,7 @@ function Notifiers({job, set, onNew}) {
     ),
     h("p", {className: "examples"},
       manages() && h("button", {type: "button", onClick: onNew}, "New notifier"),
-      known.filter((one) => manages(one.tags) && (isForAll(one.name) || chosen.includes(one.name))).map(({name}) => h("button", {key: name, type: "button", onClick: () => test(name)}, `Test ${name}`)),
+      alerting.filter((one) => manages(one.tags) && (isForAll(one.name) || chosen.includes(one.name))).map(({name}) => h("button", {key: name, type: "button", onClick: () => test(name)}, `Test ${name}`)),
     ),
   );
 }

@@ -192,6 +192,12 @@ function Next({now}) {
   );
 }
 
+function AlertsNobody({total}) {
+  const [isOpen, setOpen] = useState(false);
+  if (isOpen) return h(Later, {part: "Unalerted", total});
+  return h("p", {className: "further quiet"}, `${count(total, "job alerts", "jobs alert")} nobody. `, h(Button, {onClick: () => setOpen(true)}, "See which"));
+}
+
 export function Overview({now}) {
   const {data, error} = useApi("attention", {topics: PROBLEM_TOPICS});
   const list = useProblems("", GROUPED);
@@ -214,9 +220,10 @@ export function Overview({now}) {
   const {problems} = list.data;
   const lost = data.counts.hosts?.lost || 0; // also those that are no problem, such as one that has never connected
   const late = deadlines.filter((deadline) => deadline.completed_at);
+  const refused = data.notifiers.filter(({health: one}) => one.state === "failing" && !one.execution);
   const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
   return h(Fragment, null,
-    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(total, health, gone, strays, data, health.paused + (data.early_warnings?.length ?? 0) + (data.left_out?.length ?? 0) + unusual.length + late.length + lost > 0)),
+    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(total, health, gone, strays, data, health.paused + (data.early_warnings?.length ?? 0) + (data.left_out?.length ?? 0) + unusual.length + late.length + refused.length + lost > 0)),
     h("p", {className: "lead"},
       isLost()
         ? h(Fragment, null,
@@ -226,6 +233,7 @@ export function Overview({now}) {
         : summary(total, health, gone, lost, data, late.length > 0),
     ),
     h(PauseNotices, {pauses: pauses.filter(isForAll), now}),
+    refused.length > 0 && h(Later, {part: "RefusedNotifiers", notifiers: refused}),
     h(Risks, {deadlines, problems, now}),
     drift?.count > 0 && h(Later, {part: "Drift", ...drift, now}),
     approvals.length > 0 && h(Later, {part: "Approvals", isMain: !solvable(problems), now}),
@@ -254,5 +262,6 @@ export function Overview({now}) {
     data.overlaps && h(Later, {part: "Overlaps", overlaps: data.overlaps, now}),
     unusual.length > 0 && h(Unusual, {runs: unusual, now}),
     h("div", {className: "two"}, h(Running, {problems, open: data.counts.open_runs, now}), h(Next, {now})),
+    data.counts.alerts_nobody > 0 && h(AlertsNobody, {total: data.counts.alerts_nobody}),
   );
 }
