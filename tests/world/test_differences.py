@@ -165,16 +165,98 @@ class Scopes(unittest.TestCase):
 
 
 class Clones(Hosts):
+    def setUp(self):
+        super().setUp()
+        self.real = self.fleet.agents["web-1"]
+
+    def copy(self, number=1):
+        """A running copy of web-1, with a boot id of its own."""
+        clone = self.fleet.new_agent(f"clone-{number}")
+        shutil.copytree(self.real.data_dir, clone.data_dir, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock", "runs"))
+        (clone.data_dir / "boot").write_text("+" * 10 * number)
+        clone.name = "web-1"
+        return clone.spawn()
+
+    def proved_clone(self):
+        clone = self.copy()
+        wait_for(lambda: self.problems("kind") == [("clone",)], "the problem")
+        return clone
+
+    def check_refused(self, *clones):
+        self.node.clock.step(2 * MINUTE_S)
+        self.assertEqual({clone.status()["state"] for clone in clones}, {"refused"})
+
     def test_two_machines_with_one_key_are_a_problem_until_one_stops(self):
-        clone = self.fleet.new_agent("clone")
-        shutil.copytree(self.fleet.agents["web-1"].data_dir, clone.data_dir, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock", "runs"))
-        (clone.data_dir / "boot").write_text("+")
-        clone.spawn()
+        clone = self.copy()
         problem, = wait_for(self.problems, "the problem")
         self.assertEqual((problem["kind"], problem["hosts"]), ("clone", ["web-1"]))
-        self.assertRegex(problem["cause"], r"two machines have its key, at 127\S+ and 127")
+        self.assertRegex(problem["cause"], r"two machines have its key, at 127\S+ and 127.*host replace")
         clone.stop()
         wait_for(lambda: not self.problems(), "its end")
+
+    def test_a_clone_stays_refused_while_the_host_and_the_node_restart(self):
+        self.noting("invoices")
+        clone = self.proved_clone()
+        self.real.stop()
+        run = self.node.trigger("invoices")["id"]
+        self.check_refused(clone)
+        self.node.stop()
+        self.node.start()
+        self.check_refused(clone)
+        self.assertEqual(self.starts(), [])
+
+        self.real.boot()
+        self.assertEqual(self.node.ended(run)["status"], "success")
+        self.node.clock.step(10 * MINUTE_S)
+        self.assertEqual(self.problems("kind"), [("clone",)])
+
+    def test_the_proof_outlasts_the_problem(self):
+        clone = self.proved_clone()
+        clone.stop()
+        wait_for(lambda: not self.problems(), "its end")
+        self.real.stop()
+        self.check_refused(clone.spawn())
+        self.real.boot()
+
+    def test_many_clones_stay_refused(self):
+        clones = [self.copy(number) for number in range(1, 7)]
+        self.node.clock.step(3 * MINUTE_S)
+        self.real.stop()
+        self.check_refused(*clones)
+        self.real.boot()
+
+    def test_a_replacement_makes_the_copy_the_real_host(self):
+        clone = self.proved_clone()
+        clone.stop()
+        clone.join(self.api("POST", "/hosts/web-1/replace")["token"]).start()
+        self.node.clock.step(15 * MINUTE_S)  # the other machine has the same key, and calls again
+        clone.stop()
+        self.check_refused(self.real)
+        clone.boot()
+
+    def test_a_replacement_with_a_new_key_ends_the_problem(self):
+        clone = self.proved_clone()
+        clone.stop()
+        (clone.data_dir / "identity").unlink()
+        clone.join(self.api("POST", "/hosts/web-1/replace")["token"]).start()
+        wait_for(lambda: not self.problems(), "its end")
+        clone.stop()
+        self.real.stop()
+        self.check_refused(self.real.spawn())
+
+
+class ClonesDuringAnUpgrade(unittest.TestCase):
+    def test_the_problem_needs_no_new_row(self):
+        with Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": "8"}) as node, Fleet(node) as fleet:
+            fleet.add("web-1")
+            clone = fleet.new_agent("clone")
+            shutil.copytree(fleet.agents["web-1"].data_dir, clone.data_dir, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock", "runs"))
+            (clone.data_dir / "boot").write_text("+")
+            clone.spawn()
+            problem, = wait_for(lambda: node.get("/api/v1/problems").json["problems"], "the problem")
+            self.assertEqual(problem["kind"], "clone")
+            fleet.agents["web-1"].stop()
+            clone.await_link()
 
 
 if __name__ == "__main__":

@@ -168,9 +168,19 @@ static void announce(struct agent_server *server, struct agent *agent, const str
     agent->spent.changes_ms = 0;
     if (old != NULL)
         agent->spent = old->spent;
-    if (is_duplicate(server, agent, row, old)) {
-        if (old != NULL && old->stage == AGENT_SERVED)
-            differences_note_clone(server, old, agent->channel->arrival.peer);
+
+    const bool is_clone = host_has_clone_boot(row, &agent->incarnation);
+    const bool is_second = is_clone || is_duplicate(server, agent, row, old);
+    if (is_second && old != NULL && old->stage == AGENT_SERVED)
+        clones_note_call(server, old, agent, row);
+    if (is_clone) {
+        agent_refuse(
+            server, agent, PROTOCOL_REFUSED_DUPLICATE,
+            "this machine ran beside another with the same key; a clone must join anew, and the real host with "
+            "`chronosctl host replace`");
+        return;
+    }
+    if (is_second) {
         probe(server, old);
         agent_refuse(server, agent, PROTOCOL_REFUSED_DUPLICATE,
                      "the host is connected with another boot id: after a reboot, wait; a clone must join anew");

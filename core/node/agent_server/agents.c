@@ -379,6 +379,7 @@ static void tick(struct agent_server *server, struct agent *agent)
         if (agent->has_waiting || agent->needs_walk)
             agent_wake(server, agent);
         propose_facts(server, agent);
+        clones_tick(server, agent);
         differences_tick(server, agent);
     }
 }

@@ -11,7 +11,6 @@ enum {
     /* Log entries for one host: a burst, then one in so many ms. */
     CHANGES_BURST = 20,
     CHANGE_EVERY_MS = 10 * 1000,
-    CLONE_GONE_MS = 5 * 60 * 1000, /* after its last call */
 };
 
 /* The set makes the texts safe and the list sound. A newer agent may have further kinds. */
@@ -30,26 +29,9 @@ void differences_take(struct agent_server *server, struct agent *agent, const st
                      "the agent sent a list of differences that is not valid");
 }
 
-/* A machine that has rebooted calls, too, but then its old link beats no more. The port differs in each call. */
-void differences_note_clone(struct agent_server *server, struct agent *linked, const char *address)
-{
-    linked->clone_last_ms = server->now_ms;
-    if (linked->clone_first_ms == 0)
-        linked->clone_first_ms = server->now_ms;
-    else if (linked->heard_ms >= linked->clone_first_ms && linked->probed_ms == 0)
-        differences_put(&linked->differences.set, DIFFERENCE_CLONE, NULL, linked->identity.name, NULL,
-                        "two machines have its key, at %s and %s; give the clone a new machine id, and join it "
-                        "under its own name",
-                        linked->channel->arrival.peer, address);
-}
-
 void differences_tick(struct agent_server *server, struct agent *agent)
 {
     struct agent_differences *of = &agent->differences;
-    if (agent->clone_last_ms != 0 && server->now_ms - agent->clone_last_ms >= CLONE_GONE_MS) {
-        agent->clone_first_ms = agent->clone_last_ms = 0;
-        differences_clear(&of->set, DIFFERENCE_CLONE);
-    }
     if (server->now_ms - of->served_ms >= DIFFERENCES_PATIENCE_MS) { /* an older agent reports none */
         of->set.changed |= ALL_KINDS & ~of->set.checked;
         of->set.checked = ALL_KINDS;

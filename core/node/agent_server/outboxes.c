@@ -95,6 +95,9 @@ static void describe(const struct agent_server *server, struct agent *agent, str
         ret->facts.units = texts_of_list(agent->facts.units, lists[2]);
     else if (agent->facts.units[0] != '\0')
         agent->facts_level = LEVEL_POLICY;
+    if (agent->clones.has_proved)
+        ret->clone_boot = (struct bytes){agent->clones.proved, sizeof agent->clones.proved};
+    agent->clones.has_proved = false;
     agent->is_new_facts = false;
     if (ret->kind != PRESENCE_UP)
         return;

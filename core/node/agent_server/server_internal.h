@@ -76,6 +76,21 @@ struct agent_restore {
     int64_t recall_acked_after_ms, recall_runs_until_ms; /* as in protocol_welcome */
 };
 
+/* Another boot that has called with the key of a linked host. */
+struct clone_suspect {
+    uint8_t boot[INCARNATION_BOOT_SIZE];
+    int64_t called_ms; /* its last call; 0: the slot is free */
+    uint32_t answers;  /* how many of its calls the link has answered with a beat */
+};
+
+enum { CLONE_SUSPECTS_MAX = 4 };
+struct agent_clones {
+    struct clone_suspect suspects[CLONE_SUSPECTS_MAX];
+    uint8_t proved[INCARNATION_BOOT_SIZE]; /* with `has_proved`: the next facts put it into the host's row */
+    bool has_proved;
+    int64_t reported_ms; /* the last call of a proved clone; 0: none */
+};
+
 /* One link of an agent. */
 struct agent {
     bool is_being_replaced;         /* for its refusal */
@@ -105,7 +120,7 @@ struct agent {
     struct agent_differences differences;
     struct agent_clock clock;
     struct agent_restore restore;
-    int64_t clone_first_ms, clone_last_ms; /* calls with its key and another boot id; 0: none */
+    struct agent_clones clones;
     struct buffer open; /* of its HELLO, until that is accepted: a stranger must not cost the work on them */
     uint32_t welcome_version;
     bool is_join, is_confirmed; /* of the JOIN or HELLO that is being judged */
@@ -389,8 +404,13 @@ void strays_take(struct assigned *assigned, const struct protocol_report *messag
 void strays_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
 void strays_settle(struct agent_server *server, struct server_place *place, bool has_failed);
 
+/* clones.c */
+/* `caller` has the key of the host that `linked` serves, and another boot id. */
+void clones_note_call(struct agent_server *server, struct agent *linked, const struct agent *caller,
+                      const struct host_row *row);
+void clones_tick(const struct agent_server *server, struct agent *agent); /* ends the problem of a silent clone */
+
 /* differences.c */
-void differences_note_clone(struct agent_server *server, struct agent *linked, const char *address);
 void differences_take(struct agent_server *server, struct agent *agent, const struct protocol_differences *message);
 void differences_tick(struct agent_server *server, struct agent *agent); /* proposes the lists that have changed */
 void differences_encode_batch(struct agent_server *server, struct outbox *outbox, struct buffer *out);

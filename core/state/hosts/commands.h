@@ -34,6 +34,7 @@ struct host_presence {
     int64_t grace_ms;        /* that the node puts into assignments */
     struct host_facts facts; /* UP and FACTS; a list that is too long or damaged is left out */
     int64_t sent_until_ms;   /* AWAY: a stamp; the link has sent no attempt that was assigned later */
+    struct bytes clone_boot; /* FACTS, level 9: a boot to add to `clone_boots` of the row; UP is void for such a boot */
 };
 void host_presence_encode(const struct host_presence *items, uint32_t count, struct buffer *out);
 

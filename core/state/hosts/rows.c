@@ -42,6 +42,7 @@ static const struct member_field host_fields[] = {
     TEXTS(60, host_row, facts.units),
     INT(70, host_row, facts.is_booting),
     INT(71, host_row, facts.syncs_journal),
+    BYTES(90, host_row, clone_boots),
 };
 static const struct member_field token_fields[] = {
     STRING(1, host_token, name),     ID(2, host_token, digest),        TEXTS(3, host_token, names),
@@ -80,6 +81,15 @@ static void take_host_key(const struct row_key *key, void *row)
 static bool host_is_possible(const void *row)
 {
     return ((const struct host_row *)row)->name[0] != '\0';
+}
+
+bool host_has_clone_boot(const struct host_row *host, const void *boot)
+{
+    const uint8_t *boots = host->clone_boots.data;
+    for (size_t at = 0; at + INCARNATION_BOOT_SIZE <= host->clone_boots.size; at += INCARNATION_BOOT_SIZE)
+        if (memcmp(boots + at, boot, INCARNATION_BOOT_SIZE) == 0)
+            return true;
+    return false;
 }
 
 bool host_has_old_agent(const struct host_row *host)

@@ -13,6 +13,7 @@ enum {
     HOST_FACT_TEXT_SIZE = 64,
     INCARNATION_BOOT_SIZE = 8, /* an incarnation begins with a digest of the boot id alone */
     HOST_SKEW_MAX_MS = 5000,   /* beyond it the clock of a host is wrong */
+    HOST_CLONE_BOOTS_MAX = 32,
 };
 
 /* What a host reports about itself. It is shown, and grants nothing. */
@@ -59,7 +60,11 @@ struct host_row {
     int64_t grace_ms; /* between a cancel and the forced end, in the assignments of that node */
     int64_t is_away;  /* 1: that link has ended. The host gets no new runs, and keeps its others until it is lost */
     int64_t sent_until_ms; /* a stamp; with is_away, no node has sent an attempt that was assigned later */
+    /* Level 9: the boots that called with its key while another boot answered, the oldest first. Each has
+     * INCARNATION_BOOT_SIZE bytes. They get no link. The join of a replacement empties the list. */
+    struct bytes clone_boots;
 };
+bool host_has_clone_boot(const struct host_row *host, const void *boot); /* reads INCARNATION_BOOT_SIZE bytes */
 /* Why the host gets no new run: HOST_DRAINING, HOST_ABSENT, HOST_PAUSED; NONE: it gets one. */
 enum reason host_obstacle(const struct host_row *host);
 bool host_has_old_agent(const struct host_row *host); /* of 0.3, which lacks the features of level 4 */

@@ -308,6 +308,26 @@ class Copies(TestCase):
 
 
 class Failover(TestCase):
+    def test_each_node_refuses_a_proved_clone_and_admits_the_host_after_its_crash(self):
+        with Cluster(extra=LISTENS) as cluster:
+            wait_for(lambda: len(cluster.leader().get("/api/v1/host-key").json["addresses"]) == 3, "three addresses")
+            first, other = cluster.followers()
+            word = token(first, "web")
+            copy = {"prefix": "web-", "joined": True, "boot": "copy"}
+            with Swarm(word, prefix="web-", address=agents_address(first), once=True) as real:
+                real.reach(up=1)
+
+                def is_reported():
+                    self.assertEqual(refusal(word, **copy, address=agents_address(first)), "duplicate")
+                    return [problem["kind"] for problem in other.get("/api/v1/problems").json["problems"]] == ["clone"]
+                wait_for(is_reported, "the problem")
+                real.order("deaf")
+                with Swarm(word, prefix="web-", joined=True, boot="next", address=agents_address(first)) as rebooted:
+                    rebooted.reach(up=1)
+
+            wait_for(lambda: all(host(node, "web-1")["status"] != "up" for node in cluster.nodes), "the end of the link")
+            self.assertEqual([refusal(word, **copy, address=agents_address(node)) for node in cluster.nodes], 3 * ["duplicate"])
+
     def test_agents_keep_the_runs_of_a_killed_node_and_leave_one_without_a_leader(self):
         with Cluster(extra=LISTENS).with_elections() as cluster:
             wait_for(lambda: len(cluster.leader().get("/api/v1/host-key").json["addresses"]) == 3, "three addresses")

@@ -99,6 +99,43 @@ static void sizes_have_limits(void **state)
     }
 }
 
+/* Returns whether the host has this link afterwards. */
+static bool links_with_boot(struct world *w, uint32_t boot)
+{
+    struct host_presence up = presence_of(w, 1, PRESENCE_UP);
+    struct buffer command = command_buffer();
+    store_le32((uint8_t *)&up.incarnation, boot);
+    up.link = boot;
+    host_presence_encode(&up, 1, &command);
+    (void)world_apply(w, &command);
+
+    struct state_view view;
+    struct host_row host;
+    OK(state_view_begin(w->f->state, &view, &failure));
+    OK(state_get_host(&view, 1, &host, &failure));
+    state_view_end(&view);
+    return host.link == boot;
+}
+
+static void the_newest_clones_get_no_link(void **state)
+{
+    enum { OLDEST = 100, NEWEST = OLDEST + HOST_CLONE_BOOTS_MAX };
+    struct world *w = *state;
+    world_add_hosts(w, 1);
+    for (uint32_t number = 2 * OLDEST; number <= 2 * NEWEST + 1; number++) { /* a repeat takes no second place */
+        uint8_t boot[INCARNATION_BOOT_SIZE] = {0};
+        struct host_presence facts = presence_of(w, 1, PRESENCE_FACTS);
+        struct buffer command = command_buffer();
+        store_le32(boot, number / 2);
+        facts.clone_boot = (struct bytes){boot, sizeof boot};
+        host_presence_encode(&facts, 1, &command);
+        assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+    }
+
+    for (uint32_t boot = NEWEST + 1; boot >= OLDEST; boot--)
+        assert_int_equal(links_with_boot(w, boot), boot == OLDEST || boot > NEWEST);
+}
+
 static void an_ended_token_makes_space(void **state)
 {
     struct world *w = *state;
@@ -269,6 +306,7 @@ int main(void)
         cmocka_unit_test(old_rounds_shrink_and_expire),
         CASE(rounds_count_for_the_size_of_the_history),
         CASE(sizes_have_limits),
+        CASE(the_newest_clones_get_no_link),
         CASE(an_ended_token_makes_space),
         CASE(waits_have_limits),
         CASE(the_search_for_a_host_has_a_limit),

@@ -202,6 +202,7 @@ static enum status add_host(struct apply *a, const struct host_join *join)
     }
     host.version++;
     host.awaits_replacement = 0;
+    host.clone_boots = NO_BYTES;
     memcpy(host.public_key, join->public_key, sizeof host.public_key);
     memcpy(host.machine, join->machine, sizeof host.machine);
     status = write_host(a, token.replaces != 0 ? &before : NULL, &host);
@@ -239,7 +240,8 @@ static enum status presence_fits(struct apply *a, const struct host_presence *it
         *ret = host->is_up && host->link == item->link;
         return STATUS_OK;
     }
-    *ret = !host->awaits_replacement && memcmp(host->public_key, item->public_key, HOST_KEY_SIZE) == 0;
+    const bool has_key = !host->awaits_replacement && memcmp(host->public_key, item->public_key, HOST_KEY_SIZE) == 0;
+    *ret = has_key && !host_has_clone_boot(host, &item->incarnation);
     return *ret ? node_is_current(a, &node, ret) : STATUS_OK;
 }
 
@@ -271,6 +273,22 @@ static void take_presence(const struct apply *a, const struct host_presence *ite
     memcpy(host->address, item->address, sizeof host->address);
 }
 
+enum { CLONE_BOOTS_SIZE = HOST_CLONE_BOOTS_MAX * INCARNATION_BOOT_SIZE };
+
+/* Appends a boot to the host's clones, and drops the oldest if the list is full. The row then borrows `storage`. */
+static void add_clone_boot(struct host_row *host, struct bytes boot, uint8_t storage[CLONE_BOOTS_SIZE])
+{
+    if (boot.size != INCARNATION_BOOT_SIZE || host_has_clone_boot(host, boot.data))
+        return;
+
+    const struct bytes old = host->clone_boots;
+    const size_t kept = old.size < CLONE_BOOTS_SIZE - boot.size ? old.size : CLONE_BOOTS_SIZE - boot.size;
+    if (kept > 0)
+        memcpy(storage, (const uint8_t *)old.data + old.size - kept, kept);
+    memcpy(storage + kept, boot.data, boot.size);
+    host->clone_boots = (struct bytes){storage, kept + boot.size};
+}
+
 static enum status presence_one(struct apply *a)
 {
     struct host_presence item;
@@ -286,7 +304,9 @@ static enum status presence_one(struct apply *a)
         return status;
     }
     struct host_row host = before;
+    uint8_t clone_boots[CLONE_BOOTS_SIZE];
     take_presence(a, &item, &host);
+    add_clone_boot(&host, item.clone_boot, clone_boots);
     return write_host(a, &before, &host);
 }
 
