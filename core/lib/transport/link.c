@@ -666,11 +666,14 @@ static void note_where(struct link *link)
     int size = sizeof name;
     if (uv_tcp_getpeername(&link->uv.tcp, (struct sockaddr *)&name, &size) != 0)
         return;
-    if (name.ss_family == AF_INET6)
-        (void)uv_ip6_name((struct sockaddr_in6 *)&name, host, sizeof host); /* always fits */
-    else
+    const struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)&name;
+    if (name.ss_family != AF_INET6)
         (void)uv_ip4_name((struct sockaddr_in *)&name, host, sizeof host); /* always fits */
-    (void)snprintf(link->where, sizeof link->where, name.ss_family == AF_INET6 ? "[%s]:%u" : "%s:%u", host,
+    else if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr))                         /* a caller with IPv4 at [::] */
+        (void)uv_inet_ntop(AF_INET, &v6->sin6_addr.s6_addr[12], host, sizeof host);
+    else
+        (void)uv_ip6_name(v6, host, sizeof host);
+    (void)snprintf(link->where, sizeof link->where, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host,
                    (unsigned)sockaddr_port(&name)); /* always fits */
 }
 

@@ -8,6 +8,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/fd.h"
 #include "lib/base/system_clock.h"
+#include "lib/transport/source_address.h"
 #include "lib/transport/transport_internal.h"
 
 enum { PIECE_SIZE = 16 * 1024, PLAIN_MAX = 2 * VISIT_RESPONSE_MAX };
@@ -43,6 +44,7 @@ static enum status connect_to(struct visit *visit, const struct addrinfo *to, st
     if (visit->fd < 0)
         return error_set_errno(err, STATUS_IO, errno, "open a socket");
 
+    source_address_prefer_stable(visit->fd);
     const int failed = connect_in_time(visit->fd, to);
     if (failed != 0)
         return error_set_errno(err, STATUS_IO, failed, "connect");

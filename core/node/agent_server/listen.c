@@ -23,7 +23,7 @@ static enum status listen_failed(int fd, const char *key, const char *where, str
 
 enum status agent_server_listen_tcp(const char *address, int *ret_fd, uint16_t *ret_port, struct error *err)
 {
-    const int on = 1;
+    const int on = 1, off = 0;
     struct address parts;
     struct sockaddr_storage name;
     if (address_split(address, &parts) != NULL || (parts.kind != ADDRESS_IPV4 && parts.kind != ADDRESS_IPV6))
@@ -31,6 +31,8 @@ enum status agent_server_listen_tcp(const char *address, int *ret_fd, uint16_t *
     address_to_sockaddr(&parts, &name);
     socklen_t size = name.ss_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
     int fd = socket(name.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && name.ss_family == AF_INET6)
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off); /* as libuv does for the other ports */
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
         setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) != 0 || /* accepted sockets inherit it */
         bind(fd, (struct sockaddr *)&name, size) != 0 || listen(fd, BACKLOG) != 0 ||

@@ -53,6 +53,7 @@ struct config {
         char *tls_cert_file, *tls_key_file, *tls_ca_file; /* all or none of them */
         char *tls_crl_file;                               /* needs the three above */
         bool is_pinned;                                   /* the links use pinned keys: see node/config/member.h */
+        bool is_address_stored;                           /* `address` is from the member file */
     } cluster_raft;
     struct {
         char *http_address;

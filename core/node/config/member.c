@@ -36,8 +36,9 @@ static void apply_setting(struct loader *loader, const char *path, const char *t
 
 static void apply_addresses(struct loader *loader, const cJSON *file)
 {
-    const struct config *config = loader->config;
+    struct config *config = loader->config;
     const char *address = config->cluster_raft.address;
+    config->cluster_raft.is_address_stored = address == NULL;
     const bool has_moved = address != NULL && !json_has_string(file, "address", address);
     if (config->cluster_raft.advertise == NULL && !has_moved)
         apply_setting(loader, "cluster.raft.advertise", json_get_text(file, "advertise"));

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "exec/agent_protocol/keys.h"
+#include "lib/base/logging.h"
 #include "node/trust/addresses.h"
 #include "node/trust/trust_internal.h"
 
@@ -20,38 +21,87 @@ static enum status choose_public(const struct config *config, const char *given,
     return STATUS_OK;
 }
 
-static enum status choose_addresses(struct trust *trust, const char *given, struct error *err)
+/* Whether a call to `advertised` can arrive at `listener`. A host name may have only IPv4 addresses. */
+static bool is_served(const struct address *listener, const struct address *advertised)
+{
+    if (listener->port != advertised->port)
+        return false;
+    if (strcmp(listener->host, "0.0.0.0") == 0)
+        return advertised->kind != ADDRESS_IPV6;
+    return strcmp(listener->host, "::") == 0 || strcmp(listener->host, advertised->host) == 0;
+}
+
+/* Chooses where the node listens, and completes the port of `advertised`. */
+static enum status choose_listener(const struct trust *trust, bool is_given, struct address *advertised,
+                                   char out[NODE_ADDRESS_MAX + 1], struct error *err)
+{
+    const char *configured = machine_configured_listener(trust);
+    const bool listens = configured != NULL || cluster_links_are_secure(trust->cluster);
+    (void)snprintf(out, NODE_ADDRESS_MAX + 1, "%s", configured != NULL ? configured : trust->file.address);
+    struct address present = {.port = LINK_PORT_DEFAULT};
+    if (listens)
+        (void)address_split(out, &present); /* the node listens there, so it is valid */
+
+    const bool may_move = advertised->port == 0;
+    if (may_move)
+        advertised->port = present.port;
+    if (!listens)
+        return addresses_choose(advertised, may_move, out, err);
+    if (configured == NULL) {
+        const struct address wanted = addresses_listener_of(advertised);
+        addresses_format(&wanted, out);
+        return STATUS_OK;
+    }
+
+    if (is_given && !is_served(&present, advertised))
+        return error_set(err, STATUS_CONFLICT,
+                         "this node already listens on %s; to change that, set cluster.raft.address and restart it; "
+                         "if the address is forwarded to this node, set cluster.raft.advertise instead",
+                         configured);
+    return STATUS_OK;
+}
+
+/* Listens at `listener`, in place of the address in the member file. After a failure, the node listens as before. */
+static enum status listen_at(struct trust *trust, const char *listener, const char *advertise, struct error *err)
+{
+    struct member_file *file = &trust->file;
+    char old_listener[sizeof file->address], old_advertise[sizeof file->advertise];
+    memcpy(old_listener, file->address, sizeof old_listener);
+    memcpy(old_advertise, file->advertise, sizeof old_advertise);
+    const bool is_own_choice = cluster_links_are_secure(trust->cluster) && machine_configured_listener(trust) == NULL;
+    const bool moves = is_own_choice && strcmp(listener, old_listener) != 0;
+    if (moves)
+        cluster_close_links(trust->cluster);
+
+    /* The cluster borrows both texts. */
+    (void)snprintf(file->address, sizeof file->address, "%s", listener);
+    (void)snprintf(file->advertise, sizeof file->advertise, "%s", advertise);
+    const enum status status = cluster_pin_links(trust->cluster, file->seed, file->address, file->advertise, err);
+    if (status == STATUS_OK || !moves)
+        return status;
+
+    struct error again;
+    memcpy(file->address, old_listener, sizeof old_listener);
+    memcpy(file->advertise, old_advertise, sizeof old_advertise);
+    if (cluster_pin_links(trust->cluster, file->seed, file->address, trust->advertised, &again) != STATUS_OK)
+        LOG_ERROR("this node does not listen for other nodes", LOG_ERROR_FIELD(&again), LOG_HINT("restart the node"));
+    return error_set(err, STATUS_CONFLICT, "this node cannot listen on %s; choose another port", listener);
+}
+
+/* Opens the links of a node that is the only member. `given` replaces an earlier address. */
+static enum status use_address(struct trust *trust, const char *given, struct error *err)
 {
     const struct config *config = trust->config.config;
-    struct member_file *file = &trust->file;
     struct address advertised;
+    char listener[NODE_ADDRESS_MAX + 1], advertise[NODE_ADDRESS_MAX + 1];
     TRY(choose_public(config, given, &advertised, err));
+    TRY(choose_listener(trust, given != NULL, &advertised, listener, err));
+    addresses_format(&advertised, advertise);
+    TRY(listen_at(trust, listener, advertise, err));
 
-    if (config->cluster_raft.address != NULL)
-        (void)snprintf(file->address, sizeof file->address, "%s", config->cluster_raft.address);
-    struct address listener = {.port = LINK_PORT_DEFAULT};
-    const bool listens = config->cluster_raft.address != NULL || cluster_links_are_secure(trust->cluster);
-    if (listens)
-        (void)address_split(file->address, &listener); /* the node listens there, so it is valid */
-
-    const bool may_move = advertised.port == 0;
-    if (may_move)
-        advertised.port = listener.port;
-    if (!listens)
-        TRY(addresses_choose(&advertised, may_move, file->address, err));
-
-    const bool is_everywhere = strcmp(listener.host, "0.0.0.0") == 0 || strcmp(listener.host, "::") == 0;
-    const bool is_served =
-        advertised.port == listener.port && (is_everywhere || strcmp(listener.host, advertised.host) == 0);
-    const bool would_move = listens && given != NULL && !is_served;
-    if (would_move)
-        return error_set(err, STATUS_CONFLICT,
-                         "this node already listens on %s; to change that, set cluster.raft.address and restart it",
-                         file->address);
-    addresses_format(&advertised, file->advertise);
     const bool is_given = given != NULL || config->cluster_raft.advertise != NULL;
-    file->address_source = is_given ? ADDRESS_SOURCE_GIVEN : ADDRESS_SOURCE_CHOSEN;
-    memcpy(trust->advertised, file->advertise, sizeof trust->advertised);
+    trust->file.address_source = is_given ? ADDRESS_SOURCE_GIVEN : ADDRESS_SOURCE_CHOSEN;
+    memcpy(trust->advertised, advertise, sizeof trust->advertised);
     return STATUS_OK;
 }
 
@@ -102,8 +152,7 @@ enum status trust_open_links(struct trust *trust, const char *address, struct er
             "the nodes of this cluster use plain links; add a node with cluster.raft.peers, or remove all nodes but one and let them join with a token");
 
     struct member_file *file = &trust->file;
-    TRY(choose_addresses(trust, address, err));
-    TRY(cluster_pin_links(trust->cluster, file->seed, file->address, file->advertise, err));
+    TRY(use_address(trust, address, err));
     (void)snprintf(file->name, sizeof file->name, "%s", config->cluster.node_id);
     TRY(add_own_pin(trust, &file->roster, err));
     TRY(trust_write(trust, err));

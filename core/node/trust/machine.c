@@ -11,9 +11,15 @@ enum { ADVISE_AFTER_S = 5, CALM_LOOKS = 10 * LOOKS_A_SECOND };
 
 /* --- the address --- */
 
+const char *machine_configured_listener(const struct trust *trust)
+{
+    const struct config *config = trust->config.config;
+    return config->cluster_raft.is_address_stored ? NULL : config->cluster_raft.address;
+}
+
 static bool listens_everywhere(const struct trust *trust)
 {
-    const char *configured = trust->config.config->cluster_raft.address;
+    const char *configured = machine_configured_listener(trust);
     const char *listener = configured != NULL ? configured : trust->file.address;
     return strncmp(listener, "0.0.0.0:", strlen("0.0.0.0:")) == 0 || strncmp(listener, "[::]:", strlen("[::]:")) == 0;
 }

@@ -63,7 +63,8 @@ void pins_propose(struct trust *trust, const struct buffer *command);
 void pins_look(struct trust *trust, const struct cluster_status *status);
 
 /* --- machine.c --- */
-void machine_begin(struct trust *trust); /* before the node has links */
+void machine_begin(struct trust *trust);                            /* before the node has links */
+const char *machine_configured_listener(const struct trust *trust); /* NULL: the node chooses where it listens */
 void machine_become_clone(struct trust *trust);
 void machine_look(struct trust *trust, const struct cluster_status *status); /* once a second */
 

@@ -51,6 +51,12 @@ enum status cluster_pin_links(struct cluster *cluster, const uint8_t *seed, cons
     return status;
 }
 
+void cluster_close_links(struct cluster *cluster)
+{
+    if (cluster->transport != NULL && !cluster->stopping)
+        links_close(cluster, on_closed, NULL);
+}
+
 const char *cluster_advertised(const struct cluster *cluster)
 {
     return cluster->config.raft_advertise;

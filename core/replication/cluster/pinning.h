@@ -24,6 +24,8 @@ void cluster_attach_pinning(struct cluster *cluster, struct pinning_ops ops, con
  * arguments are borrowed. */
 must_use enum status cluster_pin_links(struct cluster *cluster, const uint8_t *seed, const char *address,
                                        const char *advertise, struct error *err);
+/* Stops listening, so that cluster_pin_links can listen at another address. Only for the sole member of a cluster. */
+void cluster_close_links(struct cluster *cluster);
 const char *cluster_advertised(const struct cluster *cluster); /* only for links with pinned keys */
 void cluster_check_pins(struct cluster *cluster);              /* closes the links of nodes whose keys are revoked */
 bool cluster_links_are_secure(const struct cluster *cluster);  /* by mutual TLS, with pinned keys or a CA */
