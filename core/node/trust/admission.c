@@ -92,7 +92,7 @@ static enum status check_address(const struct admission *admission, const char *
         if (strcmp(member->address, address) == 0)
             return error_set(
                 err, STATUS_EXISTS,
-                "%s is the address of node \"%s\"; give the new node another one, or, if it replaces that node, run on a member: chronosctl node delete %s",
+                "%s is the address of node \"%s\"; give the new node another one, or, if it replaces that node, get its join command on a member: chronosctl node token create --replace %s",
                 address, member->name, member->name);
     }
     for (uint32_t i = 0; i < admission->roster.pin_count && json_has_true(admission->request, "may_move"); i++) {
@@ -155,7 +155,9 @@ static enum status choose_name(struct admission *admission, const struct roster_
     const bool needs_name = json_has_true(admission->request, "needs_name");
     if (needs_name && is_name_taken(admission))
         return error_set(err, STATUS_CONFLICT,
-                         "the cluster already has a node \"%s\"; choose another name, or remove that node", wish);
+                         "the cluster already has a node \"%s\"; choose another name, or, if the new node replaces it, "
+                         "get its join command on a member: chronosctl node token create --replace %s",
+                         wish, wish);
     if (needs_name)
         return STATUS_OK;
 
@@ -209,7 +211,8 @@ static enum status decide(struct admission *admission, struct error *err)
             return STATUS_OK;
     }
     if (!admission->status.is_ready)
-        return error_set(err, STATUS_BUSY, "the cluster has no leader");
+        return error_set(err, STATUS_BUSY,
+                         "the cluster has no leader; see docs/operation/troubleshooting.md#no-leader");
 
     const struct roster_token *token = admission->roster.tokens;
     TRY(spend_token(admission, &token, err));

@@ -126,7 +126,8 @@ enum status consensus_refuse(const struct consensus *consensus, struct error *er
         return error_set(
             err, STATUS_NO_QUORUM,
             "this node has lost contact with a majority of the cluster and is read-only; ask another node, or "
-            "try again when the others are back");
+            "try again when the others are back; if they are lost for good, see "
+            "docs/operation/storage.md#a-majority-of-disks-is-lost");
     if (consensus->transport != NULL && id_is_zero(&consensus->cluster_id))
         return error_set(err, STATUS_NO_LEADER,
                          "this node belongs to no cluster yet and waits for other nodes; see its log, or ask a member");

@@ -3,6 +3,7 @@
 """Joining with a token: what a new node receives, what is refused, and the rotation and revocation of keys."""
 import re
 import shutil
+import socket
 import subprocess
 import unittest
 from pathlib import Path
@@ -25,6 +26,16 @@ def secrets_key(machine):
 
 def set_secret(machine, *flags, code=0):
     return machine.ctl("variable", "set", "SHOP", "--secret", *flags, stdin="invented", code=code)
+
+
+def listens(address):
+    host, port = address.split(":")
+    with socket.socket() as probe:
+        return probe.connect_ex((host, int(port))) == 0
+
+
+def is_without_quorum(machine):
+    return bool(machine.peek("cluster/status")) and machine.get("/api/v1/jobs?consistent=true").json.get("code") == "NO_QUORUM"
 
 
 class Join(JoinCase):
@@ -66,6 +77,57 @@ class Join(JoinCase):
         for machine in (second, third, fourth):
             wait_for(lambda m=machine: not m.accepts(first.token) and not m.accepts(second.token), "the revocation")
         self.assertTrue(fourth.accepts(fourth.token))
+
+    def test_a_single_node_corrects_its_address(self):
+        first, second = self.machine().start(), self.machine().start()
+        wrong, busy = (f"127.0.0.1:{port}" for port in (free_port("127.0.0.1"), second.port))
+        self.assertIn("[2001:db8::1]", first.ctl("node", "token", "create", "--address", "2001:db8::1", code=1))
+        first.ctl("node", "token", "create", "--address", wrong)
+        first.stop()
+        first.start()
+        self.assertIn(f"cannot listen on {busy}", first.ctl("node", "token", "create", "--address", busy, code=1))
+        self.assertIn(f"must reach {wrong}", first.ctl("node", "token", "create"))
+        self.assertTrue(listens(wrong))
+
+        second.join(first.invite())
+        self.assertFalse(listens(wrong))
+        self.assertEqual([peer["address"] for peer in second.peek("cluster/status")["peers"]], [first.link, second.link])
+        self.assertIn("already reach this node", first.ctl("node", "token", "create", "--address", wrong, code=1))
+        first.stop()
+        self.settle(first.spawn(), second)
+
+    def test_a_configured_listener_stays(self):
+        first = self.machine()
+        first.environment["CHRONOS_CLUSTER_RAFT_ADDRESS"] = first.link
+        first.start().invite()
+        other = f"127.0.0.1:{free_port('127.0.0.1')}"
+        self.assertRegex(first.ctl("node", "token", "create", "--address", other, code=1), "cluster.raft.address.*cluster.raft.advertise")
+        self.assertTrue(listens(first.link))
+
+    def test_refusals_lead_to_the_recovery(self):
+        first = self.machine().start()
+        second, third = self.grow(first)
+        first.create(name="stays", schedule="@manually", command="true", placement={"node": "node-3"})
+        third.kill9()
+        wait_for(lambda: len(first.voters()) == 2, "the node to be down")
+        heir, token = self.machine().start(), first.invite()
+        by_name = heir.join(token, "--name", "node-3", code=1)
+        heir.link = third.link
+        command = re.search(r"on a member: chronosctl (.*)", heir.join(token, code=1))[1]
+        self.assertIn(command, by_name)
+        self.assertIn('"node-3" joined', heir.join(re.search(r"chronosctl node join (\S+)", first.ctl(*command.split()))[1]))
+        self.settle(first, second, heir)
+        first.ctl("job", "trigger", "stays", "--wait")
+
+        for machine in (second, heir):
+            machine.kill9()
+        for restarts in (False, True):
+            if restarts:
+                first.kill9()
+                first.spawn()
+            wait_for(lambda: is_without_quorum(first), "the loss of the quorum")
+            for words in (("delete", "node-2"), ("token", "create", "--replace", "node-2")):
+                self.assertIn("docs/operation/storage.md#a-majority-of-disks-is-lost", first.ctl("node", *words, "--timeout", "1s", code=1))
 
     def test_a_refusal_changes_nothing(self):
         first, other = self.machine("scheduler: {timezone: Europe/Berlin, grace: 7s}\n").start(), self.machine()
