@@ -15,6 +15,7 @@ import subprocess
 import termios
 import threading
 import unittest
+from urllib.parse import parse_qs, urlsplit
 
 from support.harness import DEADLINE_S, LocalServer, Node, Receiver, TestCase, wait_for
 from support.members import Member, free_port
@@ -277,6 +278,14 @@ class Accounts(SingleSignOn):
         self.configure(people={"ana@example.org": "administrator"}, roles={"ops": "operator"})
         self.assert_role("down.ops", "operator")
         self.assert_refused("swapped.ops", 401, "is for another user")
+
+    def test_the_public_url_gives_its_scheme_to_the_redirect_uri(self):
+        oidc = {"issuer": self.issuer, "client_id": "chronos", "roles": {"ops": "editor"}}
+        (self.node.work / "chronos.yaml").write_text(json.dumps({"auth": {"oidc": oidc}, "server": {"public_url": "https://chronos.example.org"}}))
+        hang_up(self.node)
+        for origin in ("https://chronos.example.org", self.url):
+            answer = self.node.get(OIDC, headers={"Host": origin.split("//")[1]})
+            self.assertEqual(parse_qs(urlsplit(answer.headers["Location"]).query)["redirect_uri"], [f"{origin}{OIDC}/callback"])
 
     def test_omitted_groups(self):
         self.configure(roles={"ops": "editor"})

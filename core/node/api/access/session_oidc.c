@@ -85,12 +85,24 @@ static void propose_key(struct operation *operation)
 /* --- the address of the callback --- */
 
 /* Without auth.oidc.redirect_uri it is the address that the browser has asked. */
+/* Whether server.public_url has HTTPS and this host, as behind a proxy that ends TLS. */
+static bool is_public_https(const struct api *api, struct bytes host)
+{
+    static const char scheme[] = "https://";
+    const char *url = config_in_force(api->config.config)->server.public_url;
+    if (url == NULL || strncmp(url, scheme, strlen(scheme)) != 0)
+        return false;
+    const char *name = url + strlen(scheme);
+    return host.size > 0 && strcspn(name, "/") == host.size && strncasecmp(name, host.data, host.size) == 0;
+}
+
 static enum status find_redirect(const struct api *api, const struct http_request *request,
                                  char out[PROVIDER_URL_MAX + 1], struct error *err)
 {
     const char *configured = users_config(api)->oidc.redirect_uri;
     struct bytes host = http_header_get(request, "Host");
-    bool is_https = request->peer != NULL && api->config.config->server.tls_cert_file != NULL;
+    const bool has_tls = request->peer != NULL && api->config.config->server.tls_cert_file != NULL;
+    const bool is_https = has_tls || is_public_https(api, host);
     int size = configured != NULL ? snprintf(out, PROVIDER_URL_MAX + 1, "%s", configured)
                                   : snprintf(out, PROVIDER_URL_MAX + 1, "%s://%.*s%s", is_https ? "https" : "http",
                                              (int)host.size, host.size > 0 ? (const char *)host.data : "", callback);
