@@ -201,7 +201,9 @@ class NeverTest(Steps, TestCase):
     def test_after_a_removal_the_job_waits_for_a_new_home(self):
         create_at(self.first, "nightly", HOME, **NEVER)
         create_at(self.first, "cleanup", HOME)
-        self.assertRegex(self.ctl("cluster", "status"), rf"(?s)job cleanup moves from {HOME} after 5m.*job nightly stays on {HOME}")
+        create_at(self.first, "eager", HOME, failover_after="0s")
+        self.assertRegex(self.ctl("cluster", "status"),
+                         rf"(?s)job cleanup moves from {HOME} after 5m.*job eager moves from {HOME} at once.*job nightly stays on {HOME}")
         self.assertRegex(self.ctl("node", "delete", HOME), rf"(?s)job cleanup moves at once.*job nightly stays on {HOME}.*new home")
         self.pass_time(60)
         problem = wait_for(lambda: self.problems().get("nightly"), "a problem before the due time")

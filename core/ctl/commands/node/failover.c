@@ -79,7 +79,7 @@ static void append_moves(const cJSON *failover, enum absence absence, struct buf
         if (absence == ANY_ABSENCE)
             append_member(move, "node_id", out);
 
-        if (absence == REMOVAL || json_has_string(move, "failover_after", "0s")) {
+        if (absence == REMOVAL || json_has_string(move, "failover_after", "0")) {
             buffer_append_string(out, " at once\n");
             continue;
         }
