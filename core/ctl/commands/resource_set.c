@@ -641,7 +641,7 @@ const struct command command_notifier_set = {
     .details =
         "Events: failed, recovered, missed, running_too_long, silent, held, approval, deadline_at_risk, deadline_missed,\n"
         "blocked, early_warning, warning, unusual, success and report. The word recommended means the default events\n"
-        "with early_warning and warning.\n",
+        "with early_warning and warning, which PagerDuty does not get.\n",
 };
 
 static const struct flag delete_flags[] = {

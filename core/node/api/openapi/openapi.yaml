@@ -2764,7 +2764,7 @@ types:
     mutes: list of Mute - with id, subject, until and comment
   NewNotifier:
     description?: text 0..JOB_DESCRIPTION_MAX
-    on?: list 1.. of NotifierEvent - the events to send; by default all except blocked, early_warning, warning, unusual, success and report. `recommended` is stored as the default events, early_warning and, except for PagerDuty, warning
+    on?: list 1.. of NotifierEvent - the events to send; by default all except blocked, early_warning, warning, unusual, success and report. `recommended` is stored as the default events and, except for PagerDuty, early_warning and warning
     tags?: map 0..JOB_TAGS_MAX of text - report only the jobs with these tags; by default all jobs in the token's scope
     executor?: text - http, smtp, shell or another plugin
     config?: map of any - options of the executor
