@@ -289,7 +289,7 @@ int64_t disk_free_bytes(const char *path)
     do
         result = statvfs(path, &found);
     while (result != 0 && errno == EINTR);
-    if (result != 0)
+    if (result != 0 || found.f_blocks == 0) /* a file system without a size, such as ramfs, reports a total of 0 */
         return -1;
     int64_t bytes;
     if (__builtin_mul_overflow(found.f_bavail, found.f_frsize, &bytes))
