@@ -16,6 +16,7 @@
 #include "lib/base/file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "lib/base/messages/warnings.h"
 #include "lib/base/progress.h"
 
 enum { BODY_MAX = 4096, SNAPSHOT_MODE = 0600 /* all jobs with their secrets */ };
@@ -410,9 +411,13 @@ static int run_cluster_snapshot(struct invocation *invocation)
     struct file_draft draft = {.fd = -1};
     cJSON *answer = NULL;
     int code = path != NULL ? target_open(path, &draft) : EXIT_CODE_OK;
+    const char *target = "/api/v1/cluster/snapshot";
+    if (arguments_switch(&invocation->arguments, "allow-removed", false))
+        target = "/api/v1/cluster/snapshot?allow_removed=true";
     if (code == EXIT_CODE_OK)
-        code = rest_json(invocation, NULL, &(struct request){.method = "POST", .path = "/api/v1/cluster/snapshot"},
-                         &answer, NULL);
+        code = rest_json(invocation, NULL, &(struct request){.method = "POST", .path = target}, &answer, NULL);
+    for (struct warning_reader reader = warnings_of(answer); warnings_next(&reader);)
+        warn_user(NULL, "%s", reader.text);
     if (code == EXIT_CODE_OK && path != NULL)
         code = download(invocation, answer, &draft);
     file_draft_discard(&draft); /* does nothing after a successful download */
@@ -499,6 +504,7 @@ const struct command command_cluster_transfer_leadership = {
 
 static const struct flag snapshot_flags[] = {
     {"file", 'f', FLAG_TEXT, "FILE", "also download the snapshot to this file"},
+    {"allow-removed", 0, FLAG_SWITCH, NULL, "take the old data of a node that was removed from its cluster"},
     END_OF_FLAGS,
 };
 
@@ -513,7 +519,7 @@ const struct command command_cluster_snapshot = {
                 "chronosctl cluster snapshot -f /backup/chronos.snapshot\n",
     .details =
         "It holds all jobs, runs and history. With several servers, the first one that answers writes it. A download that\n"
-        "fails leaves no file.\n",
+        "fails leaves no file. A node without a leader warns that its data may be old, and a removed node refuses.\n",
 };
 
 const struct command command_node_list = {

@@ -110,6 +110,9 @@ static cJSON *describe(const char *path, const struct snapshot_info *info, const
                 cJSON_AddNumberToObject(answer, "open_runs", (double)summary->table_rows[STATE_OPEN]) != NULL &&
                 cJSON_AddNumberToObject(answer, "waiting_calls", (double)content->calls[CALL_WAITING]) != NULL &&
                 cJSON_AddNumberToObject(answer, "failed_calls", (double)content->calls[CALL_FAILED]) != NULL;
+    time_format(summary->last_stamp_ms, time);
+    if (done && summary->last_stamp_ms != 0)
+        done = cJSON_AddStringToObject(answer, "last_entry_at", time) != NULL;
     for (int kind = 0; kind < RESOURCE_KIND_COUNT && done; kind++) {
         if (kind == RESOURCE_NOTIFIER)
             continue; /* they are jobs */
@@ -151,6 +154,12 @@ static void show_text(struct invocation *invocation, const cJSON *answer)
                    json_get_string(answer, "version"));
     append_line(invocation, "made", &line);
     buffer_clear(&line);
+    const char *last_entry = json_get_string(answer, "last_entry_at");
+    if (last_entry != NULL) {
+        append_exact_time(invocation, last_entry, &line);
+        append_line(invocation, "last entry", &line);
+        buffer_clear(&line);
+    }
     buffer_append_string(&line, json_get_string(answer, "cluster_id"));
     append_line(invocation, "cluster", &line);
     buffer_clear(&line);

@@ -86,6 +86,8 @@ bool store_check_snapshot(const char *path)
     print_hexadecimal("cluster", info.cluster_id.bytes, sizeof info.cluster_id.bytes);
     (void)printf("%-10s%s, Chronos %s\n", "made by", info.node, info.version);
     print_time("made at", info.created_ms);
+    if (summary.last_stamp_ms != 0)
+        print_time("data from", summary.last_stamp_ms);
     (void)printf("%-10sentry %" PRIu64 " of term %" PRIu64 "\n", "state", info.last.index, info.last.term);
     print_rows(summary.table_rows, summary.row_bytes);
     (void)printf("%-10s%" PRIu64 " bytes\n", "size", summary.size);

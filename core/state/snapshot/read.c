@@ -98,6 +98,8 @@ static enum status check_meta(struct snapshot_reader *r, struct bytes key, struc
     if (which == META_APPLIED &&
         (load_le64(row.data) != r->info.last.index || load_le64((const uint8_t *)row.data + 8) != r->info.last.term))
         return error_set(err, STATUS_CORRUPT, "its position differs from the head of the file");
+    if (which == META_APPLIED)
+        r->summary.last_stamp_ms = (int64_t)load_le64((const uint8_t *)row.data + 16);
     if (which == META_JOBS_COUNT)
         r->jobs_count = load_le64(row.data);
     if (which == META_EXECUTIONS_COUNT)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
 #include "node/api/request/pagination.h"
@@ -9,6 +10,11 @@
 #include "node/api/request/route.h"
 
 enum { LIST_DOCUMENT_MAX = 256 * 1024, PAGE_KIND = 's' };
+
+struct snapshot_change {
+    struct change change;
+    bool allows_removed;
+};
 
 static void write_snapshot(struct json_writer *w, const struct api *api, const struct cluster_snapshot *snapshot)
 {
@@ -36,6 +42,9 @@ static void answer_taken(struct operation *operation, const struct outcome *outc
     for (uint32_t i = 0; i < count; i++)
         if (kept[i].index == outcome->result.index)
             write_snapshot(&w, operation->api, &kept[i]);
+    const struct change *change = operation->data;
+    if (body.size > 0)
+        warnings_append(&change->warnings, &body);
     answer_json(operation->api, operation->token, 201, &body, NULL);
     operation_end(operation);
 }
@@ -55,14 +64,70 @@ static void on_taken(struct operation *operation, const struct outcome *outcome)
     audit_note(operation, &change->audit, outcome, answer_taken);
 }
 
+static enum status read_taking(struct change *change, const struct http_request *request, struct error *err)
+{
+    struct snapshot_change *ret = (struct snapshot_change *)change;
+    enum status status = STATUS_OK;
+    (void)query_bool(request, "allow_removed", &ret->allows_removed, &status, err);
+    return status;
+}
+
+/* Returns why this node may lack changes of the cluster, or NULL if it is current. */
+static const char *find_staleness(const struct cluster_status *status)
+{
+    if (status->is_removed)
+        return "was removed from its cluster";
+    if (!status->is_ready)
+        return "has no leader";
+    return status->is_behind ? "is behind its leader" : NULL;
+}
+
+/* Refuses on a removed node, whose backups would stay stale for good. Other nodes only warn, because the recovery from
+ * a lost majority needs their snapshot. */
+static enum status check_is_current(struct snapshot_change *asked, struct error *err)
+{
+    const struct cluster *cluster = asked->change.api->config.cluster;
+    struct cluster_status status;
+    cluster_status_get(cluster, &status);
+    const char *staleness = find_staleness(&status);
+    if (staleness == NULL)
+        return STATUS_OK;
+
+    struct state_view view;
+    char last[TIME_TEXT_SIZE];
+    TRY(state_view_begin(cluster_state(cluster), &view, err));
+    time_format(view.stamp_ms, last);
+    state_view_end(&view);
+
+    const char *node = cluster_node_id(cluster);
+    if (status.is_removed && !asked->allows_removed)
+        return error_set_cause(err, STATUS_CONFLICT, "node_removed", SUBJECT("node", node),
+                               "node %s %s, and its last entry is from %s; take the snapshot on a member, or add "
+                               "--allow-removed (allow_removed=true) to get this old data",
+                               node, staleness, last);
+    warnings_add_about(&asked->change.warnings, "snapshot_stale", "", SUBJECT("node", node),
+                       "node %s %s, so the snapshot may lack newer changes; its last entry is from %s", node, staleness,
+                       last);
+    return STATUS_OK;
+}
+
 static void take_snapshot(struct change *change)
 {
     struct error err;
-    if (cluster_take_snapshot(change->api->config.cluster, change_waiter(change, on_taken), &err) != STATUS_OK)
+    enum status status = check_is_current((struct snapshot_change *)change, &err);
+    if (status == STATUS_OK)
+        status = cluster_take_snapshot(change->api->config.cluster, change_waiter(change, on_taken), &err);
+    if (status != STATUS_OK)
         operation_refuse(change->operation, &err);
 }
 
-static const struct change_type taking = {.action = "snapshot.create", .perform = take_snapshot};
+static const struct change_type taking = {
+    .action = "snapshot.create",
+    .query = CHANGE_NAMES("allow_removed"),
+    .read = read_taking,
+    .perform = take_snapshot,
+    .size = sizeof(struct snapshot_change),
+};
 
 /* The newest first. The cursor is the index of the last snapshot that was shown. */
 static void write_snapshots(struct json_writer *w, const struct api *api, const struct page *page)
