@@ -517,3 +517,56 @@ enum status local_read_stored(struct local_store *local, const struct local_key 
 {
     return walk_after(local, local->stored, after, visit_stored, &(struct stored_walk){walk, arg}, err);
 }
+
+/* `first` is the attempt's first key in the table `output`, where a header sorts before the marks. */
+static enum status has_only_marks(struct local_store *local, struct store_txn *txn, const struct local_key *key,
+                                  struct bytes first, bool *ret, struct error *err)
+{
+    const struct chunk_key marks = chunk_key(key, MARKS_CHUNK);
+    *ret = false;
+    if (first.size != sizeof marks.bytes || memcmp(first.data, marks.bytes, first.size) != 0)
+        return STATUS_OK;
+
+    struct bytes row;
+    const enum status status = store_get(txn, local->stored, key_bytes(key), &row, err);
+    *ret = status == STATUS_NOT_FOUND; /* otherwise a file has the text */
+    return *ret ? STATUS_OK : status;
+}
+
+/* NOT_FOUND: it has reached the end of the table. */
+static enum status walk_attempts(struct local_store *local, struct store_txn *txn, struct store_cursor *cursor,
+                                 struct local_key key, const struct stored_walk *given, struct error *err)
+{
+    for (;;) {
+        uint8_t beyond[CHUNK_KEY_SIZE + 1] = {0}; /* the lowest key after all rows of the attempt */
+        memcpy(beyond, chunk_key(&key, MARKS_CHUNK).bytes, CHUNK_KEY_SIZE);
+        struct bytes first, row;
+        TRY(store_cursor_move(cursor, CHRONOS_CURSOR_SEEK_GE, (struct bytes){beyond, sizeof beyond}, &first, &row,
+                              err));
+        if (first.size != LOCAL_KEY_SIZE && first.size != CHUNK_KEY_SIZE)
+            return STATUS_NOT_FOUND; /* a damaged key, which retention by age deletes */
+        memcpy(key.bytes, first.data, sizeof key.bytes);
+
+        bool is_lone = false;
+        TRY(has_only_marks(local, txn, &key, first, &is_lone, err));
+        struct stored_output stored = {.kept = 0};
+        memcpy(stored.run.bytes, key.bytes, sizeof stored.run.bytes);
+        if (!given->walk(given->arg, &key, is_lone ? &stored : NULL))
+            return STATUS_OK;
+    }
+}
+
+enum status local_read_lone_marks(struct local_store *local, const struct local_key *after, local_stored_walk walk,
+                                  void *arg, struct error *err)
+{
+    struct store_txn txn = {0};
+    struct store_cursor cursor = {0};
+    enum status status = store_begin(local->store, CHRONOS_TXN_READ, &txn, err);
+    if (status == STATUS_OK)
+        status = store_cursor_open(&txn, local->output, &cursor, err);
+    if (status == STATUS_OK)
+        status = walk_attempts(local, &txn, &cursor, *after, &(struct stored_walk){walk, arg}, err);
+    store_cursor_close(&cursor);
+    store_abort(&txn);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}

@@ -96,6 +96,10 @@ must_use enum status local_read_marks(struct local_store *local, const struct lo
 typedef bool (*local_stored_walk)(void *arg, const struct local_key *key, const struct stored_output *stored);
 must_use enum status local_read_stored(struct local_store *local, const struct local_key *after, local_stored_walk walk,
                                        void *arg, struct error *err);
+/* The same for each attempt in the table `output`. One that has only marks, because its run's record has the text, gets
+ * a `stored` with only `run`. All others get NULL. */
+must_use enum status local_read_lone_marks(struct local_store *local, const struct local_key *after,
+                                           local_stored_walk walk, void *arg, struct error *err);
 void local_outbox_row(struct bytes command, struct buffer *out);
 /* Walks the outbox from the first key after `after` (zero: from the start) until `row` returns false. A damaged row
  * has an empty command. Both arguments are borrowed for the call. */

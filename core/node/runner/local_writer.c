@@ -19,6 +19,7 @@ enum {
     /* Time until written data is synced; a power failure only loses output since then. */
     SYNC_EVERY_MS = 30 * 1000,
     MARKS_WAIT_MS = 100, /* so that those of many runs share a transaction */
+    MARKS_REST_MS = 1,   /* between two passes over the marks, for each that stays: a long history costs no more CPU */
     OPERATION_BYTES_MAX = 128 << 20,
     QUEUE_ROWS_BYTES_MAX = 128 << 20, /* for waiting rows; CAPTURED_TOTAL_MAX limits the captures */
     FULL_RETRY_MS = 60 * 1000,        /* after this time output is stored again to test the disk */
@@ -51,15 +52,16 @@ struct local_writer {
     struct operation *head, **tail;
     struct operation *ended; /* with a waiter that is not called yet */
     bool stopping, full, broken, has_given_way;
-    uint64_t commits;
+    uint64_t commits, running_write;
     size_t rows_bytes, output_bytes; /* of waiting operations */
     uint32_t urgent;                 /* waiting operations that are not PUT_MARKS */
     const struct state *sweep_state; /* of local_writer_sweep; NULL: its pass is over */
     /* Used by the thread only. */
-    uint64_t full_at_ns;
+    uint64_t writes, full_at_ns;
     uint64_t swept_at_ns, swept_all_at_ns, synced_at_ns;
     struct id sweep_from; /* older output was deleted or kept */
-    struct local_key prune_after;
+    struct pruning_place pruning;
+    uint64_t marks_rest_until_ns;
     uint64_t pruned_at_ns, rests_until_ns; /* the second after output could not free enough */
     bool dirty, sweep_again, prune_again, has_orphans;
 };
@@ -275,16 +277,23 @@ static void sweep(struct local_writer *writer, struct state_view *view)
 static void prune(struct local_writer *writer, struct state_view *view)
 {
     if (!writer->prune_again)
-        writer->prune_after = (struct local_key){{0}};
+        writer->pruning = (struct pruning_place){.is_in_marks = false};
+    const uint64_t now_ns = clock_read_monotonic_ns(writer->config.clock);
     struct output_pruning pruning = {.local = writer->config.local,
                                      .view = view,
                                      .now_ms = clock_read_wall_ms(writer->config.clock),
                                      .retention_ms = writer->config.output_retention_ms,
                                      .keeps_newest = writer->config.keeps_newest,
-                                     .after = writer->prune_after};
+                                     .skips_marks = now_ns < writer->marks_rest_until_ns,
+                                     .place = writer->pruning};
     struct error err;
     note_failure(writer, output_prune(&pruning, &writer->prune_again, &err), &err);
-    writer->prune_after = pruning.after;
+    writer->pruning = pruning.place;
+    if (pruning.place.is_in_marks && !writer->prune_again) {
+        const uint64_t rest_ms = (uint64_t)pruning.place.kept_marks * MARKS_REST_MS;
+        writer->marks_rest_until_ns =
+            now_ns + (rest_ms < SWEEP_KEPT_EVERY_MS ? rest_ms : SWEEP_KEPT_EVERY_MS) * NS_PER_MS;
+    }
 }
 
 static void give_way(struct local_writer *writer, struct state_view *view)
@@ -370,11 +379,21 @@ static void sweep_by_age(struct local_writer *writer)
         sweep(writer, NULL);
 }
 
+static void set_running_write(struct local_writer *writer, uint64_t number)
+{
+    wake_lock(&writer->wake);
+    writer->running_write = number;
+    wake_unlock(&writer->wake);
+}
+
 static void keep_house(struct local_writer *writer)
 {
-    if (writer->has_orphans && !writer->broken)
+    if (writer->has_orphans && !writer->broken) {
+        set_running_write(writer, 0); /* a healthy disk can need minutes for many files */
         local_tidy_files(writer->config.local);
+    }
     writer->has_orphans = false;
+    set_running_write(writer, ++writer->writes);
 
     if (!writer->config.keeps_newest)
         sweep_by_age(writer);
@@ -440,6 +459,7 @@ static void write_waiting(struct local_writer *writer)
 {
     uint32_t count = gather(writer);
     const struct operation *first = writer->head;
+    writer->running_write = ++writer->writes;
     wake_unlock(&writer->wake);
     bool is_stored = write_batch(writer, first, count);
     wake_lock(&writer->wake);
@@ -460,6 +480,7 @@ static void *run(void *arg)
     for (;;) {
         keep_house(writer);
         wake_lock(&writer->wake);
+        writer->running_write = 0;
         if (writer->head == NULL && !writer->stopping && !writer->sweep_again && writer->sweep_state == NULL)
             wake_wait(&writer->wake, writer->dirty ? SYNC_EVERY_MS : SWEEP_EVERY_MS);
         if (writer->head != NULL && writer->urgent == 0 && !writer->stopping)
@@ -702,4 +723,12 @@ uint64_t local_writer_commits(struct local_writer *writer)
     uint64_t commits = writer->commits;
     wake_unlock(&writer->wake);
     return commits;
+}
+
+uint64_t local_writer_running_write(struct local_writer *writer)
+{
+    wake_lock(&writer->wake);
+    const uint64_t number = writer->running_write;
+    wake_unlock(&writer->wake);
+    return number;
 }

@@ -52,6 +52,8 @@ struct capture *local_writer_find_output(struct local_writer *writer, const stru
  * stored. */
 bool local_writer_takes_output(struct local_writer *writer, size_t size);
 uint64_t local_writer_commits(struct local_writer *writer);
+/* The number of the write, or of the step of retention, that the thread is in; 0: it waits for work. */
+uint64_t local_writer_running_write(struct local_writer *writer);
 
 /* Begins to delete output as output_pruning.h says. The state is borrowed while local_writer_is_sweeping, or until the
  * writer has stopped. */

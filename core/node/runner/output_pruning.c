@@ -63,12 +63,16 @@ static bool has_expired(const struct output_pruning *pruning, const struct store
     return !pruning->keeps_newest || !is_important(pruning->view, stored);
 }
 
+/* `stored` NULL: the attempt stays. */
 static bool judge(void *arg, const struct local_key *key, const struct stored_output *stored)
 {
     struct step *step = arg;
-    if (has_expired(step->pruning, stored) || is_run_deleted(step->pruning, key, stored))
+    struct output_pruning *pruning = step->pruning;
+    if (stored != NULL && (has_expired(pruning, stored) || is_run_deleted(pruning, key, stored)))
         buffer_append(step->keys, key, sizeof *key);
-    step->pruning->after = *key;
+    else
+        pruning->place.kept_marks += pruning->place.is_in_marks;
+    pruning->place.after = *key;
     return ++step->rows < ROWS_PER_STEP;
 }
 
@@ -76,12 +80,20 @@ enum status output_prune(struct output_pruning *pruning, bool *ret_has_more, str
 {
     auto_buffer struct buffer keys = {.limit = KEYS_BYTES_MAX};
     struct step step = {.pruning = pruning, .keys = &keys};
-    const struct local_key after = pruning->after;
+    const struct local_key after = pruning->place.after;
     *ret_has_more = false;
-    TRY(local_read_stored(pruning->local, &after, judge, &step, err));
+    if (pruning->place.is_in_marks)
+        TRY(local_read_lone_marks(pruning->local, &after, judge, &step, err));
+    else
+        TRY(local_read_stored(pruning->local, &after, judge, &step, err));
 
     TRY(delete_all(pruning->local, &keys, err));
-    *ret_has_more = step.rows == ROWS_PER_STEP;
+
+    const bool is_at_end = step.rows < ROWS_PER_STEP;
+    const bool begins_marks = is_at_end && !pruning->place.is_in_marks && !pruning->skips_marks;
+    if (begins_marks)
+        pruning->place = (struct pruning_place){.is_in_marks = true};
+    *ret_has_more = !is_at_end || begins_marks;
     return STATUS_OK;
 }
 

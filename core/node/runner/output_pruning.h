@@ -17,14 +17,22 @@ static inline bool output_space_is_low(struct output_space space, int64_t free_b
     return free_bytes >= 0 && free_bytes < space.floor_bytes + space.margin_bytes;
 }
 
+/* Where the next step of a pass continues; zeros: at the start. */
+struct pruning_place {
+    bool is_in_marks; /* the pass has seen all texts, and now looks for marks without a text */
+    struct local_key after;
+    uint32_t kept_marks; /* the attempts that this part of the pass has kept so far */
+};
+
 /* One pass over the stored output, in steps. */
 struct output_pruning {
     struct local_store *local;
     struct state_view *view;
-    int64_t now_ms;         /* wall clock */
-    int64_t retention_ms;   /* 0: without limit */
-    bool keeps_newest;      /* at any age */
-    struct local_key after; /* where the next step continues; zero: at the start */
+    int64_t now_ms;       /* wall clock */
+    int64_t retention_ms; /* 0: without limit */
+    bool keeps_newest;    /* at any age */
+    bool skips_marks;     /* the pass ends after the texts */
+    struct pruning_place place;
 };
 
 /* Deletes the output of deleted runs, and output that is too old. *ret_has_more: the pass is not complete. */
