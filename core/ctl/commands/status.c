@@ -2,6 +2,7 @@
 #include "ctl/client/listing.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/node/disk_faults.h"
 #include "ctl/commands/overview.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
@@ -84,15 +85,17 @@ static int run_status(struct invocation *invocation)
         code = show_values(invocation, &overview, drift);
     }
     cJSON_Delete(drift);
-    if (code == EXIT_CODE_OK && checks &&
-        (overview_count_problems(&overview) > 0 || json_get_string(overview.cluster, "leader_id") == NULL))
+    const bool has_leader = json_get_string(overview.cluster, "leader_id") != NULL;
+    const bool is_well =
+        has_leader && overview_count_problems(&overview) == 0 && !status_has_disk_fault(overview.cluster);
+    if (code == EXIT_CODE_OK && checks && !is_well)
         code = EXIT_CODE_RUN_FAILED;
     overview_deinit(&overview);
     return code;
 }
 
 static const struct flag status_flags[] = {
-    {"check", 0, FLAG_SWITCH, NULL, "exit with 4 if there is a problem, or no leader"}, END_OF_FLAGS};
+    {"check", 0, FLAG_SWITCH, NULL, "exit with 4 if there is a problem, a failing disk, or no leader"}, END_OF_FLAGS};
 
 const struct command command_status = {
     .name = "status",

@@ -3,6 +3,7 @@
 #include "lib/base/timer.h"
 #include "node/runner/output_files.h"
 #include "node/runner/runner_internal.h"
+#include "node/runner/running_write.h"
 #include "replication/cluster/cluster.h"
 
 enum {
@@ -33,6 +34,11 @@ enum output_pressure runner_output_pressure(const struct runner *runner)
     if (free_bytes < 0 || free_bytes >= space.floor_bytes + RELIEF_MARGINS * space.margin_bytes)
         return OUTPUT_HAS_ROOM;
     return local_writer_has_given_way(runner->writer) ? OUTPUT_GIVES_WAY : OUTPUT_IS_TIGHT;
+}
+
+uint64_t runner_running_write(const struct runner *runner)
+{
+    return runner->writer != NULL ? local_writer_running_write(runner->writer) : 0;
 }
 
 void output_retention_end(struct runner *runner)

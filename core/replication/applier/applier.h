@@ -55,6 +55,7 @@ void applier_recycle(struct applier *applier, struct applied *applied);
 
 struct applier_stats {
     uint64_t batches, entries, apply_ns;
+    uint64_t running_write; /* the number of the transaction that the thread is in; 0: none */
     bool out_of_space;
 };
 void applier_stats(const struct applier *applier, struct applier_stats *ret); /* zeroes before applier_start */

@@ -25,6 +25,7 @@ struct apply_worker {
     struct applier_stats stats;
     /* Used by the thread only. */
     struct state_entry *entries;
+    uint64_t writes;
     bool is_synced; /* at the end of the thread */
 };
 
@@ -54,7 +55,7 @@ static uint32_t gather(struct apply_worker *worker, const struct entry_batch *ba
     return count;
 }
 
-static bool hold_for_space(struct apply_worker *worker)
+static bool hold_for_space(struct apply_worker *worker, const struct error *cause)
 {
     wake_lock(&worker->wake);
     bool first = !worker->stats.out_of_space;
@@ -64,10 +65,18 @@ static bool hold_for_space(struct apply_worker *worker)
         wake_wait(&worker->wake, FULL_RETRY_MS);
     wake_unlock(&worker->wake);
     if (first) {
-        LOG_ERROR("disk full: the state cannot grow; committed entries are held until space returns");
+        LOG_ERROR("disk full: the state cannot grow; committed entries are held until space returns",
+                  LOG_ERROR_FIELD(cause));
         worker->config.notify(worker->config.notify_arg);
     }
     return !stopping;
+}
+
+static void set_running_write(struct apply_worker *worker, uint64_t number)
+{
+    wake_lock(&worker->wake);
+    worker->stats.running_write = number;
+    wake_unlock(&worker->wake);
 }
 
 /* False: the disk is full and the applier is stopping. The log keeps the entries. */
@@ -76,8 +85,10 @@ static bool apply_entries(struct apply_worker *worker, struct applied *applied, 
     struct error err;
     for (;;) {
         uint64_t began = clock_read_monotonic_ns(worker->config.clock);
+        set_running_write(worker, ++worker->writes);
         enum status status =
             state_apply(worker->config.state, worker->entries, count, applied->results, &applied->changes, &err);
+        set_running_write(worker, 0);
         if (status == STATUS_OK) {
             applied->count = count;
             applied->position = state_applied(worker->config.state);
@@ -97,7 +108,7 @@ static bool apply_entries(struct apply_worker *worker, struct applied *applied, 
         if (status != STATUS_NO_SPACE)
             fatal("an entry cannot be applied", &err);
         state_changes_clear(&applied->changes);
-        if (!hold_for_space(worker))
+        if (!hold_for_space(worker, &err))
             return false;
     }
 }

@@ -12,6 +12,7 @@
 #include "replication/consensus/open_edits.h"
 #include "replication/consensus/proposals.h"
 #include "replication/consensus/reads.h"
+#include "replication/consensus/slow_writes.h"
 #include "replication/consensus/stamps.h"
 
 enum { CORE_TICK_MS = 10 };
@@ -19,6 +20,17 @@ enum { CORE_TICK_MS = 10 };
 /* Batches submitted before the batch `seq` have no valid entries from `from` on. */
 struct truncation {
     uint64_t seq, from;
+};
+
+/* For slow_writes.c. */
+struct write_times {
+    struct write_start {
+        uint64_t tick;
+        int64_t monotonic_ms;
+    } starts[RAFT_BATCHES_MAX];   /* a ring */
+    uint64_t submitted, finished; /* numbers of batches */
+    struct slow_writes slow;
+    uint64_t slow_tick, logged_tick; /* when the newest slow write ended, and when one was last logged */
 };
 
 struct consensus {
@@ -39,6 +51,7 @@ struct consensus {
     struct installing installing;
     struct contact contact;
     struct losses losses;
+    struct write_times write_times;
     struct message_room room;
     struct buffer wire; /* buffer for an outgoing message */
 

@@ -131,6 +131,8 @@ void consensus_tick(struct consensus *consensus)
 
 static void follow_role(struct consensus *consensus, const struct raft_output *out)
 {
+    if (consensus->contact.led_term != 0 && out->role != RAFT_LEADER)
+        slow_writes_step_down(consensus);
     contact_follow_role(consensus, out->role == RAFT_LEADER, out->term);
     consensus->noop_index = out->role == RAFT_LEADER ? raft_last(consensus->raft).index
                                                      : UINT64_MAX; /* a new leader has just appended its no-op */

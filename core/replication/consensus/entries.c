@@ -147,6 +147,7 @@ static void drop_from(struct consensus *consensus, uint64_t from)
 static void write_batch(struct consensus *consensus, struct entry_batch *batch)
 {
     consensus->submitted_seq = batch->seq;
+    slow_writes_submit(consensus);
     log_append(consensus->config.log, batch);
 }
 
@@ -232,6 +233,7 @@ void entries_take_durable(struct consensus *consensus)
             install_switched(consensus);
         if (batch->seq != 0) {
             consensus->stored_seq = batch->seq;
+            slow_writes_finish(consensus);
             raft_persisted(consensus->raft, batch->seq);
         }
         if (!id_is_zero(&batch->cluster_id))

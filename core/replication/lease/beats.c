@@ -22,6 +22,7 @@ static void put_beat(struct buffer *out, const struct heard_beat *beat, uint64_t
     put_u8(out, (uint8_t)beat->disk);
     put_u8(out, beat->is_announced);
     put_u8(out, beat->lacks_inodes);
+    put_u8(out, (uint8_t)beat->disk_fault);
 }
 
 /* Nodes of older versions do not send their time. */
@@ -58,6 +59,8 @@ static bool take_beat(struct bytes payload, struct heard_beat *ret, uint64_t *re
     beat.is_announced = is_announced == 1;
     if (r.at < r.end) /* from version 0.8 */
         beat.lacks_inodes = take_u8(&r) == 1;
+    const uint8_t fault = r.at < r.end ? take_u8(&r) : 0; /* from version 0.9 */
+    beat.disk_fault = fault < DISK_FAULT_COUNT ? (enum disk_fault)fault : DISK_FAULT_NONE;
     *ret = beat;
     return !r.failed && beat.session != 0 && is_full <= 1 && is_announced <= 1;
 }
@@ -225,6 +228,7 @@ bool beats_heard(struct lease *lease, const struct hello *remote, struct bytes p
     disks_heard(&lease->disks, &(struct disk_seen){.node = beat.node,
                                                    .heard_ms = lease_monotonic_ms(lease),
                                                    .state = beat.disk,
+                                                   .fault = beat.disk_fault,
                                                    .lacks_inodes = beat.lacks_inodes,
                                                    .is_behind = beat.is_behind});
     if (!is_stuck(lease, remote, applied, beat.is_behind) && standing(lease)->is_leader)
@@ -323,6 +327,7 @@ static void send_beat(struct lease *lease)
     struct heard_beat beat = {.node = lease->config.node,
                               .is_full = standing(lease)->disk == DISK_CRITICAL,
                               .lacks_inodes = standing(lease)->lacks_inodes,
+                              .disk_fault = lease->disks.own_fault,
                               .disk = disks_tell(&lease->disks, standing(lease)->disk, lease_monotonic_ms(lease)),
                               .wall_ms = lease_own_clock_ms(lease)};
     beat.session = runner->session(runner->arg, &beat.is_announced);

@@ -26,6 +26,7 @@ struct heard_beat {
     bool is_announced;       /* the session's NODE_UP is applied */
     enum disk_state disk;    /* after the delay that disks.h describes */
     bool lacks_inodes;
+    enum disk_fault disk_fault;
 };
 
 /* How far a member has applied the log, as its beats tell the leader. */

@@ -46,6 +46,24 @@ bool lease_member_report(const struct lease *lease, uint64_t node, enum disk_sta
     return false;
 }
 
+void lease_set_disk_fault(struct lease *lease, enum disk_fault fault)
+{
+    lease->disks.own_fault = fault;
+}
+
+enum disk_fault lease_disk_fault(const struct lease *lease, uint64_t node)
+{
+    if (node == lease->config.node)
+        return lease->disks.own_fault;
+
+    for (uint32_t i = 0; i < lease->disks.count; i++) {
+        const struct disk_seen *seen = &lease->disks.seen[i];
+        if (seen->node == node && lease_monotonic_ms(lease) - seen->heard_ms <= DISK_STEADY_MS)
+            return seen->fault;
+    }
+    return DISK_FAULT_NONE;
+}
+
 enum disk_state disks_tell(struct disks *disks, enum disk_state state, int64_t monotonic_ms)
 {
     if (state >= disks->told) {

@@ -17,6 +17,7 @@ struct disk_seen {
     uint64_t node;
     int64_t heard_ms; /* monotonic */
     enum disk_state state;
+    enum disk_fault fault;
     bool lacks_inodes;
     bool is_behind; /* its log is behind, so it would need long to become leader */
 };
@@ -24,6 +25,7 @@ struct disk_seen {
 struct disks {
     struct disk_seen seen[RAFT_MEMBERS_MAX];
     uint32_t count;
+    enum disk_fault own_fault;
     enum disk_state told; /* last state reported to the leader */
     int64_t better_ms;    /* monotonic: since when the disk is better than `told`; 0: it is not */
 };

@@ -12,6 +12,7 @@
 #include "lib/transport/hello.h"
 #include "replication/consensus/consensus.h"
 #include "replication/consensus/job_callbacks.h"
+#include "replication/lease/disk_fault.h"
 
 struct lease;
 
@@ -53,6 +54,10 @@ int64_t lease_clock_tolerance_ms(const struct lease *lease);
 /* What the newest heartbeat of another node said to this leader; false: there was none in the last ten seconds. */
 bool lease_member_report(const struct lease *lease, uint64_t node, enum disk_state *ret_disk, bool *ret_lacks_inodes,
                          bool *ret_is_behind);
+/* Sets the fault that this node's heartbeats report. */
+void lease_set_disk_fault(struct lease *lease, enum disk_fault fault);
+/* The fault of this node, or the one that another node has reported to this leader in the last ten seconds. */
+enum disk_fault lease_disk_fault(const struct lease *lease, uint64_t node);
 /* By how much that node's clock is ahead of this one's; false: unknown. */
 bool lease_clock_offset(const struct lease *lease, uint64_t node, int64_t *ret_ms);
 

@@ -1,7 +1,9 @@
 #include "replication/log/writer.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/base/array.h"
@@ -36,8 +38,31 @@ struct log_writer {
     /* Used by the thread only. */
     struct log_entry *entries;
     uint64_t looked_at_ns;
-    bool is_low; /* the disk of the log */
+    uint64_t writes;
+    int directory; /* of the log, as it was at the start; -1: it could not be opened */
+    bool is_low;   /* the disk of the log */
 };
+
+/* Returns the directory whose files the next start would not find, or NULL. Open files keep working without it. */
+static const char *find_missing_directory(const struct log_writer *writer)
+{
+    if (!data_dir_has_marker(writer->config.directories[1]))
+        return writer->config.directories[1];
+
+    struct stat opened, named;
+    if (fstat(writer->directory, &opened) != 0)
+        return NULL;
+    if (stat(writer->config.directories[0], &named) != 0)
+        return writer->config.directories[0];
+    const bool is_same = opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
+    return is_same ? NULL : writer->config.directories[0];
+}
+
+/* Tells the loop that the thread has moved on to its next write. Call it with the mutex held. */
+static void note_progress(struct log_writer *writer)
+{
+    writer->stats.running_write = ++writer->writes;
+}
 
 /* The file system with the least free space counts. */
 static int64_t least_free(const struct log_writer *writer, const char **ret_directory)
@@ -77,7 +102,9 @@ static void look_at_disk(struct log_writer *writer)
     writer->is_low = is_low(writer, disk_free_bytes(writer->config.directories[0]));
     const bool lacks_inodes =
         disk_lacks_inodes(writer->config.directories[0]) || disk_lacks_inodes(writer->config.directories[1]);
+    const char *missing = find_missing_directory(writer);
     wake_lock(&writer->wake);
+    writer->stats.missing_directory = missing;
     writer->is_low |= writer->config.log_bytes_max > 0 && writer->stats.log_bytes > writer->config.log_bytes_max;
     writer->stats.state_disk_free_bytes = of_state;
     writer->stats.is_state_disk_low = is_low(writer, of_state);
@@ -140,6 +167,7 @@ static bool set_out_of_space(struct log_writer *writer, bool out_of_space)
     bool stopping = writer->stopping;
     if (out_of_space && !stopping)
         wake_wait(&writer->wake, FULL_RETRY_MS);
+    note_progress(writer); /* a full disk responds, and has its own alert */
     wake_unlock(&writer->wake);
     if (changed && out_of_space)
         LOG_ERROR("disk full: the log cannot grow; writes are held until space returns",
@@ -193,6 +221,7 @@ static bool write_batches(struct log_writer *writer, const struct entry_batch *f
             writer->stats.commit_ns += clock_read_monotonic_ns(writer->config.clock) - began;
             writer->stats.commits++;
             writer->stats.entries += count;
+            note_progress(writer);
             publish_log(writer);
             bool was_full = writer->stats.out_of_space;
             wake_unlock(&writer->wake);
@@ -407,10 +436,13 @@ static void *run(void *arg)
     struct batch_queue queue;
     (void)pthread_setname_np(pthread_self(), "log-writer");
     batch_queue_init(&queue);
+    writer->directory = open(writer->config.directories[0], O_PATH | O_DIRECTORY | O_CLOEXEC);
     for (;;) {
         wake_lock(&writer->wake);
+        writer->stats.running_write = 0;
         if (writer->submitted.head == NULL && writer->wanted == NULL && !writer->stopping)
             wake_wait(&writer->wake, IDLE_MS);
+        note_progress(writer);
         batch_queue_move(&queue, &writer->submitted);
         uint64_t kept = writer->kept, cut = writer->cut;
         bool stopping = writer->stopping;
@@ -426,6 +458,8 @@ static void *run(void *arg)
         cut_step(writer, kept, cut);
     }
     entry_batch_free(queue.head); /* only after a stop on a full disk; the node never acknowledged these entries */
+    if (writer->directory >= 0)
+        (void)close(writer->directory);
     return NULL;
 }
 

@@ -8,7 +8,7 @@ function(chronos_faults_test name file declaration)
   chronos_test(faults.${name} "${declaration}" COMMAND ${Python3_EXECUTABLE} -B ${file})
   set_tests_properties(faults.${name} PROPERTIES TIMEOUT ${CHRONOS_HANGS_AFTER} ENVIRONMENT "${faults_environment}")
 endfunction()
-chronos_python_tests(test_*.py chronos_faults_test)
+chronos_python_tests(*.py chronos_faults_test)
 
 set(run ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
 set(run_hosts ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_hosts.py)

@@ -2,11 +2,13 @@
 
 The images lie in memory. All mounts are in a mount namespace of the test, and disappear with its last process.
 """
+import contextlib
 import ctypes
 import errno
 import fcntl
 import os
 import struct
+import subprocess
 from pathlib import Path
 
 from support.network import libc, run
@@ -37,6 +39,8 @@ def is_on_image(descriptor, image):
 
 
 class Disk:
+    options = MOUNT_OPTIONS
+
     def __init__(self, path):
         self.path, self.image, self.filler = path, path.with_suffix(".img"), path / "filler"
 
@@ -48,7 +52,7 @@ class Disk:
         self.mount()
 
     def mount(self):
-        run("mount", "-t", "ext4", "-o", MOUNT_OPTIONS, self.image, self.path)
+        run("mount", "-t", "ext4", "-o", self.options, self.image, self.path)
         self.free()  # a power cut can bring back a deleted filler
 
     def sync(self):
@@ -84,3 +88,32 @@ class Disk:
 
     def free(self):
         self.filler.unlink(missing_ok=True)
+
+
+class StallingDisk(Disk):
+    """A loop device whose image is on another Disk. While that one is frozen, the device completes no write, as network storage in an outage."""
+    options = "loop,noinit_itable"
+
+    def __init__(self, path):
+        self.below = Disk(path)
+        super().__init__(path / "device")
+
+    def create(self):
+        self.below.create()
+        super().create()
+
+    @contextlib.contextmanager
+    def stalled(self):
+        """Another process holds the freeze, so that it also ends if the test is killed."""
+        descriptor = os.open(self.below.path, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            if not is_on_image(descriptor, self.below.image):
+                raise RuntimeError(f"{self.below.path} is not on the loop device of {self.below.image}")
+        finally:
+            os.close(descriptor)
+
+        script = 'trap "" INT TERM HUP PIPE; fsfreeze --freeze "$0" || exit; echo frozen; read -r line; fsfreeze --unfreeze "$0"'
+        with subprocess.Popen(["sh", "-c", script, self.below.path], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True) as holder:
+            if holder.stdout.readline() != b"frozen\n":
+                raise RuntimeError(f"cannot freeze {self.below.path}")
+            yield

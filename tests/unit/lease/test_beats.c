@@ -11,9 +11,9 @@
 
 enum { LEADER = 1, FOLLOWER = 2, LEASE_MS = 30000, SESSION = 77, FRAMES = 400 };
 /* The fields at the end of a beat that older nodes do not send: the time, the disk, whether the session is
- * announced, and whether inodes are low. */
-enum { TIME_SIZE = sizeof(int64_t), DISK_SIZE = 1, ANNOUNCED_SIZE = 1, INODES_SIZE = 1 };
-enum { BEHIND_DISK = ANNOUNCED_SIZE + INODES_SIZE, BEHIND_TIME = DISK_SIZE + BEHIND_DISK };
+ * announced, whether inodes are low, and the fault of the disk. */
+enum { TIME_SIZE = sizeof(int64_t), DISK_SIZE = 1, ANNOUNCED_SIZE = 1, INODES_SIZE = 1, FAULT_SIZE = 1 };
+enum { BEHIND_DISK = ANNOUNCED_SIZE + INODES_SIZE + FAULT_SIZE, BEHIND_TIME = DISK_SIZE + BEHIND_DISK };
 /* The same for an answer, after its time: two commit indexes of the leader. */
 enum { COMMIT_SIZE = sizeof(uint64_t), INDEXES_SIZE = 2 * COMMIT_SIZE };
 
@@ -282,8 +282,9 @@ static void cut_short(void **state)
     struct pair *pair = *state;
     uint32_t frame = beat(pair);
     for (size_t size = 0; size < world.frames[frame].size; size++)
-        if (size + INODES_SIZE != world.frames[frame].size && size + BEHIND_DISK != world.frames[frame].size &&
-            size + BEHIND_TIME != world.frames[frame].size &&
+        if (size + FAULT_SIZE != world.frames[frame].size &&
+            size + INODES_SIZE + FAULT_SIZE != world.frames[frame].size &&
+            size + BEHIND_DISK != world.frames[frame].size && size + BEHIND_TIME != world.frames[frame].size &&
             size + BEHIND_TIME + TIME_SIZE != world.frames[frame].size)
             assert_false(heard(pair, world.frames[frame].data, size));
     assert_int_equal(world.read_count, 0);
@@ -529,7 +530,9 @@ static void what_a_beat_tells(void **state)
     world.announces = true;
     NOW(&pair->follower.config)->disk = DISK_LOW;
     NOW(&pair->follower.config)->lacks_inodes = true;
+    lease_set_disk_fault(&pair->follower, DISK_FAULT_MISSING);
     (void)answer(pair);
+    assert_int_equal(lease_disk_fault(&pair->leader, FOLLOWER), DISK_FAULT_MISSING);
     assert_true(disks_find(disks, FOLLOWER, world.now_ms)->lacks_inodes);
     assert_true(world.is_announced && !world.is_behind);
     assert_int_equal(disks_find(disks, FOLLOWER, world.now_ms)->state, DISK_LOW);
@@ -539,6 +542,7 @@ static void what_a_beat_tells(void **state)
     confirm(world.read_count - 1, STATUS_OK);
     assert_true(!world.is_announced && world.is_behind);
     assert_true(world.is_full);
+    assert_int_equal(lease_disk_fault(&pair->leader, FOLLOWER), DISK_FAULT_NONE);
     assert_int_equal(disks_find(disks, FOLLOWER, world.now_ms)->state, DISK_CRITICAL);
 }
 

@@ -4,6 +4,7 @@
 
 #include "lib/base/clock.h"
 #include "node/api/request/context.h"
+#include "replication/cluster/disk_faults.h"
 #include "replication/cluster/machines.h"
 #include "replication/cluster/members.h"
 
@@ -79,6 +80,24 @@ static void warn_of_full_disks(const struct cluster_status *status, struct warni
     }
 }
 
+/* Every viewer gets these, so only the node's log and its alert name the directory. */
+static void warn_of_disk_fault(const struct cluster *cluster, const char *node, struct warnings *w)
+{
+    const enum disk_fault fault = cluster_disk_fault(cluster, node);
+    if (fault == DISK_FAULT_STALLED)
+        warnings_add_about(w, "node_disk_stalled", "", SUBJECT("node", node),
+                           "the disk of node %s does not respond: a write has waited for more than a minute", node);
+    else if (fault == DISK_FAULT_MISSING)
+        warnings_add_about(w, "node_data_missing", "", SUBJECT("node", node),
+                           "the data directory of node %s has vanished, so the node loses its data when it stops; save "
+                           "the jobs now with `chronosctl job export -f jobs.yaml`",
+                           node);
+    else if (fault == DISK_FAULT_SLOW)
+        warnings_add_about(
+            w, "node_disk_slow", "", SUBJECT("node", node),
+            "node %s cannot lead, because writes to its disk take longer than cluster.raft.election_timeout", node);
+}
+
 static void warn_of_certificate(const char *what, int64_t expires_s, int64_t now_ms, struct warnings *w)
 {
     char time[TIME_TEXT_SIZE];
@@ -110,8 +129,10 @@ void cluster_warnings_write(const struct api *api, const struct cluster_status *
                      "this node is a drill: it runs no job, sends no notification, and deletes its data when it stops");
     warn_of_twin(api->config.cluster, status, w);
     warn_of_machines(api->config.cluster, status, w);
-    for (uint32_t i = 0; i < status->member_count; i++)
+    for (uint32_t i = 0; i < status->member_count; i++) {
         warn_of_disk(&status->members[i], w);
+        warn_of_disk_fault(api->config.cluster, status->members[i].name, w);
+    }
     warn_of_full_disks(status, w);
     warn_of_certificates(api, w);
     if (status->even_voters > 0)

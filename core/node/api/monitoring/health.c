@@ -2,12 +2,18 @@
 #include "node/agent_server/server.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/route.h"
+#include "replication/cluster/disk_faults.h"
 
 enum { HEALTH_MAX = 4096 };
 
-static const char *disk_name(const struct cluster_status *status)
+static enum disk_fault own_disk_fault(const struct api *api)
 {
-    if (status->disk == DISK_CRITICAL)
+    return cluster_disk_fault(api->config.cluster, cluster_node_id(api->config.cluster));
+}
+
+static const char *disk_name(const struct cluster_status *status, enum disk_fault fault)
+{
+    if (status->disk == DISK_CRITICAL || fault == DISK_FAULT_STALLED || fault == DISK_FAULT_MISSING)
         return "critical";
     return status->disk == DISK_LOW || status->lacks_inodes ? "low" : "ok";
 }
@@ -27,7 +33,7 @@ static void handle_health(void *arg, const struct http_request *request, const s
     if (!status.is_leader)
         json_member_string(&w, "leader_address", status.leader_address);
     json_member_string(&w, "node_id", cluster_node_id(api->config.cluster));
-    json_member_string(&w, "disk", disk_name(&status));
+    json_member_string(&w, "disk", disk_name(&status, own_disk_fault(api)));
     json_member_bool(&w, "removed", status.is_removed);
     json_member_bool(&w, "quorum", status.is_ready && !status.is_removed);
     json_object_end(&w);
@@ -51,6 +57,11 @@ static void handle_ready(void *arg, const struct http_request *request, const st
     struct buffer body;
     (void)match;
     cluster_status_get(api->config.cluster, &status);
+    if (!api->draining && own_disk_fault(api) == DISK_FAULT_STALLED) {
+        answer_problem(api, request->token, request->request_id, STATUS_NOT_READY,
+                       "a write has waited for the disk of this node for more than a minute", NULL);
+        return;
+    }
     if (api->draining || !status.is_ready || api->is_loading_jobs || status.is_behind ||
         agent_server_is_starting(api->config.agent_server)) {
         answer_problem(api, request->token, request->request_id,

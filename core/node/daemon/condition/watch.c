@@ -11,6 +11,7 @@
 #include "node/daemon/condition/tokens.h"
 #include "node/daemon/node_internal.h"
 #include "node/runner/consent/job_user.h"
+#include "node/runner/running_write.h"
 #include "replication/cluster/members.h"
 #include "replication/cluster/pinning.h"
 #include "state/level.h"
@@ -111,27 +112,92 @@ static enum status follow_problems(struct look *look, struct error *err)
 
 /* --- what the log cannot carry --- */
 
+static const struct {
+    const char *kind, *title;  /* the title follows the node's name */
+    const char *begun, *ended; /* for the log */
+} disk_alerts[DISK_FAULT_COUNT] = {
+    [DISK_FAULT_SLOW] = {"node_disk_slow", "has a slow disk", "the disk stays too slow for a leader",
+                         "the disk is fast enough again"},
+    [DISK_FAULT_MISSING] = {"node_data_missing", "has lost its data directory", "the data directory has vanished",
+                            "the data directory is back"},
+    [DISK_FAULT_STALLED] = {"node_disk_stalled", "has a disk that does not respond", "the disk does not respond",
+                            "the disk responds again"},
+};
+
+static void set_cause(struct local_alert *alert, const struct buffer *cause)
+{
+    (void)snprintf(alert->cause, sizeof alert->cause, "%s", cause->size > 0 ? cause->data : "");
+}
+
+static void follow_disk_fault(struct condition_watch *watch, const struct condition_facts *facts, enum disk_fault fault)
+{
+    struct local_alert *alert = &watch->disk_faults[fault];
+    const bool was_open = alert->cause[0] != '\0', is_open = own_disk_has_fault(&watch->disk, fault);
+    auto_buffer struct buffer cause = {.limit = ERROR_TEXT_SIZE};
+    if (is_open)
+        own_disk_describe(&watch->disk, fault, &cause);
+    set_cause(alert, &cause);
+
+    if (is_open && !was_open)
+        LOG_ERROR(disk_alerts[fault].begun, LOG_STRING("reason", alert->cause));
+    else if (was_open && !is_open)
+        LOG_INFO(disk_alerts[fault].ended);
+    local_alert_follow(alert, facts, watch->node->runner);
+}
+
+/* A problem would need a write to the disk that it is about. */
+static void follow_own_disk(struct condition_watch *watch, const struct condition_facts *facts)
+{
+    struct disk_activity activity = cluster_disk_activity(watch->node->cluster);
+    if (facts->cluster->is_removed)
+        activity.missing_directory = NULL; /* its operator is cleaning up */
+    own_disk_look(&watch->disk, &activity, runner_running_write(watch->node->runner));
+    cluster_set_disk_fault(watch->node->cluster, own_disk_worst_fault(&watch->disk));
+
+    for (int fault = DISK_FAULT_NONE + 1; fault < DISK_FAULT_COUNT; fault++)
+        follow_disk_fault(watch, facts, (enum disk_fault)fault);
+}
+
 /* This node cannot tell dead members from a partition, so the words fit both. */
+static void explain_lost_quorum(const struct condition_watch *watch, const struct cluster_status *cluster,
+                                struct buffer *out)
+{
+    auto_buffer struct buffer missing = {.limit = ERROR_TEXT_SIZE};
+    uint32_t reachable = 0;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        if (cluster->members[i].is_reachable)
+            reachable++;
+        else
+            buffer_appendf(&missing, "%s%s", missing.size == 0 ? ", and cannot reach " : ", ",
+                           cluster->members[i].name);
+    }
+
+    const bool has_majority = 2 * reachable > cluster->member_count;
+    const bool is_stalled = own_disk_has_fault(&watch->disk, DISK_FAULT_STALLED);
+    buffer_append_string(out, "it has had no leader for a minute");
+    if (has_majority && (is_stalled || own_disk_prevents_election(&watch->disk))) {
+        buffer_append_string(out, "; ");
+        own_disk_describe(&watch->disk, is_stalled ? DISK_FAULT_STALLED : DISK_FAULT_SLOW, out);
+        return;
+    }
+
+    buffer_appendf(out, "%.300s; the cluster starts no runs unless a majority of its nodes is connected",
+                   missing.size > 0 ? missing.data : "");
+    if (has_majority)
+        buffer_append_string(out, " and can write to its disks; see the logs of the other nodes");
+}
+
 static void follow_quorum(struct condition_watch *watch, const struct condition_facts *facts)
 {
     const struct cluster_status *cluster = facts->cluster;
-    struct local_alert *alert = &watch->quorum;
     const bool lacks_leader = !cluster->is_ready && !cluster->is_removed && cluster->member_count > 1;
     watch->looks_without_leader = lacks_leader ? watch->looks_without_leader + 1 : 0;
 
-    alert->cause[0] = '\0';
-    if (watch->looks_without_leader > LOOKS_PER_MINUTE) {
-        auto_buffer struct buffer missing = {.limit = ERROR_TEXT_SIZE};
-        for (uint32_t i = 0; i < cluster->member_count; i++)
-            if (!cluster->members[i].is_reachable)
-                buffer_appendf(&missing, "%s%s", missing.size == 0 ? ", and cannot reach " : ", ",
-                               cluster->members[i].name);
-        (void)snprintf(
-            alert->cause, sizeof alert->cause,
-            "it has had no leader for a minute%.300s; the cluster starts no runs unless a majority of its nodes is connected",
-            missing.size > 0 ? missing.data : "");
-    }
-    local_alert_follow(alert, facts, watch->node->runner);
+    auto_buffer struct buffer cause = {.limit = ERROR_TEXT_SIZE};
+    if (watch->looks_without_leader > LOOKS_PER_MINUTE)
+        explain_lost_quorum(watch, cluster, &cause);
+    set_cause(&watch->quorum, &cause);
+    local_alert_follow(&watch->quorum, facts, watch->node->runner);
 }
 
 /* Such a leader starts no run, and a notification is a run. */
@@ -167,6 +233,7 @@ static void follow_upgrade(const struct look *look)
 static enum status look_at(struct condition_watch *watch, const struct condition_facts *facts, struct error *err)
 {
     downtime_look(&watch->node->leader.downtime, &watch->node->loop, facts->cluster->is_ready, facts->now_ms);
+    follow_own_disk(watch, facts);
     follow_quorum(watch, facts);
     follow_full_disk(watch, facts);
     if (facts->cluster->is_removed)
@@ -244,6 +311,12 @@ void condition_watch_start(struct condition_watch *watch, struct node *node)
     watch->full_disk.kind = system_kind_name(SYSTEM_NODE_DISK);
     (void)snprintf(watch->full_disk.title, sizeof watch->full_disk.title, "node %.*s has a full disk", NODE_NAME_MAX,
                    name);
+    for (int fault = DISK_FAULT_NONE + 1; fault < DISK_FAULT_COUNT; fault++) {
+        struct local_alert *alert = &watch->disk_faults[fault];
+        alert->kind = disk_alerts[fault].kind;
+        (void)snprintf(alert->title, sizeof alert->title, "node %.*s %s", NODE_NAME_MAX, name,
+                       disk_alerts[fault].title);
+    }
     watch->upgrade.kind = system_kind_name(SYSTEM_UPGRADE);
     system_problem_title(SYSTEM_UPGRADE, CLUSTER_SUBJECT, watch->upgrade.title);
 

@@ -6,6 +6,7 @@
 #include <uv.h>
 
 #include "node/daemon/condition/local_alert.h"
+#include "node/daemon/condition/own_disk.h"
 
 struct node;
 
@@ -18,7 +19,9 @@ struct condition_watch {
     struct outages outages;
     uint32_t in_flight; /* proposals */
     uint32_t looks_without_leader, looks_with_full_disk;
+    struct own_disk disk;
     struct local_alert quorum, full_disk, upgrade;
+    struct local_alert disk_faults[DISK_FAULT_COUNT]; /* DISK_FAULT_NONE is not used */
 };
 
 void condition_watch_start(struct condition_watch *watch, struct node *node);
