@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/commands/node/disk_faults.h"
 #include "ctl/commands/problem/causes.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/card.h"
@@ -238,12 +239,12 @@ static bool is_cluster_whole(const cJSON *cluster)
     return json_get_string(cluster, "leader_id") != NULL && !json_has_true(cluster, "removed");
 }
 
-static bool has_full_disk(const cJSON *cluster)
+static bool has_failing_disk(const cJSON *cluster)
 {
     for (struct warning_reader reader = warnings_of(cluster); warnings_next(&reader);)
         if (strcmp(reader.warning.code, "node_disk_full") == 0)
             return true;
-    return false;
+    return status_has_disk_fault(cluster);
 }
 
 static void append_cluster(struct invocation *invocation, const cJSON *cluster, struct buffer *out)
@@ -675,7 +676,7 @@ static void append_headline(const struct invocation *invocation, const struct ov
     if (problems > 0)
         buffer_appendf(&verdict, "%" PRId64 " %s attention", problems,
                        problems == 1 ? "problem needs" : "problems need");
-    else if (!is_cluster_whole(overview->cluster) || has_full_disk(overview->cluster))
+    else if (!is_cluster_whole(overview->cluster) || has_failing_disk(overview->cluster))
         buffer_append_string(&verdict, "The cluster needs attention");
     if (cannot_start > 0)
         buffer_appendf(&verdict, "%s%" PRId64 " job%s cannot start", verdict.size > 0 ? "; " : "", cannot_start,

@@ -1,8 +1,10 @@
 # ctest: tier=ci once release timeout=600
 """What the web page says about the state of jobs: all views agree, and nothing is green while work is missing."""
 import re
+import shutil
 import unittest
 
+from support.clock import Clock
 from support.harness import Node, Receiver, wait_for
 from support.members import QuickCluster
 from support.web_page import PageCase
@@ -41,6 +43,13 @@ class Health(PageCase):
             page.sees("A restore ended a backfill after 0 of 3 runs.*the old cluster may have run them")
             page.press("Continue it")
             page.sees("(?s)Backfill past times.*3 runs")
+
+    def test_a_vanished_data_directory(self):
+        with Clock() as clock, Node(clock=clock) as node:
+            node.create(name="a", schedule="@yearly", command="true")
+            shutil.rmtree(node.data_dir)
+            clock.step_until(lambda: node.get("/api/v1/cluster/status").json["warnings"], "the warning", 5)
+            self.show(node).sees("(?s)A disk needs attention.*data directory of node node-1 has vanished")
 
     def test_paused_and_disabled(self):
         with Node() as node:

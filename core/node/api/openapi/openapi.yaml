@@ -209,7 +209,9 @@ routes:
     "200": SnapshotPage
   POST /api/v1/cluster/snapshots:
     id: createSnapshot
-    summary: Write a snapshot on this node
+    summary: Write a snapshot on this node. A node without a leader adds a warning, and a removed node refuses
+    query:
+      allow_removed: boolean - takes the old data of a node that was removed from its cluster
     "201": Snapshot
     refuses: 409
   GET /api/v1/cluster/snapshots/{snapshot}:
@@ -226,6 +228,8 @@ routes:
     id: createSnapshotOld
     summary: As /api/v1/cluster/snapshots
     deprecated: true
+    query:
+      allow_removed: boolean - takes the old data of a node that was removed from its cluster
     "201": Snapshot
     refuses: 409
   GET /api/v1/cluster/snapshot/{snapshot}:
@@ -1560,6 +1564,8 @@ types:
     created_at: time
     size_bytes: integer
     file: text
+    warnings?: list of text - only after a write, if the node may lack changes of the cluster
+    warning_details?: list of Warning
   SnapshotPage:
     snapshots: list of Snapshot
     next_cursor: text or null

@@ -1,7 +1,7 @@
 // Is anything wrong, what, and what can I do about it?
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, useApi, useServer} from "../api.js";
-import {about, clock, coming, count, day, isAway, isOfJob, kind, number, openRuns, reserve, result} from "../words.js";
+import {about, clock, coming, count, day, isAway, isOfJob, kind, number, openRuns, reserve, result, told} from "../words.js";
 import {byCause} from "../causes.js";
 import {PROBLEMS} from "../job-list.js";
 import {Timeline} from "../parts/charts.js";
@@ -201,7 +201,7 @@ function AlertsNobody({total}) {
 export function Overview({now}) {
   const {data, error} = useApi("attention", {topics: PROBLEM_TOPICS});
   const list = useProblems("", GROUPED);
-  const {nodes = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
+  const {nodes = [], warning_details: warnings = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
   const pauses = usePauses();
   const drift = useApi("drift", {topics: ["job"]}).data;
   const [chosen, setChosen] = useState(null);
@@ -214,7 +214,8 @@ export function Overview({now}) {
   if (!data || !list.data) return h(Waiting, {what: "the overview", error: error || list.error});
   const {copies} = data.counts;
   const strays = straysOf(copies);
-  if (data.counts.jobs + strays.length + total === 0) return h(Later, {part: "FirstStart"});
+  const disks = warnings.filter(({code}) => /^node_(disk_|data_missing)/.test(code));
+  if (data.counts.jobs + strays.length + total + disks.length === 0) return h(Later, {part: "FirstStart"});
   const {attention: items, paused_rollouts: rollouts = [], approvals = [], deadlines = [], unusual = []} = data;
   const health = countsOf(data.counts);
   const {problems} = list.data;
@@ -223,7 +224,7 @@ export function Overview({now}) {
   const refused = data.notifiers.filter(({health: one}) => one.state === "failing" && !one.execution);
   const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
   return h(Fragment, null,
-    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(total, health, gone, strays, data, health.paused + (data.early_warnings?.length ?? 0) + (data.left_out?.length ?? 0) + unusual.length + late.length + refused.length + lost > 0)),
+    h("h1", null, isLost() ? `${node} has lost the other nodes` : disks.length > 0 ? "A disk needs attention" : headline(total, health, gone, strays, data, health.paused + (data.early_warnings?.length ?? 0) + (data.left_out?.length ?? 0) + unusual.length + late.length + refused.length + lost > 0)),
     h("p", {className: "lead"},
       isLost()
         ? h(Fragment, null,
@@ -232,6 +233,7 @@ export function Overview({now}) {
           )
         : summary(total, health, gone, lost, data, late.length > 0),
     ),
+    disks.map(({message}) => h("p", {key: message, className: "notice"}, told(message))),
     h(PauseNotices, {pauses: pauses.filter(isForAll), now}),
     refused.length > 0 && h(Later, {part: "RefusedNotifiers", notifiers: refused}),
     h(Risks, {deadlines, problems, now}),
