@@ -7,7 +7,7 @@
 
 #include "lib/base/text/json_scan.h"
 #include "state/rows/members.h"
-#include "state/problems/problems.h"
+#include "state/problems/system.h"
 #include "state/sources/record.h"
 #include "state/tables.h"
 
@@ -201,11 +201,27 @@ bool state_document_has_tags(struct bytes document, struct bytes tags)
     return found == texts_count(tags);
 }
 
+/* Finds the job that stands for the problem of an imported crontab. NOT_FOUND: the problem has ended, or has no job. */
+static enum status find_job_of_crontab(struct state_view *view, uint64_t serial, uint64_t *ret, struct error *err)
+{
+    struct problem problem;
+    struct rows rows = rows_of(view, KEY(&problems_table, serial), err);
+    const bool is_open = rows_next(&rows, &problem);
+    TRY(rows_end(&rows, STATUS_OK));
+    if (!is_open || problem.failed.culprit == 0)
+        return STATUS_NOT_FOUND;
+
+    *ret = (uint64_t)problem.failed.culprit;
+    return STATUS_OK;
+}
+
 enum status state_find_selected(struct state_view *view, uint64_t serial, struct bytes names, struct bytes tags,
                                 struct error *err)
 {
     struct job_spec spec;
     struct job_row row;
+    if (problem_serial_is_system(serial) && system_kind_of(serial) == SYSTEM_CRONTAB && names.size == 0)
+        TRY(find_job_of_crontab(view, serial, &serial, err));
     if (problem_serial_is_system(serial) && names.size == 0) {
         struct source_conflict conflict;
         TRY(row_get(view, KEY(&conflicts_table, serial), &conflict, err));

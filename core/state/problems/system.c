@@ -80,12 +80,29 @@ static void put_cut(struct buffer *out, const char *text, size_t size)
     put_string(out, cut);
 }
 
-void system_problem_encode(const struct system_problem *problem, struct buffer *out)
+static void put_problem(const struct system_problem *problem, struct buffer *out)
 {
     put_tagged_header(out, COMMAND_SYSTEM_PROBLEM);
     put_u8(out, (uint8_t)problem->kind);
     put_cut(out, problem->subject, PROBLEM_VALUES_SIZE);
     put_cut(out, problem->cause, ERROR_TEXT_SIZE);
     put_cut(out, problem->command, PROBLEM_REMEDY_SIZE);
+}
+
+void system_problem_encode(const struct system_problem *problem, struct buffer *out)
+{
+    if (problem->kind == SYSTEM_CRONTAB) {
+        crontab_problem_encode(problem, 0, out);
+        return;
+    }
+
+    put_problem(problem, out);
+    fields_end(out, fields_begin(out));
+}
+
+void crontab_problem_encode(const struct system_problem *problem, uint64_t job, struct buffer *out)
+{
+    put_problem(problem, out);
+    put_u64(out, job);
     fields_end(out, fields_begin(out));
 }

@@ -3,7 +3,8 @@
  * A kind and a subject identify one. It is a row of problems_table under a serial that no job has, so it has its own
  * summary and its own alert, and the code for jobs lists, dismisses and reports it. Only tokens without a scope see it.
  * Notifiers without tags get it as `held` and `recovered`, if they report `held` or `failed`.
- * The conflict of a source also reaches the scopes and notifiers of its documents (state/sources/record.h). */
+ * The conflict of a source also reaches the scopes and notifiers of its documents (state/sources/record.h).
+ * The problem of an imported crontab also reaches the notifiers of one of its jobs, which is in `failed.culprit`. */
 #ifndef CHRONOS_STATE_PROBLEMS_SYSTEM_H
 #define CHRONOS_STATE_PROBLEMS_SYSTEM_H
 
@@ -37,7 +38,8 @@ enum system_end {
     X(NODE_CLONE,     "node_clone",     "has a clone",                   ENDS_WITH_CAUSE) \
     X(NODE_FLAPPING,  "node_flapping",  "keeps failing",                 ENDS_WITH_CAUSE) \
     X(NODE_RETURNED,  "node_returned",  "runs an old cluster",           ENDS_WITH_CAUSE) \
-    X(TOKEN,          "token",          "needs renewal",                 ENDS_WITH_CAUSE) /* level 8 */
+    X(TOKEN,          "token",          "needs renewal",                 ENDS_WITH_CAUSE) /* level 8 */ \
+    X(CRONTAB,        "crontab",        "was edited after its import",   ENDS_WITH_CAUSE) /* level 9 */
 /* clang-format on */
 #define X(symbol, ...) SYSTEM_##symbol,
 enum system_kind { SYSTEM_KIND_TABLE(X) SYSTEM_KIND_COUNT };
@@ -73,6 +75,11 @@ must_use enum status state_walk_system_problems(struct state_view *view, problem
 
 /* The command SYSTEM_PROBLEM. Compare with the state first, so that an idle cluster writes nothing. */
 void system_problem_encode(const struct system_problem *problem, struct buffer *out);
+
+/* The same for the kind CRONTAB, whose subject ends with CRONTAB_SUBJECT_NODE and the name of a node. `job` is the
+ * serial of a job that the edit concerns, or 0. */
+#define CRONTAB_SUBJECT_NODE " on node "
+void crontab_problem_encode(const struct system_problem *problem, uint64_t job, struct buffer *out);
 
 struct apply;
 struct job_problems;

@@ -26,7 +26,7 @@ static void copy_cut(char *to, size_t size, const char *text)
 }
 
 static enum status open_or_change(struct job_problems *p, const struct problem_key *key,
-                                  const struct system_problem *given)
+                                  const struct system_problem *given, uint64_t job)
 {
     struct problem stored;
     TRY(problem_load(p, key, &stored));
@@ -35,7 +35,10 @@ static enum status open_or_change(struct job_problems *p, const struct problem_k
     copy_cut(problem.values, sizeof problem.values, given->subject);
     copy_cut(problem.failed.error, sizeof problem.failed.error, given->cause);
     copy_cut(problem.remedy, sizeof problem.remedy, given->command);
-    if (strcmp(problem.failed.error, stored.failed.error) == 0 && strcmp(problem.remedy, stored.remedy) == 0)
+    problem.failed.culprit = (int64_t)job;
+    const bool has_same_texts =
+        strcmp(problem.failed.error, stored.failed.error) == 0 && strcmp(problem.remedy, stored.remedy) == 0;
+    if (has_same_texts && problem.failed.culprit == stored.failed.culprit)
         return STATUS_OK;
     if (!problem_is_new(&stored))
         return problem_save(p, &problem);
@@ -51,7 +54,7 @@ static enum status open_or_change(struct job_problems *p, const struct problem_k
     return problem_save(p, &problem);
 }
 
-enum status system_problem_set(struct apply *a, const struct system_problem *problem)
+static enum status set_problem(struct apply *a, const struct system_problem *problem, uint64_t job)
 {
     if (!has_rule(a, RULE_SYSTEM_PROBLEMS))
         return STATUS_OK;
@@ -62,7 +65,12 @@ enum status system_problem_set(struct apply *a, const struct system_problem *pro
 
     if (problem->cause == NULL || problem->cause[0] == '\0')
         return job_problems_close(&p, problem_delete(&p, &key));
-    return job_problems_close(&p, open_or_change(&p, &key, problem));
+    return job_problems_close(&p, open_or_change(&p, &key, problem, job));
+}
+
+enum status system_problem_set(struct apply *a, const struct system_problem *problem)
+{
+    return set_problem(a, problem, 0);
 }
 
 enum status system_problem_dismiss(struct job_problems *p, struct problem *problem)
@@ -81,8 +89,10 @@ enum status system_problem_dismiss(struct job_problems *p, struct problem *probl
 
 static unsigned known_kind_count(const struct apply *a)
 {
-    if (has_rule(a, RULE_TOKEN_RENEWAL))
+    if (has_rule(a, RULE_CRONTAB_PROBLEMS))
         return SYSTEM_KIND_COUNT;
+    if (has_rule(a, RULE_TOKEN_RENEWAL))
+        return SYSTEM_TOKEN + 1;
     return has_rule(a, RULE_OUTPUT_PROBLEM) ? SYSTEM_TOKEN : SYSTEM_NODE_OUTPUT;
 }
 
@@ -93,8 +103,9 @@ enum status apply_system_problem(struct apply *a)
     take_string(&a->body, subject, sizeof subject);
     take_string(&a->body, cause, sizeof cause);
     take_string(&a->body, command, sizeof command);
+    const uint64_t job = kind == SYSTEM_CRONTAB ? take_u64(&a->body) : 0;
     if (!reader_done(&a->body) || kind >= known_kind_count(a))
         return apply_malformed(a);
 
-    return system_problem_set(a, &(struct system_problem){(enum system_kind)kind, subject, cause, command});
+    return set_problem(a, &(struct system_problem){(enum system_kind)kind, subject, cause, command}, job);
 }
