@@ -145,6 +145,8 @@ static void begin(struct runner *runner, const struct open_run *run)
         attempt_give_back(runner, attempt, run->reason);
     else if (held_has_lost_line(runner, run))
         attempt_never_ran(runner, attempt, RUN_CANCELLED, REASON_DISABLED, "");
+    else if (boot_outlasted_window(runner, run))
+        attempt_give_back(runner, attempt, REASON_CATCHUP_WINDOW);
     else if (runner->stage != RUNNER_OPEN)
         attempt_give_back(runner, attempt, REASON_SHUTDOWN);
     else if (runner->is_drained && !ignores_drain) /* the leader placed it just before the drain */

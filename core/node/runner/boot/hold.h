@@ -9,5 +9,8 @@ struct runner;
 
 void boot_hold_begin(struct runner *runner);
 bool boot_holds(struct runner *runner, const struct open_run *run); /* for a run that would start now */
+/* Whether this run is missed, because it has waited for the boot until after its catchup_window. That applies only to a
+ * window of at most a minute: such a job must not start together with one that is due a minute later. */
+bool boot_outlasted_window(const struct runner *runner, const struct open_run *run);
 
 #endif

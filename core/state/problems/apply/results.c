@@ -8,6 +8,7 @@
 #include "state/problems/apply/late_nodes.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/apply/replaced_hosts.h"
+#include "state/problems/apply/short_outage.h"
 #include "state/problems/classes.h"
 #include "state/problems/counting.h"
 #include "state/rounds/apply/rounds_internal.h"
@@ -123,6 +124,8 @@ static enum status count_gap(struct job_problems *p, const struct work *work, co
                              : STATUS_OK;
     if (!status && !covered && gap->event == EVENT_BLOCKED)
         status = correction_has_blocked(p->a, work, gap, &covered);
+    if (!status && !covered)
+        status = gap_is_short_outage(p->a, work, gap, &covered);
     if (status || covered)
         return status;
     bool is_open = true; /* what a late success leaves missing was part of a failure, which may be dismissed */
@@ -443,7 +446,10 @@ enum status health_miss(struct apply *a, uint64_t serial, const struct decided_r
         status = work_of(a, serial, &gap.part.execution, &work);
     if (!status && is_owed)
         status = count_paused_times(a, &work);
-    return job_problems_close(&p, status ? status : problems_add(&p, &work, &gap));
+    bool is_short = false;
+    if (!status)
+        status = gap_is_short_outage(a, &work, &gap, &is_short);
+    return job_problems_close(&p, status || is_short ? status : problems_add(&p, &work, &gap));
 }
 
 enum status problems_miss_sets(struct apply *a, const struct job_spec *spec, const struct decided_range *range)

@@ -248,6 +248,11 @@ static enum status release_attempt(struct apply *a, struct open_run *run, struct
         enum status status = finish_run(a, run, true, marks, &end);
         return status ? status : save_marks(a, run->serial, marks);
     }
+    if (reason == REASON_CATCHUP_WINDOW && has_rule(a, RULE_PUNCTUAL_RUNS)) { /* see boot_outlasted_window */
+        struct run_end end = plain_end(a, RUN_SKIPPED, reason);
+        TRY(finish_run(a, run, true, marks, &end));
+        return save_marks(a, run->serial, marks);
+    }
     run_move(run, PHASE_READY, reason);
     run->extras.attachment = (struct run_attachment){.number = 0};
     enum status status = free_locks(a, run);
