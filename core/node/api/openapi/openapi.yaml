@@ -263,6 +263,11 @@ routes:
     body: NodePatch
     "204":
     "200": DroppedWork - of a dry run
+  POST /api/v1/cluster/nodes/{node}/crontabs:
+    id: reportCrontab
+    summary: Open, change or end the problem of an imported crontab. The check that `chronos-setup import-cron` installs calls this
+    body: CrontabReport
+    "200": CrontabReported
   DELETE /api/v1/cluster/nodes/{node}:
     id: removeNode
     summary: Remove a node from the cluster
@@ -1518,6 +1523,13 @@ types:
     http_address: text or null - URL of its API for other machines; null if it is unknown or only local
   NodePatch:
     drained: boolean
+  CrontabReport:
+    crontab: text 1..160 - its name, such as `crontab of ann`
+    cause?: text 0..512 - what differs from the crontab as it was imported; without it, the problem ends
+    command?: text 0..255 - a command that helps
+    job?: text - id or name of a job that the difference concerns; notifiers with that job's tags report the problem, too
+  CrontabReported:
+    dismissed: boolean - whether somebody has dismissed the problem
   LeavingNode:
     like: Node
   NodePage:
@@ -3030,7 +3042,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|hook|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore|jobs_file|node_output|setting|node_clone|node_flapping|node_returned|token
+    kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|hook|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore|jobs_file|node_output|setting|node_clone|node_flapping|node_returned|token|crontab
     health: HealthState or null - the health that this problem gives its job
     job_id: JobId or null
     job_name: text or null

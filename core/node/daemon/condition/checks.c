@@ -506,6 +506,16 @@ static bool has_jobs_file(const struct condition_facts *facts, const char *whole
     return false;
 }
 
+/* The unit on such a node's machine ends the problem of its crontab. */
+static bool is_crontab_of_member(const struct condition_facts *facts, const char *subject)
+{
+    const char *node = strrchr(subject, ' ');
+    for (uint32_t i = 0; i < facts->cluster->member_count && node != NULL; i++)
+        if (strcmp(node + 1, facts->cluster->members[i].name) == 0)
+            return true;
+    return false;
+}
+
 /* A node sees neither its clone nor its outages, so the first follower that is up judges the leader. */
 static bool is_witness(const struct condition_facts *facts, const char *subject)
 {
@@ -530,6 +540,8 @@ bool condition_is_judged(const struct condition_facts *facts, enum system_kind k
             return is_about(subject, facts->node);
     if (kind == SYSTEM_JOBS_FILE)
         return facts->cluster->is_leader && !has_jobs_file(facts, subject);
+    if (kind == SYSTEM_CRONTAB)
+        return facts->cluster->is_leader && !is_crontab_of_member(facts, subject);
     const bool has_other_reporter = kind == SYSTEM_SOURCE || kind == SYSTEM_RESTORE;
     return facts->cluster->is_leader && !has_other_reporter;
 }

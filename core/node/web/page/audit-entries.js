@@ -52,6 +52,7 @@ const ACTIONS = {
   "node_token.delete": "deleted the node token",
   "secrets_key.rotate": "rotated the key for secrets",
   "node.remove": "deleted the node",
+  "node.report_crontab": "reported on an imported crontab of the node",
   "node.update": "changed the drain of the node",
   "leader.transfer": "handed over leadership to",
   "snapshot.create": "wrote",
