@@ -9,15 +9,13 @@
 #include "ctl/commands/job/flags.h"
 #include "lib/auth/caller.h"
 #include "model/fields.h"
+#include "model/notifier_document.h"
 #include "state/rows/record.h"
 
 #define WORD(symbol, text) " " text
 #define REASON_WORD(symbol, text, ...) " " text
 
 static const char host_statuses[] = "up away lost draining paused";
-static const char events[] =
-    "recommended failed recovered missed running_too_long silent held blocked approval unusual "
-    "warning early_warning success report deadline_at_risk deadline_missed";
 
 /* The first row that matches counts. The test world.job_model compares the written lists with the node's. */
 static const struct {
@@ -33,8 +31,6 @@ static const struct {
     {"reason", "run", "list", REASON_TABLE(REASON_WORD)},
     {"health", NULL, NULL, "ok failing blocked held missed slow silent paused disabled"},
     {"report", "notifier", NULL, "daily weekly none"},
-    {"on", "notifier", NULL, events},
-    {"add-on", "notifier", NULL, events},
     {"status", "call", NULL, "waiting running failed"},
     {"status", "round", NULL, "pending running success failed cancelled skipped"},
     {"status", NULL, NULL, RUN_STATUS_TABLE(WORD)},
@@ -108,8 +104,11 @@ void choices_append(const struct command *command, const struct flag *flag, stru
         return;
 
     const char *words = find_list(command, flag);
+    const bool is_of_notifier = command != NULL && matches("notifier", command->group);
     if (words != NULL) {
         append_words(out, words);
+    } else if (is_of_notifier && (matches("on", flag->name) || matches("add-on", flag->name))) {
+        notifier_event_words(" ", out);
     } else if (strcmp(flag->name, "role") == 0) {
         for (enum role role = ROLE_VIEWER; role < ROLE_COUNT; role++)
             append_words(out, role_name(role));

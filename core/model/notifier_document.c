@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/messages/cause.h"
 #include "lib/base/json_get.h"
@@ -31,6 +32,14 @@ const char *notifier_event_name(uint32_t kind)
 {
     const struct event_type *type = job_event_type((enum job_event)kind);
     return type->choice == SENT_NEVER || type->choice == SENT_WITH_OTHER ? NULL : type->name;
+}
+
+void notifier_event_words(const char *separator, struct buffer *out)
+{
+    buffer_append_string(out, RECOMMENDED_EVENTS);
+    for (uint32_t kind = 0; kind < EVENT_COUNT; kind++)
+        if (notifier_event_name(kind) != NULL)
+            buffer_appendf(out, "%s%s", separator, notifier_event_name(kind));
 }
 
 static bool is_for_pagerduty(const cJSON *config)
@@ -64,9 +73,12 @@ static int64_t events_of_choice(enum event_choice choice, uint32_t level, bool i
 /* Returns the bits of the events that a word in `on` stands for, or 0 for an unknown word. */
 static int64_t events_of_word(const char *word, uint32_t level, bool is_pagerduty)
 {
-    if (strcmp(word, RECOMMENDED_EVENTS) == 0)
+    if (strcmp(word, RECOMMENDED_EVENTS) == 0) {
+        /* The word came with level 5, so an older cluster refuses its events. */
+        const uint32_t known = level > LEVEL_EVERYDAY ? level : LEVEL_EVERYDAY;
         return events_of_choice(SENT_BY_DEFAULT, level, is_pagerduty) |
-               events_of_choice(SENT_IF_RECOMMENDED, level, is_pagerduty) | INT64_C(1) << EVENT_EARLY_WARNING;
+               events_of_choice(SENT_IF_RECOMMENDED, known, is_pagerduty);
+    }
 
     const enum job_event kind = job_event_parse(word);
     return notifier_event_name(kind) != NULL ? INT64_C(1) << kind : 0;
@@ -106,6 +118,13 @@ static void refuse_newer_events(const struct fields *fields, int64_t events, uin
     }
 }
 
+static void refuse_event_words(const struct fields *fields)
+{
+    auto_buffer struct buffer words = {.limit = JOB_DOCUMENT_MAX};
+    notifier_event_words(", ", &words);
+    field_refuse(fields, "on", "must be a list of these words: %s", words.failed ? RECOMMENDED_EVENTS : words.data);
+}
+
 /* Returns `tells` of the notifier. The bit of `deleted` says that the list was made at level 3: see notifier_events. */
 static int64_t read_events(const struct fields *fields, uint32_t level)
 {
@@ -115,11 +134,7 @@ static int64_t read_events(const struct fields *fields, uint32_t level)
     const int64_t events = list != NULL ? events_of_list(list, level, is_pagerduty)
                                         : events_of_choice(SENT_BY_DEFAULT, level, is_pagerduty);
     if (events == 0) {
-        field_refuse(
-            fields, "on",
-            "must be a list of these words: " RECOMMENDED_EVENTS
-            ", failed, missed, recovered, running_too_long, silent, "
-            "held, blocked, approval, unusual, warning, early_warning, success, report, deadline_at_risk, deadline_missed");
+        refuse_event_words(fields);
         return 0;
     }
 

@@ -284,7 +284,7 @@ static bool is_kind(const struct event *event, const char *kind)
 
 static bool closes_alert(const struct event *event)
 {
-    return is_kind(event, "recovered") || is_kind(event, "deleted");
+    return is_kind(event, "recovered") || is_kind(event, "deleted") || is_kind(event, "hosts_back");
 }
 
 /* All events of a job have one alert, so that one recovery resolves whatever opened it. */
@@ -408,15 +408,16 @@ static void write_pagerduty(FILE *out, const struct notification *notification)
         if (is_outdated(run, &event)) {
             continue;
         }
-        /* Notifiers get this event without asking for it, and no later one would resolve its alert. */
-        const bool is_lost_line = is_kind(&event, "unusual") && strcmp(value_of(&event, "reason"), "no_line") == 0;
+        /* A lost crontab line, a move or a repeated start. Notifiers get these without asking for the event, and no
+         * later event would resolve the alert. */
+        const bool is_notice = is_kind(&event, "unusual") && value_of(&event, "reason")[0] != '\0';
 
         if (!closes_alert(&event)) {
             write_head(out, run, routing_key, "trigger", alert_key(&event));
             write_alert(out, &event);
             (void)fputc('\0', out);
         }
-        if (closes_alert(&event) || is_lost_line) {
+        if (closes_alert(&event) || is_notice) {
             write_resolve(out, run, routing_key, alert_key(&event));
         }
     }

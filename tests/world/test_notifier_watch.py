@@ -44,7 +44,7 @@ class Flags(on_call.Case):
         self.assertEqual(self.api("GET", "/notifiers/mail")["config"]["to"], ["a@example.com", "b@example.com", "ops@example.com"])
 
     def test_a_mistyped_event_gets_the_whole_list(self):
-        self.assertRegex(self.err("notifier", "set", "chat", "--on", "recomended", code=REFUSED), "recommended, .* deadline_missed\n")
+        self.assertRegex(self.err("notifier", "set", "chat", "--on", "recomended", code=REFUSED), "recommended, failed, .* early_warning, warning\n")
 
     def test_the_hint_for_mailto(self):
         self.job("backup")
@@ -62,7 +62,7 @@ class Flags(on_call.Case):
         self.out("job", "diff", "-f", file)
         self.assertCountEqual(self.api("GET", "/notifiers/log")["on"], [*usual, "early_warning", "warning", "unusual"])
         self.notifier("pager", on=["recommended"], webhook={"url": self.hook.url, "form": "pagerduty", "routing_key": "k"})
-        self.assertEqual(set(self.api("GET", "/notifiers/pager")["on"]) ^ set(usual), {"approval", "early_warning"})
+        self.assertEqual(set(self.api("GET", "/notifiers/pager")["on"]) ^ set(usual), {"approval"})
 
 
 class Broken(on_call.Case):

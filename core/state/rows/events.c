@@ -71,7 +71,7 @@ static const struct event_type types[EVENT_COUNT] = {
         .name = "hosts_lost", .level = 3, .choice = SENT_WITH_OTHER, .closed_by = EVENT_HOSTS_BACK,
         .severity = "error"},
     [EVENT_HOSTS_BACK] = {
-        .name = "hosts_back", .level = 3, .choice = SENT_WITH_OTHER, .role = CLOSES_ALERT, .severity = "error"},
+        .name = "hosts_back", .level = 3, .choice = SENT_WITH_OTHER, .role = CLOSES_ALERT, .severity = "info"},
 };
 /* clang-format on */
 

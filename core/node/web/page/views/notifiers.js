@@ -16,7 +16,7 @@ const namesOf = (events) => events.map(({name}) => name);
 const USUAL = namesOf(EVENTS.filter(({isDefault}) => isDefault));
 const RECOMMENDED = EVENTS.filter(({isRecommended}) => isRecommended);
 const WARNINGS = namesOf(RECOMMENDED.filter(({isDefault}) => !isDefault));
-const NOTES = namesOf(RECOMMENDED.filter(({name, isResolved}) => !isResolved && name !== "early_warning")); // no incidents: nothing resolves them
+const NOTES = namesOf(RECOMMENDED.filter(({isResolved}) => !isResolved)); // no incidents: nothing resolves them
 const recommended = (notifier) => RECOMMENDED.filter(({name}) => !NOTES.includes(name) || notifierType(notifier) !== "pagerduty");
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
