@@ -134,7 +134,7 @@ class OneNode(DeadlineCase):
                 self.deadline(run, state)
         self.told(("slow", MISSED))
 
-    def test_a_paused_or_disabled_step_is_not_done(self):
+    def test_a_paused_or_disabled_step_counts_only_for_the_deadlines_below_it(self):
         for name in ("paused", "middle", "end"):
             self.job(name, schedule="0 1 * * *", deadline="1h")
             self.job(f"{name}-2", name, deadline="1h")
@@ -143,12 +143,12 @@ class OneNode(DeadlineCase):
         self.api("POST", "/pauses", {"jobs": ["paused-2"]})
         for name in ("middle-2", "end-2"):
             self.api("POST", f"/jobs/{name}/disable")
-        late = ("paused", "paused-3", "middle", "end")
+        late = ("paused-3",)
         self.go_to(at(MONDAY, 1))
         self.told(*((name, RISK) for name in late))
         self.go_to(at(MONDAY, 2, 1))
         self.told(*((name, event) for name in late for event in (RISK, MISSED)))
-        self.assertEqual(self.error("paused", MISSED), "it was due by 02:00 UTC, and a step was paused")
+        self.assertEqual([self.deadline(self.stage.runs_of(name)[0], "met")["state"] for name in ("paused", "middle", "end")], ["met"] * 3)
         self.eventually(lambda: [one["job_name"] for one in self.stage.get("/problems")["problems"]], ["paused-3"])  # the others have done their own work
 
     def test_repeats_are_held_back_for_12_hours(self):

@@ -120,6 +120,7 @@ struct step_outlook {
     bool is_stored;
     bool is_uncertain; /* it waits for a join with parents in other rounds, and may run in one of those */
     bool is_covered;
+    bool waits_for_pause;
     bool is_waived; /* see find_waiver */
     struct step_outlook *next_covered;
 };
@@ -132,6 +133,7 @@ struct survey {
     bool accepts_later;
     bool reads_problems; /* level 5, with `accepts_later` */
     bool is_missed;      /* the deadline is a problem already */
+    bool is_on_time;     /* the leader has found no risk */
     bool outlasts_pause; /* level 6: a pause has dropped the work of `top`, which keeps its deadline */
     struct map by_serial;
     uint32_t count, links;
@@ -395,6 +397,7 @@ __attribute__((noinline)) static enum status take_stored(struct survey *s, struc
     status = state_get_open(r->view, &row.newest_run, &run, r->err);
     if (status == STATUS_NOT_FOUND) /* its run is about to be created, or has ended on some nodes */
         return expect_step(s, row.started_ms != 0 ? row.started_ms : r->now_ms, step);
+    step->waits_for_pause = !status && run.phase == PHASE_WAITING && run.reason == REASON_PAUSED;
     if (!status && run.extras.no_dependents)
         step->followed = INT64_MAX;
     return status ? status : expect_run(r, &run, s->count <= THOROUGH_STEPS, &step->outlook);
@@ -467,6 +470,58 @@ static enum status look_at(struct survey *s, uint64_t serial, struct step_outloo
     return status == STATUS_NOT_FOUND ? take_coming(s, &parents, step) : status;
 }
 
+/* --- steps that a person has switched off --- */
+
+static bool was_paused_at_begin(const struct survey *s, uint64_t serial)
+{
+    const struct outlook_reader *r = s->r;
+    if (r->is_paused == NULL)
+        return s->is_on_time;
+
+    int64_t behind_ms = 0;
+    struct error ignored; /* the deadline stands */
+    if (state_get_clock_behind(r->view, &behind_ms, &ignored) != STATUS_OK)
+        return false;
+    return r->is_paused(r->arg, serial, id_time_ms(&s->round.id) - behind_ms);
+}
+
+/* A job that has disabled itself still owes its work. */
+static bool was_disabled_at_begin(const struct survey *s, uint64_t serial)
+{
+    struct outlook_reader *r = s->r;
+    struct error ignored; /* the deadline stands */
+    if (row_find(r->view, KEY(&problems_table, serial, 0, PROBLEM_STOPPED, 0), &ignored) == STATUS_OK)
+        return false;
+
+    /* A step that was disabled later has a skipped run. */
+    struct step_row row;
+    return state_get_step(r->view, &s->round.id, serial, &row, &ignored) == STATUS_OK && id_is_zero(&row.execution);
+}
+
+/* Whether the step lacks its work only because it, or a step between it and the job of the deadline, was disabled or
+ * paused before the round began. */
+static bool was_switched_off(const struct survey *s, const struct step_outlook *step)
+{
+    const struct outlook_reader *r = s->r;
+    if (step->outlook.kind == OUTLOOK_OPEN) {
+        const bool will_be_paused =
+            !step->is_stored && r->is_paused != NULL && r->is_paused(r->arg, step->serial, r->now_ms);
+        return (step->waits_for_pause || will_be_paused) && was_paused_at_begin(s, step->serial);
+    }
+
+    const struct step_end *end = &step->outlook.end;
+    const bool is_blocked = end->reason == REASON_PARENT;
+    const uint64_t culprit = is_blocked ? (uint64_t)end->culprit : step->serial;
+    const int64_t cause = is_blocked ? end->cause : end->reason;
+    if (step->outlook.kind != OUTLOOK_BROKEN || end->status != RUN_SKIPPED || culprit == s->top)
+        return false;
+    if (cause == REASON_PAUSED)
+        return was_paused_at_begin(s, culprit);
+    return cause == REASON_DISABLED && was_disabled_at_begin(s, culprit);
+}
+
+/* --- all steps --- */
+
 /* A failure says more than the steps that it has blocked. */
 static void add_step(const struct outlook *step, struct outlook *sum)
 {
@@ -478,12 +533,13 @@ static void add_step(const struct outlook *step, struct outlook *sum)
     sum->is_guess = is_guess;
 }
 
-static enum status sum_steps(struct survey *s, uint64_t serial, struct outlook *ret)
+static enum status sum_steps(struct survey *s, uint64_t serial, bool is_deadline, struct outlook *ret)
 {
     struct step_outlook *top, *last, *child;
     enum status status = look_at(s, serial, &top);
     if (status || (top->outlook.kind == OUTLOOK_NONE && !top->is_waived))
         return status;
+    const bool leaves_steps_out = is_deadline && top->outlook.kind != OUTLOOK_BROKEN && !top->is_waived;
     bool has_waived = false;
     for (struct step_outlook *step = last = top; step != NULL && !status; step = step->next_covered) {
         add_step(&step->outlook, ret);
@@ -492,6 +548,8 @@ static enum status sum_steps(struct survey *s, uint64_t serial, struct outlook *
                                  !(status = look_at(s, other, &child));) {
             if (child->is_covered || (!child->is_stored && child->outlook.kind == OUTLOOK_NONE) ||
                 (child->is_uncertain && !top->is_uncertain))
+                continue;
+            if (leaves_steps_out && was_switched_off(s, child))
                 continue;
             child->is_covered = true;
             last = last->next_covered = child;
@@ -564,6 +622,7 @@ static enum status read_deadline(struct survey *s, const struct deadline_key *ke
     struct deadline_row row;
     const enum status status = state_get_deadline(s->r->view, &deadlines_table, key, &row, s->r->err);
     s->is_missed = !status && row.is_owed;
+    s->is_on_time = !status && row.state == DEADLINE_ON_TIME;
     return or_absent(status);
 }
 
@@ -583,7 +642,7 @@ enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key
         status = read_deadline(s, key);
     s->top = key->serial != 0 ? key->serial : (uint64_t)s->round.row.first;
     if (!status)
-        status = sum_steps(s, s->top, ret);
+        status = sum_steps(s, s->top, key->serial != 0, ret);
     if (status == STATUS_TOO_MANY)
         *ret = whole_round(&s->round.row, r->now_ms);
     map_deinit(&s->by_serial);

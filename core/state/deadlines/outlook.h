@@ -12,11 +12,15 @@ enum {
     APPROVAL_MARGIN_MS = 15 * 60 * 1000, /* a deadline is at risk if a person has less time left to approve a step */
 };
 
-/* Set the first three members, and zero the others. */
+/* Set the first three members. The leader also sets the next two. Zero the others. */
 struct outlook_reader {
     struct state_view *view;
     struct error *err;
     int64_t now_ms;
+    /* Whether a pause covers the job at this time. NULL: the state that the leader has stored for the deadline says
+     * whether a pause leaves a step out. */
+    bool (*is_paused)(void *arg, uint64_t serial, int64_t at_ms);
+    void *arg;
     uint32_t work; /* rows that it has read, roughly */
     struct usual_time {
         uint64_t serial, values;
@@ -43,7 +47,8 @@ struct outlook {
 /* Of one open run. */
 must_use enum status outlook_of_run(struct outlook_reader *r, const struct open_run *run, struct outlook *ret);
 /* Of the job and the steps below it in the round; serial 0: of the whole round. With `accepts_later`, a later success
- * of a job with the same values makes up for its step. Beyond DEADLINE_STEPS_MAX steps, the round counts as a whole. */
+ * of a job with the same values makes up for its step. A step below the job is left out if it was disabled or paused
+ * before the round began. Beyond DEADLINE_STEPS_MAX steps, the round counts as a whole. */
 must_use enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key *key, bool accepts_later,
                                       struct outlook *ret);
 /* What the culprit did, such as "failed", to follow its name. NULL: the outlook has no culprit. */

@@ -280,6 +280,12 @@ static bool is_due_again(struct scheduler *s, struct look *look, const struct de
     return job_next_due_time(job, row->due_ms, &next_ms) && next_ms < note->at_ms;
 }
 
+static bool is_paused_at(void *scheduler, uint64_t serial, int64_t at_ms)
+{
+    int64_t ignored;
+    return job_is_paused(scheduler, serial, at_ms, &ignored);
+}
+
 /* The present `deadline` of the job counts, unless it is missed already. A job that has disabled itself still owes its
  * last round. */
 static enum status judge(struct scheduler *s, struct open_deadline *open, struct look *look, struct deadline_note *ret)
@@ -287,6 +293,8 @@ static enum status judge(struct scheduler *s, struct open_deadline *open, struct
     struct outlook_reader *r = &look->reader;
     const struct job *job = scheduler_job(s, open->key.serial);
     struct job_spec spec;
+    r->is_paused = is_paused_at;
+    r->arg = s;
     *ret = (struct deadline_note){.key = open->key, .state = DEADLINE_VOID};
     enum status status = state_get_deadline(r->view, &deadlines_table, &open->key, &look->row, r->err);
     if (status || job == NULL || !(job->enabled || job->disabled_itself))
