@@ -1,5 +1,6 @@
 #include "state/runs/typical.h"
 
+#include "state/policy/old_rules.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
 #include "state/trends/trends.h"
@@ -13,8 +14,9 @@ struct estimate {
     struct state_view *view;
     uint64_t serial;
     const uint64_t *values; /* NULL: any */
+    bool passes_idle_runs, has_idle_runs;
     uint32_t work;
-    uint32_t skips; /* skipped runs that were read */
+    uint32_t skips; /* skipped and idle runs that were read */
 };
 
 /* Times are -1 if they are unknown. */
@@ -61,21 +63,26 @@ static enum status step_back(struct estimate *e, struct id *at, int64_t *ret_ms,
     enum status status = state_get_execution(e->view, at, &ended, err);
     if (!status) {
         const bool is_alike = e->values == NULL || values_key(ended.params) == *e->values;
-        const bool has_worked = ended.status == RUN_SUCCESS && ended_reason(&ended) != REASON_DECLINED;
+        const enum reason reason = ended.status == RUN_SUCCESS ? ended_reason(&ended) : REASON_NONE;
+        const bool is_idle = e->passes_idle_runs && (reason == REASON_SKIPS_REST || reason == REASON_DECLINED);
+        const bool has_worked = ended.status == RUN_SUCCESS && reason != REASON_DECLINED && !is_idle;
         *ret_ms = has_worked && is_alike ? ended_duration_ms(&ended) : -1;
         *at = ended.previous;
-        e->skips += ended.status == RUN_SKIPPED;
+        e->skips += ended.status == RUN_SKIPPED || is_idle;
+        e->has_idle_runs |= is_idle;
     } else if (status == STATUS_NOT_FOUND && !(status = state_get_open(e->view, at, &open, err))) {
         *at = open.previous;
     }
     return status;
 }
 
-/* The time of the newest day with a success, in the week up to the job's last success. */
+/* The time of the newest day with work, in the week up to the job's last success. An idle run is a success too, so
+ * the search then covers five weeks, for work that comes once a month. */
 static int64_t time_of_last_day(struct estimate *e, int64_t success_ms)
 {
     int64_t ms = -1;
-    for (uint32_t back = 0; back < 7 && ms < 0; back++)
+    const uint32_t days = e->has_idle_runs ? 35 : 7;
+    for (uint32_t back = 0; back < days && ms < 0; back++)
         ms = time_of_day(e, trend_day_of(success_ms) - back);
     return ms;
 }
@@ -87,6 +94,10 @@ static bool may_read_on(const struct estimate *e, uint32_t reads)
 
 static enum status recent_time(struct estimate *e, int64_t *ret_ms, struct error *err)
 {
+    uint32_t level = 0;
+    TRY(state_get_feature_level(e->view, &level, err));
+    e->passes_idle_runs = level_has_rule(level, RULE_IDLE_RUNS);
+
     int64_t sorted[TYPICAL_RUNS], ms;
     uint32_t count = 0;
     struct job_marks marks;
@@ -97,10 +108,11 @@ static enum status recent_time(struct estimate *e, int64_t *ret_ms, struct error
             insert_sorted(ms, sorted, &count);
     }
     *ret_ms = -1;
+    const bool may_hide_work = e->skips == TYPICAL_SKIPS_MAX || e->has_idle_runs; /* idle runs use up the retention */
     if (count > 0) {
         const int64_t lower = sorted[(count - 1) / 2], upper = sorted[count / 2];
         *ret_ms = lower + (upper - lower) / 2;
-    } else if (e->skips == TYPICAL_SKIPS_MAX && (e->values == NULL || *e->values == 0)) {
+    } else if (may_hide_work && (e->values == NULL || *e->values == 0)) {
         *ret_ms = time_of_last_day(e, marks.success_ms);
     }
     return or_absent(status);

@@ -8,15 +8,15 @@
 
 enum {
     TYPICAL_READ_MAX = 32,   /* runs that a search for successes reads */
-    TYPICAL_SKIPS_MAX = 256, /* skipped runs that it passes besides; behind more, it uses the trends */
+    TYPICAL_SKIPS_MAX = 256, /* skipped or idle runs that it passes besides; behind more, it uses the trends */
 };
 
 struct typical {
     int64_t ms;    /* -1: unknown */
     uint32_t work; /* rows that were read, roughly */
 };
-/* For a run that is due at `due_ms`: the median of the newest seven successes, unless its weekday has differed much
- * from the days next to it in both weeks before. */
+/* For a run that is due at `due_ms`: the median of the newest seven successes that had work to do, unless its weekday
+ * has differed much from the days next to it in both weeks before. */
 must_use enum status typical_duration(struct state_view *view, uint64_t serial, int64_t due_ms, struct typical *ret,
                                       struct error *err);
 /* The same among the runs that have this values_key. */

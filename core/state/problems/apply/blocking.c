@@ -8,6 +8,7 @@
 #include "state/retention/history.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/runs_internal.h"
+#include "state/runs/ended.h"
 #include "state/runs/typical.h"
 
 enum {
@@ -19,8 +20,10 @@ struct review {
     struct apply *a;
     const struct job_spec *spec;
     const struct job_marks *marks;
-    uint32_t due_count;                 /* 0: due_ms is not read yet */
+    uint32_t due_count;
     int64_t due_ms[BLOCKING_DUE_TIMES]; /* when the newest due times came */
+    bool has_read_runs;
+    int64_t declined_ms; /* when the newest run among those due times began that had nothing to do; 0: there is none */
     bool has_walked_hosts;
     bool has_older_run; /* than the one that is judged */
 };
@@ -101,8 +104,26 @@ static enum status find_activity(const struct review *r, const struct open_run *
 
 /* --- whether that blocks the job --- */
 
+/* Notes a run whose guard has declined, if only on one of its hosts. */
+static enum status note_decline(struct review *r, const struct id *execution, const struct execution_row *run)
+{
+    if (r->declined_ms != 0 || run->status != RUN_SUCCESS || !has_rule(r->a, RULE_IDLE_RUNS))
+        return STATUS_OK;
+
+    const enum reason reason = ended_reason(run);
+    struct rollout_row rollout;
+    TRY(apply_get_or_zeros(r->a, KEY(&rollouts_table, execution), &rollout));
+    if (reason == REASON_SKIPS_REST || rollout.skips_rest > 0)
+        r->declined_ms = id_time_ms(execution);
+    return STATUS_OK;
+}
+
 static enum status read_due_times(struct review *r)
 {
+    if (r->has_read_runs || r->due_count > 0)
+        return STATUS_OK;
+
+    r->has_read_runs = true;
     struct execution_row run = {.previous = r->marks->newest};
     int64_t counted_ms = 0;
     for (uint32_t i = 0; i < NEWER_RUNS_READ_MAX && r->due_count < BLOCKING_DUE_TIMES; i++) {
@@ -111,6 +132,7 @@ static enum status read_due_times(struct review *r)
         if (status)
             return or_absent(status);
 
+        TRY(note_decline(r, &at, &run));
         const bool is_due = run.trigger == TRIGGER_SCHEDULE || run.trigger == TRIGGER_DEPENDENCY;
         if (!is_due || run.scheduled_ms == counted_ms)
             continue;
@@ -122,8 +144,7 @@ static enum status read_due_times(struct review *r)
 
 static enum status count_due_times(struct review *r, int64_t since_ms, uint32_t *ret)
 {
-    if (r->due_count == 0)
-        TRY(read_due_times(r));
+    TRY(read_due_times(r));
 
     *ret = 0;
     for (uint32_t i = 0; i < r->due_count; i++)
@@ -158,6 +179,22 @@ static bool has_free_place(const struct review *r)
     return r->marks->active < policy_places(r->spec->concurrency, r->spec->max_concurrent);
 }
 
+/* Whether a later run had nothing to do. Behind a guard such as `flock -n`, this run is the reason. */
+static bool is_followed_by_decline(const struct review *r, const struct open_run *run)
+{
+    return r->declined_ms > id_time_ms(&run->execution);
+}
+
+/* Whether a run can take any time, if its job has no usual duration. A job that is mostly idle may never get one. */
+static bool may_take_long(const struct review *r, const struct open_run *run, int64_t elapsed_ms)
+{
+    if (!has_free_place(r))
+        return false;
+    if (!is_followed_by_decline(r, run))
+        return true;
+    return id_is_zero(&run->previous) && elapsed_ms < BLOCKING_LONG_MS;
+}
+
 /* If each run of a job times out or uses up its retries, the alert for the failure says so once. */
 static bool repeats_known_failure(const struct review *r, enum reason reason)
 {
@@ -180,7 +217,7 @@ static enum status is_blocking(struct review *r, const struct open_run *run, con
 
     int64_t usual_ms = -1;
     TRY(find_usual(r, run, activity->reason, &usual_ms));
-    const bool may_be_normal = usual_ms < 0 && activity->reason == REASON_NONE && has_free_place(r);
+    const bool may_be_normal = usual_ms < 0 && activity->reason == REASON_NONE && may_take_long(r, run, elapsed_ms);
     *ret = !may_be_normal && policy_is_blocking(elapsed_ms, due_times, usual_ms);
     return STATUS_OK;
 }
@@ -223,7 +260,9 @@ static enum status review_run(struct review *r, struct open_run *run)
     const bool is_line = r->spec->rules.watched != 0 || r->spec->rules.cron_entry.size > 0;
     const bool is_at_gate = activity.reason == REASON_LOCK || activity.reason == REASON_WAITING;
     const bool is_in_the_way = !has_free_place(r) || is_line || is_at_gate || run->extras.locks.size > 0;
-    if (!is_in_the_way)
+    if (!is_in_the_way && has_rule(r->a, RULE_IDLE_RUNS))
+        TRY(read_due_times(r));
+    if (!is_in_the_way && !is_followed_by_decline(r, run))
         return STATUS_OK;
 
     bool blocks = false;
@@ -272,6 +311,19 @@ static enum status review_open_runs(struct review *r)
 enum status blocking_review(struct apply *a, const struct job_spec *spec, const struct job_marks *marks)
 {
     return review_open_runs(&(struct review){.a = a, .spec = spec, .marks = marks});
+}
+
+enum status blocking_follow_end(struct apply *a, const struct open_run *run, const struct job_marks *marks,
+                                const struct run_end *end)
+{
+    const bool may_have_declined = end->reason == REASON_SKIPS_REST || run->extras.on_hosts == ON_ALL_HOSTS;
+    const bool has_open_run = marks->active > 0 && !marks->deleted;
+    if (!may_have_declined || !has_open_run || end->status != RUN_SUCCESS || !has_rule(a, RULE_IDLE_RUNS))
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(need_spec(a, run->serial, &spec));
+    return blocking_review(a, &spec, marks);
 }
 
 enum status blocking_review_after(struct apply *a, const struct job_spec *spec, const struct job_marks *marks)

@@ -349,6 +349,10 @@ must_use enum status lockouts_follow_hosts(struct apply *a, uint64_t job);
 
 /* Call it when a due time or a step has got its runs, if the job had open runs before. No run may be loaded. */
 must_use enum status blocking_review(struct apply *a, const struct job_spec *spec, const struct job_marks *marks);
+/* Reviews the job after a run has ended that had nothing to do, so that the alert need not wait for the next due time.
+ */
+must_use enum status blocking_follow_end(struct apply *a, const struct open_run *run, const struct job_marks *marks,
+                                         const struct run_end *end);
 /* A job with @after has no due time while a run is open. The leader sends a NOTE when BLOCKING_DUE_TIMES would have
  * come. */
 must_use enum status blocking_review_after(struct apply *a, const struct job_spec *spec, const struct job_marks *marks);

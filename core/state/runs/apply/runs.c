@@ -256,8 +256,11 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
     status = publish_closed(a, run, was_open, end);
     if (!status && run->trigger == TRIGGER_CALL)
         return call_end_run(a, run, marks, end);
-    if (status || has_rule(a, RULE_ROUNDS))
-        return status ? status : round_end_run(a, run, marks, end);
+    TRY(status);
+    if (has_rule(a, RULE_ROUNDS)) {
+        TRY(round_end_run(a, run, marks, end));
+        return blocking_follow_end(a, run, marks, end);
+    }
     uint32_t failures = marks->failures;
     count_end(marks, run, end->status);
     status = note_end(a, run, end, marks, failures);

@@ -42,14 +42,16 @@ static bool can_be_late(const struct open_run *run)
            run->started_ms != 0 && (run->extras.round_flags & (ROUND_IS_OLD | STEP_IS_RESUMED | RUN_REPEATS_CALL)) == 0;
 }
 
-static void add_result(struct trend_row *row, const struct open_run *run, const struct run_end *end)
+static void add_result(const struct apply *a, struct trend_row *row, const struct open_run *run,
+                       const struct run_end *end)
 {
     row->results[end->status]++;
     row->unusual += end->unusual != NULL;
     for (uint32_t i = 0; i < run->history_count; i++)
         if (sketch_clamp(run->history[i].usage.peak_memory_bytes) > row->peak_memory_bytes)
             row->peak_memory_bytes = sketch_clamp(run->history[i].usage.peak_memory_bytes);
-    if (end->status != RUN_SUCCESS || end->reason == REASON_DECLINED)
+    const bool is_idle = end->reason == REASON_SKIPS_REST && has_rule(a, RULE_IDLE_RUNS);
+    if (end->status != RUN_SUCCESS || end->reason == REASON_DECLINED || is_idle)
         return;
     if (end->duration_ms >= 0)
         sketch_add(&row->measures[TREND_DURATION], end->duration_ms);
@@ -69,7 +71,7 @@ enum status trends_count_run(struct apply *a, const struct open_run *run, const 
     enum status status = load_day(a, run->serial, number, &day);
     if (status)
         return status;
-    add_result(&day.row, run, end);
+    add_result(a, &day.row, run, end);
     if (can_be_late(run))
         sketch_add(&day.row.measures[TREND_LATE],
                    run->started_ms > run->scheduled_ms ? run->started_ms - run->scheduled_ms : 0);
@@ -87,7 +89,7 @@ enum status trends_recount_run(struct apply *a, const struct open_run *run, cons
     if (status || day.row.results[before] == 0) /* its row was deleted */
         return status;
     day.row.results[before]--;
-    add_result(&day.row, run, end);
+    add_result(a, &day.row, run, end);
     return save_day(a, &day);
 }
 
