@@ -8,6 +8,7 @@ static const struct member_field backlog_fields[] = {
     INT(7, backlog, pending.status),    INT(8, backlog, pending.reason),    INT(9, backlog, pending.attempts),
     ID(10, backlog, pending.execution), STRING(11, backlog, pending.error), INT(12, backlog, told_ms),
     INT(13, backlog, expired_ms),       INT(14, backlog, pending.first_ms), INT(15, backlog, dismissed_ms),
+    INT(16, backlog, pending.limit_ms), INT(17, backlog, counted_ms),
 };
 
 static bool backlog_is_possible(const void *row)

@@ -22,10 +22,12 @@ struct backlog {
         int64_t due_ms, status, reason, attempts;
         struct id execution; /* zero: it has no run */
         char error[ERROR_TEXT_SIZE];
+        int64_t limit_ms; /* level 9, a stamp: its first failure waits until then; 0: it has none */
     } pending;
     int64_t told_ms;      /* when a failure that had healed was last reported */
     int64_t expired_ms;   /* the newest due time whose run retention has deleted */
     int64_t dismissed_ms; /* level 4: no problem counts the due times up to it again */
+    int64_t counted_ms;   /* level 9: the newest due time whose failure was counted before the end of its backlog */
 };
 
 #endif

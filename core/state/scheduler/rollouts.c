@@ -101,9 +101,12 @@ void rollout_put(struct fleet *fleet, const struct id *execution, const struct r
 
 void census_put(struct fleet *fleet, const struct host_census *census)
 {
-    const bool visits_first = census->visit_ms != 0 && (census->survey_ms == 0 || census->visit_ms < census->survey_ms);
-    rollout_put(fleet, &(struct id){{0}},
-                &(struct rollout_row){.due_ms = visits_first ? census->visit_ms : census->survey_ms});
+    const int64_t stamps[] = {census->visit_ms, census->survey_ms, census->settle_ms};
+    int64_t due_ms = 0;
+    for (size_t i = 0; i < sizeof stamps / sizeof *stamps; i++)
+        if (stamps[i] != 0 && (due_ms == 0 || stamps[i] < due_ms))
+            due_ms = stamps[i];
+    rollout_put(fleet, &(struct id){{0}}, &(struct rollout_row){.due_ms = due_ms});
 }
 
 void rollouts_follow_hosts(struct fleet *fleet)

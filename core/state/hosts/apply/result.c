@@ -419,7 +419,7 @@ static enum status end_run(struct rollout *r, struct open_run *run)
     if (!status && r->row.is_late) {
         struct job_result result = result_of(run, &e.end);
         result.error = run_error(run, &e.end);
-        status = backlog_add(a, run->serial, &result, run->scheduled_ms, 0, 0);
+        status = backlog_add_round(a, run->serial, &result, count_unanswered(&r->row) > 0);
     }
     if (!status)
         status = rollout_retire(r);

@@ -209,6 +209,8 @@ enum status apply_host_step(struct apply *a)
             status = copies_step(a, budget);
         if (!status && is_census)
             status = inventory_free_removed(a);
+        if (!status && is_census)
+            status = backlogs_settle_due(a);
     }
     return status || reader_done(&a->body) ? status : apply_malformed(a);
 }

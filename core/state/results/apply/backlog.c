@@ -1,6 +1,7 @@
 /* Collects the late results of a job, so that a backlog changes its health once, and gives one message of each kind. */
 #include <stdio.h>
 
+#include "lib/base/time_order.h"
 #include "state/health/apply/health_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/problems/apply/problems_internal.h"
@@ -9,6 +10,8 @@
 enum {
     BEHIND_MAX_MS = 10 * 60 * 1000, /* a host that has announced more, and is silent so long, is not waited for */
     PENDING_MAX_MS = 2 * REPORT_WAIT_MS,
+    FAILURE_WAIT_MAX_MS = 10 * 60 * 1000, /* for the late results of other hosts and due times */
+    SETTLED_PER_STEP_MAX = 16,
 };
 
 enum status load_backlog(struct apply *a, uint64_t job, struct backlog *ret)
@@ -68,6 +71,19 @@ enum status backlog_set_behind(struct apply *a, uint64_t job, uint32_t host, boo
     return is_behind ? apply_put_key(a, key) : apply_drop(a, key);
 }
 
+/* Asks for a step of the census at this stamp, which then settles the job's backlog. */
+static enum status start_timer(struct apply *a, uint64_t job, int64_t at_ms)
+{
+    TRY(apply_put_key(a, KEY(&backlog_timers_table, (uint64_t)at_ms, job)));
+
+    struct host_census census;
+    TRY(load_census(a, &census));
+    if (census.settle_ms != 0 && census.settle_ms <= at_ms)
+        return STATUS_OK;
+    census.settle_ms = at_ms;
+    return save_census(a, &census);
+}
+
 enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *result, int64_t first_ms,
                         int64_t failures, int64_t streak)
 {
@@ -95,7 +111,24 @@ enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *
         pending->execution = result->execution;
         (void)snprintf(pending->error, sizeof pending->error, "%s", result->error);
     }
+    if (pending->due_ms != 0 && pending->limit_ms == 0 && has_rule(a, RULE_BACKLOG_LIMIT)) {
+        pending->limit_ms = a->now_ms + FAILURE_WAIT_MAX_MS;
+        TRY(start_timer(a, job, pending->limit_ms));
+    }
     return memcmp(&before.pending, pending, sizeof *pending) != 0 ? save_backlog(a, job, &backlog) : STATUS_OK;
+}
+
+enum status backlog_add_round(struct apply *a, uint64_t job, const struct job_result *result, bool has_lost_hosts)
+{
+    struct backlog backlog;
+    TRY(load_backlog(a, job, &backlog));
+
+    /* Each failure that a host has reported came here with its report. */
+    struct job_result news = *result;
+    const bool is_counted = result->scheduled_ms <= backlog.counted_ms && backlog.counted_ms <= a->wall_ms;
+    if (is_counted && !has_lost_hosts && run_status_is_failure((enum run_status)result->end.status))
+        news.end.status = RUN_SKIPPED;
+    return backlog_add(a, job, &news, result->scheduled_ms, 0, 0);
 }
 
 /* --- counting --- */
@@ -152,11 +185,47 @@ enum status backlog_settle(struct apply *a, uint64_t job)
     enum status status = load_backlog(a, job, &backlog);
     if (!status && backlog.pending.since_ms != 0)
         status = has_more_to_come(a, job, &backlog.pending, &has_more);
-    if (status || has_more)
+    const bool is_overdue = backlog.pending.limit_ms != 0 && backlog.pending.limit_ms <= a->now_ms;
+    if (status || (has_more && !is_overdue))
         return status;
-    status = count_pending(a, job, &backlog);
-    backlog.pending = (struct backlog_pending){.since_ms = 0};
-    if (!status)
-        status = apply_delete_all(a, KEY(&hosts_behind_table, job));
-    return status ? status : save_backlog(a, job, &backlog);
+
+    TRY(count_pending(a, job, &backlog));
+    if (has_more)
+        backlog.counted_ms = later(backlog.counted_ms, backlog.pending.due_ms);
+    else
+        TRY(apply_delete_all(a, KEY(&hosts_behind_table, job)));
+
+    /* The rest of the backlog is still collected, but only a further failure has a limit. */
+    const struct backlog_pending rest = {.since_ms = backlog.pending.since_ms, .behind_ms = backlog.pending.behind_ms};
+    backlog.pending = has_more ? rest : (struct backlog_pending){.since_ms = 0};
+    return save_backlog(a, job, &backlog);
+}
+
+enum status backlogs_settle_due(struct apply *a)
+{
+    struct host_census census;
+    TRY(load_census(a, &census));
+    if (census.settle_ms == 0 || census.settle_ms > a->now_ms)
+        return STATUS_OK;
+
+    int64_t next_ms = 0;
+    for (int count = 0; next_ms == 0; count++) {
+        struct row_key timer;
+        const enum status status = apply_first_key(a, KEY(&backlog_timers_table), &timer);
+        if (status == STATUS_NOT_FOUND)
+            break;
+        TRY(status);
+
+        const int64_t at_ms = (int64_t)key_number(&timer, 0);
+        if (at_ms > a->now_ms || count == SETTLED_PER_STEP_MAX) {
+            next_ms = at_ms;
+        } else {
+            TRY(apply_delete(a, &timer));
+            TRY(backlog_settle(a, key_number(&timer, 1)));
+        }
+    }
+
+    TRY(load_census(a, &census));
+    census.settle_ms = next_ms;
+    return save_census(a, &census);
 }

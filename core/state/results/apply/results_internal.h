@@ -74,8 +74,14 @@ must_use enum status backlog_is_behind(struct apply *a, uint64_t job, uint32_t h
 must_use enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *result, int64_t first_ms,
                                  int64_t failures, int64_t streak);
 must_use enum status backlog_set_behind(struct apply *a, uint64_t job, uint32_t host, bool is_behind);
-/* Counts what is pending, unless more is to come. No rollout of the job may have unwritten changes. */
+/* The end of a late round. `has_lost_hosts`: it has a failure that no host has reported. */
+must_use enum status backlog_add_round(struct apply *a, uint64_t job, const struct job_result *result,
+                                       bool has_lost_hosts);
+/* Counts what is pending, unless more is to come and no failure has waited for ten minutes. No rollout of the job may
+ * have unwritten changes. */
 must_use enum status backlog_settle(struct apply *a, uint64_t job);
+/* A part of the step of the census: settles the backlogs whose failures have waited that long. */
+must_use enum status backlogs_settle_due(struct apply *a);
 must_use enum status backlog_note_expiry(struct apply *a, uint64_t job, int64_t due_ms);
 must_use enum status backlog_note_dismissal(struct apply *a, uint64_t job, int64_t until_ms);
 /* The job is deleted. */
