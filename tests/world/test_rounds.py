@@ -382,6 +382,8 @@ class AlertTest(StageCase):
         self.fail_once("a")
         self.receives(("a", "failed"), notifier="pager")
         self.go_to(at(MONDAY, 2) + MISFIRE_S + MINUTE_S)
+        self.receives(("a", "failed"), ("a", "missed"), notifier="pager")
+        self.go_to(at(MONDAY, 3) + MISFIRE_S + 2 * MINUTE_S)
         self.receives(("a", "failed"), ("a", "missed"), ("a", "failed"), notifier="pager")
 
     def test_a_refused_message_holds_up_no_other_job(self):

@@ -7,6 +7,22 @@
 
 #include "state/rows/record.h"
 
+/* Level 9: each kind of warning of a success has a row of its own, with the kind in these bits of the job's serial. An
+ * item of OWE names the row in the same way. The kind 0 stands for all warnings that began at level 8. */
+enum { ALERT_KIND_SHIFT = 48 };
+static inline uint64_t alert_subject(uint64_t job, int64_t kind)
+{
+    return job | (uint64_t)kind << ALERT_KIND_SHIFT;
+}
+static inline uint64_t alert_subject_job(uint64_t subject)
+{
+    return subject & ((UINT64_C(1) << ALERT_KIND_SHIFT) - 1);
+}
+static inline int64_t alert_subject_kind(uint64_t subject)
+{
+    return (int64_t)(subject >> ALERT_KIND_SHIFT & UINT8_MAX);
+}
+
 struct alert_state {
     int64_t troubles; /* that were reported */
     int64_t event;    /* enum job_event: the newest one */
@@ -20,6 +36,7 @@ struct alert_given_up {
     int64_t version;  /* of the notifier */
     int64_t is_alone; /* 1: the receiver refused its content, so the job gets a message of its own */
     int64_t is_early; /* level 7: 1: another success has cut its wait short, so it waits in full if it fails again */
+    int64_t dropped;  /* level 9: troubles whose news a pause or mute has dropped */
 };
 
 struct alert_row {

@@ -49,14 +49,23 @@ struct trouble_age trouble_age_of_event(const struct event_row *event)
     return (struct trouble_age){(enum job_event)event->kind, event->streak, opened_ms};
 }
 
-enum threshold_verdict threshold_judge(struct threshold threshold, struct trouble_age trouble, int64_t at_ms)
+int64_t threshold_wait_end_ms(struct threshold threshold, struct trouble_age trouble)
+{
+    if (trouble.streak > 0)
+        threshold.failures = 0;
+    return threshold_reached_ms(threshold, trouble);
+}
+
+enum threshold_verdict threshold_judge(struct threshold threshold, struct trouble_age trouble, int64_t at_ms,
+                                       int64_t told_ms)
 {
     if (threshold_reached_ms(threshold, trouble) > at_ms)
         return THRESHOLD_BELOW;
 
     trouble.streak--;
-    const bool was_below = trouble.streak > 0 && threshold_reached_ms(threshold, trouble) > at_ms;
-    return was_below ? THRESHOLD_REACHED : THRESHOLD_PASSED;
+    const int64_t known_ms = told_ms != 0 && told_ms < at_ms ? told_ms : at_ms;
+    const bool was_unreported = trouble.streak > 0 && threshold_reached_ms(threshold, trouble) > known_ms;
+    return was_unreported ? THRESHOLD_REACHED : THRESHOLD_PASSED;
 }
 
 /* --- failures that a later run can cover --- */

@@ -31,8 +31,14 @@ must_use enum status problem_streak(struct state_view *view, const struct proble
 
 /* When the trouble may be sent. 0: at once. INT64_MAX: only after further failures. */
 int64_t threshold_reached_ms(struct threshold threshold, struct trouble_age trouble);
-/* REACHED: by the newest failure, which is therefore news even if it repeats an earlier one. */
+/* The same, but the number of failures does not cut the wait short. */
+int64_t threshold_wait_end_ms(struct threshold threshold, struct trouble_age trouble);
+
+/* Classifies the event about a trouble at `at_ms`. `told_ms` is the time of the notifier's last message about the job,
+ * or 0. REACHED: without the newest failure, the trouble had not passed the threshold at the time of that message. So
+ * this failure is news even if it repeats an earlier one, and even if the wait has ended during a mute. */
 enum threshold_verdict { THRESHOLD_BELOW, THRESHOLD_REACHED, THRESHOLD_PASSED };
-enum threshold_verdict threshold_judge(struct threshold threshold, struct trouble_age trouble, int64_t at_ms);
+enum threshold_verdict threshold_judge(struct threshold threshold, struct trouble_age trouble, int64_t at_ms,
+                                       int64_t told_ms);
 
 #endif

@@ -207,9 +207,11 @@ enum rule {
     RULE_ERROR_WORDS = 9,      /* no success has a warning for an error word */
     /* The usual duration counts runs that had nothing to do, and no run blocks its job because later runs decline. */
     RULE_IDLE_RUNS = 9,
-    RULE_BACKLOG_LIMIT = 9,   /* a late failure waits for all late runs of its job, for up to two hours */
-    RULE_THRESHOLD_TIME = 9,  /* a problem that has reached the number of failures ranks as if it had never waited */
-    RULE_SINGLE_MESSAGES = 9, /* one failure can send several messages while other problems of its job come and go */
+    RULE_BACKLOG_LIMIT = 9, /* a late failure waits for all late runs of its job, for up to two hours */
+    /* A problem that has reached the number of failures forgets when its wait ended, so a mute can hide both. */
+    RULE_THRESHOLD_TIME = 9,
+    /* After a pause or mute has dropped any event, the notifier sends the job's worst and newest problem again. */
+    RULE_DROPPED_EVENTS = 9,
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -99,6 +99,7 @@ static const struct member_field alert_fields[] = {
     INT(12, alert_row, given_up.is_alone),
     INT(13, alert_row, told_ms),
     INT(14, alert_row, given_up.is_early),
+    INT(15, alert_row, given_up.dropped),
 };
 
 static bool is_below(int64_t value, int64_t count)

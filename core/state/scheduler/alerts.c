@@ -64,11 +64,9 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
     struct row_key parsed;
     if (!key_parse(&alerts_table, key, &parsed))
         return STATUS_CORRUPT;
-    for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++) {
-        const uint64_t key_bit = job_event_type(kind)->key_bit;
-        if ((key_number(&parsed, 1) & key_bit) != 0)
-            return warning_changed(s, kind, key_number(&parsed, 1) & ~key_bit);
-    }
+    for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++)
+        if ((key_number(&parsed, 1) & job_event_type(kind)->key_bit) != 0)
+            return warning_changed(s, kind, alert_subject_job(key_number(&parsed, 1)));
     const uint64_t notifier = key_number(&parsed, 0);
     struct watched *watched = watched_need(s, key_number(&parsed, 1));
     if (watched == NULL)
@@ -83,10 +81,10 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
 
 /* --- what is owed --- */
 
-/* Whether the last message has not arrived, or is about a trouble that has ended. */
+/* Whether the newest event that the receiver has got is about a trouble that has ended, or hides a failure. */
 static bool alert_is_outdated(const struct alert *alert, const struct watched *watched, int64_t reported)
 {
-    if (alert->given_up.event != EVENT_NONE)
+    if (alert->delivered.event == EVENT_MISSED && (reported & TROUBLE_FAILED) != 0)
         return true;
 
     /* Rounds can miss their deadlines one after the other. The known risk of the next round is no news. */
@@ -95,9 +93,27 @@ static bool alert_is_outdated(const struct alert *alert, const struct watched *w
     return (watched->troubles >> alert->delivered.event & 1) == 0;
 }
 
+/* Whether the notifier must send the job's most serious trouble again now. If its last message has arrived, that is
+ * only a reminder, and waits like one. Otherwise each problem that comes and goes would repeat a lasting failure. */
+static bool owes_worst_again(struct scheduler *s, const struct alert *alert, struct watched *watched, int64_t reported)
+{
+    if (alert->given_up.event != EVENT_NONE)
+        return true;
+    if (!alert_is_outdated(alert, watched, reported))
+        return false;
+
+    const int64_t due_ms = alert->told_ms + scheduler_wait_ms(s, PROBLEM_REMIND_MS);
+    const bool is_clock_set_back = alert->told_ms > s->wall_ms + HOST_SKEW_MAX_MS;
+    if (due_ms <= s->wall_ms || is_clock_set_back)
+        return true;
+
+    watched_look_at(s, watched, due_ms);
+    return false;
+}
+
 /* A job that a person has disabled opens an alert only for unfinished work in the list of problems, whose message a
  * pause may have dropped. An open alert stays while the notifier reports a problem. */
-static int64_t owed_troubles(const struct scheduler *s, const struct rules *notifier, const struct watched *watched,
+static int64_t owed_troubles(struct scheduler *s, const struct rules *notifier, struct watched *watched,
                              const struct job *job, const struct alert *alert)
 {
     const int64_t events = notifier_events_for(&notifier->given, watched->serial);
@@ -109,12 +125,11 @@ static int64_t owed_troubles(const struct scheduler *s, const struct rules *noti
     if (reported == 0 || (alert == NULL && job != NULL && !job->enabled && !job->disabled_itself && !lacks_work))
         return 0;
     int64_t owed = reported & ~(alert != NULL ? alert->delivered.troubles : 0);
+    if (alert != NULL)
+        owed |= reported & alert->given_up.dropped;
     if ((reported & TROUBLE_LATE) != 0)
         owed &= ~TROUBLE_AT_RISK; /* the miss says more */
-    const bool is_outdated = alert != NULL && alert_is_outdated(alert, watched, reported);
-    const bool hides_failure =
-        alert != NULL && alert->delivered.event == EVENT_MISSED && (reported >> EVENT_FAILED & 1) != 0;
-    if (is_outdated || hides_failure)
+    if (alert != NULL && owes_worst_again(s, alert, watched, reported))
         owed |= INT64_C(1) << trouble_worst(reported);
     return owed != 0 && notifier_chooses(s, notifier, watched->serial) ? owed : 0;
 }
@@ -122,7 +137,8 @@ static int64_t owed_troubles(const struct scheduler *s, const struct rules *noti
 static int64_t owed_of_hosts(const struct rules *notifier, const struct alert *alert, bool closes)
 {
     const enum job_event kind = closes ? EVENT_HOSTS_BACK : EVENT_HOSTS_LOST;
-    const bool is_told = !closes && alert != NULL && alert->given_up.event == EVENT_NONE;
+    const bool is_told = !closes && alert != NULL && alert->given_up.event == EVENT_NONE &&
+                         (alert->given_up.dropped >> EVENT_HOSTS_LOST & 1) == 0;
     return !is_told && notifier_tells_of_hosts(notifier, kind) ? INT64_C(1) << kind : 0;
 }
 

@@ -1,4 +1,5 @@
-"""Law 2: when all is quiet, a receiver has one open alert for each job with a problem that it hears of, and no other."""
+"""Law 2: when all is quiet, a receiver has one open alert for each job with a problem that it hears of, and no other.
+No message repeats an earlier one, except as a reminder or as the retry of a delivery."""
 from support.laws.health import problems_of
 from support.laws.world import key_of
 
@@ -24,6 +25,9 @@ def check_alerts(world):
     for notifier in world.notifiers:
         if world.get(f"/notifiers/{notifier}")["health"]["shown"]["state"] == "ok" and not world.inbox.events(notifier):
             yield f"{notifier} is shown as ok, but has delivered nothing"
+
+    for notice in world.inbox.repetitions():
+        yield f"{notice.notifier} has got a second message for one run and problem: {notice.event} of {notice.job}"
 
     problems = {job.key: problems_of(world, job) for job in world.jobs.values()}
     for notifier in world.notifiers.keys() - world.down:

@@ -3,9 +3,10 @@ import http.server
 import json
 from dataclasses import dataclass
 
-from support.harness import LocalServer
+from support.harness import LocalServer, instant
 
 CLOSING = {"recovered", "deleted", "resolve"}
+REMINDER_S = 3600
 NOTES = {"approval", "unusual"}  # they open no alert
 
 
@@ -61,6 +62,21 @@ class Inbox(LocalServer):
 
     def events(self, notifier):
         return [(notice.job, notice.event) for notice in self.accepted if notice.notifier == notifier]
+
+    def repetitions(self):
+        """The notices that repeat an earlier one about the same run and problem. A reminder counts further failures or hosts, or comes after
+        an hour. The retry of a delivery has the same time."""
+        told = {}
+        for notice in self.accepted:
+            event = notice.details.get("payload", {}).get("custom_details", notice.details)
+            if notice.event in CLOSING:
+                told = {key: at for key, at in told.items() if key[:2] != (notice.notifier, notice.alert)}
+            elif "problem" in event and "execution" in event:
+                key = notice.notifier, notice.alert, notice.event, *(event.get(name) for name in ("problem", "execution", "error", "count", "host"))
+                at = instant(event["at"])
+                if 0 < at - told.get(key, at) < REMINDER_S:
+                    yield notice
+                told[key] = at
 
     def open_alerts(self, notifier):
         """The last notice of each alert that nothing has closed."""

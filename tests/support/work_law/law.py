@@ -9,6 +9,7 @@ from support.work_law.ledger import MAYBE, YES
 
 ABOUT_WORK = ("work", "times", "calls")
 TOLD_AT_ONCE = 10  # problems of a job
+BACKLOG_WAIT_S = 600
 MOMENT_S = 0.1  # the test does not know the order of what happens within it
 
 
@@ -66,10 +67,11 @@ def is_triggered_again(ledger, work):
 
 
 def awaits_backlog(story, work):
-    """The late results of an autonomous job count together, once the runs of that outage or absence have ended.
+    """The late results of an autonomous job count together, once the runs of that outage or absence have ended. A failure waits ten minutes at most.
 
-    A run on all hosts is late as a whole if one of them was absent."""
-    away = [span for (what, _), spans in story.ledger.spans.items() if what in ("outage", "absent") for span in spans]
+    A run on all hosts is late as a whole if one of them has returned from an absence. While a host is still away, no result is late."""
+    spans = [span for (what, _), spans in story.ledger.spans.items() if what in ("outage", "absent") for span in spans]
+    away = [span for span in spans if span.end <= story.now < span.end + BACKLOG_WAIT_S]
     return work.job.fields.get("autonomous") and work.origin == "schedule" and any(
         span.meets(work.open) and span.meets(other.open) and other.job is work.job for span in away for other in story.in_progress)
 
@@ -85,6 +87,7 @@ def violations(story, problems):
         yield from counts_all(problem, own)
         yield from was_told(story, problem, own)
     yield from alerts_match(story, problems)
+    yield from (f"a second message for one run and problem: {notice.details['summary']}" for notice in story.inbox.repetitions())
     yield from calls.violations(story)
     yield from moves.violations(story)
     yield from quiet.violations(story)

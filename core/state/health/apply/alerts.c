@@ -85,14 +85,20 @@ static enum status note_dropped(struct apply *a, uint64_t notifier, const struct
 
     struct threshold threshold;
     TRY(alert_threshold(a, notifier, (uint64_t)event->serial, &threshold));
-    const enum threshold_verdict verdict = threshold_judge(threshold, trouble_age_of_event(event), event->at_ms);
+    const int64_t told_ms = has_rule(a, RULE_THRESHOLD_TIME) ? alert->told_ms : 0;
+    const enum threshold_verdict verdict =
+        threshold_judge(threshold, trouble_age_of_event(event), event->at_ms, told_ms);
     if (verdict == THRESHOLD_BELOW || (event->is_repeat && verdict != THRESHOLD_REACHED))
         return STATUS_OK;
 
     const int64_t reported = notifier_events(&spec.rules) & (TROUBLE_FAILED | TROUBLE_MISSED);
     if (alert->given_up.event != EVENT_NONE || ((alert->delivered.troubles | reported) >> event->kind & 1) == 0)
         return STATUS_OK;
-    alert->given_up.event = event->kind;
+
+    if (has_rule(a, RULE_DROPPED_EVENTS))
+        alert->given_up.dropped |= INT64_C(1) << event->kind;
+    else
+        alert->given_up.event = event->kind;
     return save_alert(a, notifier, (uint64_t)event->serial, alert);
 }
 
@@ -137,6 +143,7 @@ enum status alert_send(struct apply *a, uint64_t notifier, const struct event_ro
     alert.message = a->result->id;
     if (has_rule(a, RULE_ON_CALL))
         alert.told_ms = event->at_ms;
+    alert.given_up.dropped &= health.troubles & ~(INT64_C(1) << event->kind);
     alert.sending.event = event->kind;
     alert.sending.troubles =
         job_event_closes_alert((enum job_event)event->kind) ? 0 : alert.sending.troubles | INT64_C(1) << event->kind;
@@ -185,7 +192,7 @@ static enum status end_alert(struct apply *a, const struct open_run *message, co
         return delete_alert(a, message->serial, serial);
     if (is_delivered(a, message, end)) {
         alert.delivered = alert.sending;
-        memset(&alert.given_up, 0, sizeof alert.given_up);
+        alert.given_up = (struct alert_given_up){.dropped = alert.given_up.dropped};
     } else {
         give_up(a, message, end, &alert);
     }

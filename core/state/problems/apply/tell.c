@@ -146,6 +146,8 @@ struct newest {
     struct threshold threshold; /* a problem that has reached it comes before the others */
     enum job_event kind;
     int64_t wall_ms;
+    int64_t told_ms;    /* of the notifier's last message; a problem that is newer comes first. 0: unknown */
+    bool ranks_by_wait; /* a wait that has ended counts, also if the problem has reached the number of failures */
 };
 
 /* The problem that has reached the threshold last has the highest rank. */
@@ -153,15 +155,25 @@ static int64_t rank_of(const struct newest *newest, const struct problem *proble
 {
     const int64_t streak = problem->key.kind == PROBLEM_WORK ? problem->failed.count : 0;
     const struct trouble_age trouble = {newest->kind, streak, id_time_ms(&problem->id)};
+    const int64_t wait_end_ms = threshold_wait_end_ms(newest->threshold, trouble);
+    if (newest->ranks_by_wait && wait_end_ms <= newest->wall_ms && newest->threshold.wait_ms > 0)
+        return wait_end_ms;
+
     const int64_t reached_ms = threshold_reached_ms(newest->threshold, trouble);
     return reached_ms <= newest->wall_ms ? reached_ms : -1;
+}
+
+static bool is_unreported(const struct newest *newest, const struct problem *problem)
+{
+    return newest->told_ms != 0 && id_time_ms(&problem->id) > newest->told_ms;
 }
 
 static bool keep_newest(void *arg, const struct problem *problem)
 {
     struct newest *newest = arg;
-    const int64_t lead =
-        problem_is_new(&newest->problem) ? 1 : rank_of(newest, problem) - rank_of(newest, &newest->problem);
+    int64_t lead = problem_is_new(&newest->problem) ? 1 : rank_of(newest, problem) - rank_of(newest, &newest->problem);
+    if (lead == 0)
+        lead = is_unreported(newest, problem) - is_unreported(newest, &newest->problem);
     const bool is_newer = lead > 0 || (lead == 0 && problem->last_ms >= newest->problem.last_ms);
     if ((problem->troubles & ~problem_untold(problem) & newest->troubles) != 0 && is_newer)
         newest->problem = *problem;
@@ -170,8 +182,17 @@ static bool keep_newest(void *arg, const struct problem *problem)
 
 enum status problems_tell_again(struct apply *a, uint64_t serial, enum job_event kind, uint64_t notifier)
 {
-    struct newest newest = {.troubles = INT64_C(1) << kind, .kind = kind, .wall_ms = a->wall_ms};
+    struct newest newest = {.troubles = INT64_C(1) << kind,
+                            .kind = kind,
+                            .wall_ms = a->wall_ms,
+                            .ranks_by_wait = has_rule(a, RULE_THRESHOLD_TIME)};
     TRY(or_absent(alert_threshold(a, notifier, serial, &newest.threshold)));
+    if (has_rule(a, RULE_DROPPED_EVENTS)) {
+        struct alert_row alert;
+        TRY(or_absent(load_alert(a, notifier, serial, &alert)));
+        newest.told_ms = alert.told_ms;
+    }
+
     char about[PROBLEM_ABOUT_SIZE];
     const enum status status = state_walk_problems(&a->view, serial, keep_newest, &newest, a->err);
     if (status || problem_is_new(&newest.problem))

@@ -125,7 +125,10 @@ enum threshold_verdict withhold_judge(const struct scheduler *s, const struct ru
 {
     if (event->muting == MUTING_ALL)
         return THRESHOLD_BELOW;
-    return threshold_judge(threshold_for(s, notifier, event->serial), event->age, event->at_ms);
+
+    const struct alert *alert = alert_find(watched_find(s, event->serial), notifier->job->serial);
+    const int64_t told_ms = alert != NULL ? alert->told_ms : 0;
+    return threshold_judge(threshold_for(s, notifier, event->serial), event->age, event->at_ms, told_ms);
 }
 
 bool withhold_applies(const struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
@@ -149,18 +152,6 @@ struct review {
     int64_t withheld, released, fresh; /* troubles; `fresh` ones have lasted long enough only since told_ms */
 };
 
-/* Whether the trouble has lasted long enough only since the last message. */
-static bool is_fresh(const struct review *r, struct trouble_age trouble)
-{
-    if (threshold_reached_ms(r->threshold, trouble) > r->told_ms)
-        return true;
-
-    /* A mute can cover the end of the wait. If the number of failures is reached later, that is no news either. */
-    const bool is_counted = trouble.kind == EVENT_FAILED && trouble.streak > 0;
-    const bool has_waited = trouble.opened_ms + r->threshold.wait_ms <= r->s->wall_ms;
-    return is_counted && has_waited && trouble.opened_ms > r->told_ms;
-}
-
 static void review_trouble(struct review *r, struct trouble_age trouble, int64_t muted_until_ms)
 {
     const int64_t now_ms = r->s->wall_ms, bit = INT64_C(1) << trouble.kind;
@@ -169,7 +160,7 @@ static void review_trouble(struct review *r, struct trouble_age trouble, int64_t
     const struct delivery delivery = delivery_judge(&facts, now_ms);
     if (delivery.state == DELIVERY_DUE) {
         r->released |= bit;
-        r->fresh |= is_fresh(r, trouble) ? bit : 0;
+        r->fresh |= threshold_reached_ms(r->threshold, trouble) > r->told_ms ? bit : 0;
         return;
     }
 
