@@ -56,7 +56,7 @@ FILTERS = {
     "./work 0 news": DONE, "./work 0 noise": NOTHING, "./work 2 error": WARNING, "./work 2 noise": FAILED,
     "./tar 1 noise": WARNING, "./tar 1 news": WARNING, "./tar 2 noise": FAILED, "nice ./rsync 24 noise": WARNING, "./rsync 23 noise": FAILED,
     "./tar 1 noise 2>&1 | ./work 3": FAILED, "diff work /etc/passwd": DONE, "diff work absent": WARNING, "pgrep -x absent": NOTHING,
-    "{ ./work 2 error || [ $? = 2 ]; }": DONE, "cmp work /etc/passwd": DONE, "cmp work absent": WARNING,
+    "{ ./work 2 news || [ $? = 2 ]; }": DONE, "cmp work /etc/passwd": DONE, "cmp work absent": WARNING,
 }
 
 

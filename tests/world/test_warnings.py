@@ -134,15 +134,15 @@ class Messages(Case):
             self.prints(NOT_FOUND)
             self.prints("fine\n")
             self.later(7 * HOUR_S)
-        self.prints(TRACEBACK.format("KeyError"))
+        self.prints(NOT_FOUND)
         self.restart()
         self.assertEqual(self.kinds(), ["missing_command"])
 
         self.node.clock.step(3 * HOUR_S)
-        self.assertEqual(self.kinds(), ["missing_command", "traceback"])
+        self.assertEqual(self.kinds(), ["missing_command"] * 2)
         self.later(2 * DAY_S)
         self.restart()
-        self.prints(TRACEBACK.format("OSError"))
+        self.prints(NOT_FOUND.replace("mysqldump", "gzip"))
         self.assertEqual(len(self.kinds()), 2)
 
     def test_it_outlasts_a_mute_a_restart_and_a_refusal(self):

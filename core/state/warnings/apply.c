@@ -1,4 +1,4 @@
-/* Opens and ends the warnings of jobs, and counts the silent successes of commands.
+/* Opens and ends the warnings of jobs, counts the silent successes of commands, and notes successes with error words.
  *
  * A success without a warning writes nothing, except for the first SILENT_RUNS_USUAL silent ones. A command that has
  * reached this count stays usually silent, also after an edit: a wrong password in an edit must not pass as a new
@@ -9,17 +9,25 @@
 
 #include "state/health/apply/health_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/read.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/detach.h"
 #include "state/runs/warning.h"
 #include "state/trials/names.h"
 #include "state/warnings/apply_internal.h"
+#include "state/warnings/rare.h"
 #include "state/warnings/warnings.h"
+
+enum {
+    SUSPECT_SETS_MAX = 2000, /* twice the sets that a job can have */
+    SUSPECTS_READ_MAX = 4096,
+};
 
 #define PLACE_OF_NODE (UINT32_C(1) << 31) /* no serial of a host has this bit */
 
 static const char has_output[] = "the command usually prints nothing, but this run has output";
+static const char has_error_word[] = "the run succeeded, but its output reports an error";
 static const char access_was_denied[] = "the command printed that it may not use a file, but continued";
 
 /* A success on one machine. */
@@ -28,10 +36,12 @@ struct success {
     uint32_t place;
     uint64_t values;
     bool is_command; /* the rule for silent commands applies */
+    bool is_watched; /* a crontab line, whose host mails the output itself */
     bool is_idle;    /* it had nothing to do */
     bool has_job;    /* false: the job may be deleted */
     const struct run_report *report;
     struct run_warning warning; /* the caller sets what describes the run */
+    const char *mark;           /* a warning for the run that its report lacks; NULL: none */
 };
 
 /* --- silence --- */
@@ -110,13 +120,15 @@ static uint32_t hash_of_output(const struct run_report *report)
     return (uint32_t)hash64(hash ^ report->output_bytes, report->output_digest, sizeof report->output_digest);
 }
 
-static enum warning_kind reported_kind(const struct run_report *report)
+static enum warning_kind reported_kind(const struct apply *a, const struct run_report *report)
 {
     if (!report_has_warning(report))
         return WARNING_NONE;
 
     const uint32_t kind = report->warning.kind;
-    return kind > WARNING_OUTPUT && kind < WARNING_KIND_COUNT ? (enum warning_kind)kind : WARNING_EXECUTOR;
+    const bool is_of_machine = kind > WARNING_OUTPUT && kind < WARNING_KIND_COUNT && kind != WARNING_ERROR_WORD;
+    const bool is_known = is_of_machine && warning_kind_level((enum warning_kind)kind) <= a->level;
+    return is_known ? (enum warning_kind)kind : WARNING_EXECUTOR;
 }
 
 /* The hash covers what a person has judged as harmless: all output of a command that is usually silent, and otherwise
@@ -130,11 +142,21 @@ static uint32_t hash_of_warning(const struct run_report *report, enum warning_ki
     return report->warning.lines_hash;
 }
 
-/* Fills in the id and the text of the success's warning. The id stays "" if it has none, or an accepted one. */
-static enum status classify(struct apply *a, struct success *success)
+/* Returns the hash of the lines with error words that a person has not judged by accepting this warning's id. */
+static uint32_t error_lines_beyond(const struct run_report *report, enum warning_kind kind, bool breaks_silence)
 {
+    const bool has_own_lines = kind == WARNING_EXECUTOR || report->warning.lines_hash != 0;
+    return has_own_lines && !breaks_silence ? report->warning.error_lines.beyond_id : 0;
+}
+
+/* Fills in the id and the text of the success's warning, unless that is one for error words. The id stays "" if it has
+ * none, or an accepted one. *ret_error_lines is the hash of the other lines with error words, or 0. */
+static enum status classify(struct apply *a, struct success *success, uint32_t *ret_error_lines)
+{
+    *ret_error_lines = success->report->warning.error_lines.beyond_kind;
+
     const struct run_report *report = success->report;
-    enum warning_kind kind = reported_kind(report);
+    enum warning_kind kind = reported_kind(a, report);
     bool breaks_silence = false;
     TRY(count_silence(a, success, &breaks_silence));
     if (kind == WARNING_NONE && !breaks_silence)
@@ -153,49 +175,148 @@ static enum status classify(struct apply *a, struct success *success)
     warning_id_format(kind, hash_of_warning(report, kind, breaks_silence), warning->id);
     if (list_has(accepted, warning->id)) {
         warning->id[0] = '\0';
+        *ret_error_lines = error_lines_beyond(report, kind, breaks_silence);
         return STATUS_OK;
     }
 
     warning->breaks_silence = breaks_silence;
     report_copy_text(kind == WARNING_OUTPUT ? (struct bytes){has_output, strlen(has_output)} : report->error,
                      warning->text);
+    if (!report_has_warning(report))
+        success->mark = has_output;
     return STATUS_OK;
 }
+
+/* --- error words --- */
+
+static uint32_t hash_of_run(const struct id *execution)
+{
+    return (uint32_t)hash64(0, execution->bytes, sizeof execution->bytes);
+}
+
+/* Makes the index of hosts name the job, so that the removal of the host deletes the job's rows for it. */
+static enum status index_host(struct apply *a, const struct success *success)
+{
+    const struct row_key *key = KEY(&silent_runs_table, success->job, success->place, success->values & UINT16_MAX);
+    bool has_row = false;
+    TRY(apply_exists(a, key, &has_row));
+    if (has_row)
+        return STATUS_OK;
+
+    TRY(apply_put_number(a, key, 0));
+    return apply_put_key(a, KEY(&silent_by_host_table, success->place, success->job));
+}
+
+/* Stores whether the success has an error word, and finds whether the one before it had one. */
+static enum status note_suspect(struct apply *a, const struct success *success, bool is_suspect, bool *ret_was_suspect)
+{
+    const struct row_key *key = KEY(&suspect_runs_table, success->job, success->place, success->values);
+    TRY(apply_exists(a, key, ret_was_suspect));
+    if (!is_suspect)
+        return *ret_was_suspect ? apply_delete(a, key) : STATUS_OK;
+    if (*ret_was_suspect)
+        return apply_put_number(a, key, hash_of_run(&success->warning.execution));
+
+    /* A place has more rows than a job has sets only if edits have replaced many sets. */
+    const struct row_key *of_place = KEY(&suspect_runs_table, success->job, success->place);
+    uint32_t count = 0;
+    TRY(rows_count(&a->view, of_place, SUSPECT_SETS_MAX, &count, a->err));
+    if (count == SUSPECT_SETS_MAX)
+        TRY(apply_delete_all(a, of_place));
+
+    if (is_host(success->place))
+        TRY(index_host(a, success));
+    return apply_put_number(a, key, hash_of_run(&success->warning.execution));
+}
+
+/* Marks a success that has an error word and no other warning. It also fills in its warning if the success before it
+ * had an error word too, or if the next one is far off. NOT_FOUND: the job is deleted, or is a trial. */
+static enum status classify_error_lines(struct apply *a, struct success *success, uint32_t error_lines)
+{
+    const struct run_report *report = success->report;
+    const bool is_unknown = report->is_output_lost && report->output_bytes == 0;
+    if (!has_rule(a, RULE_ERROR_WORDS) || success->is_watched || success->is_idle || is_unknown)
+        return STATUS_OK;
+
+    struct run_warning *warning = &success->warning;
+    char id[WARNING_ID_SIZE] = "";
+    bool is_suspect = error_lines != 0;
+    if (is_suspect) {
+        struct bytes accepted;
+        TRY(load_accepted(a, success->job, &accepted));
+        warning_id_format(WARNING_ERROR_WORD, error_lines, id);
+        is_suspect = !is_accepted(accepted, id);
+    }
+
+    bool warns = false;
+    TRY(note_suspect(a, success, is_suspect, &warns));
+    if (!is_suspect || warning->id[0] != '\0')
+        return STATUS_OK;
+
+    success->mark = has_error_word;
+    if (!warns) {
+        struct job_spec spec;
+        TRY(load_spec(a, success->job, &spec));
+        TRY(job_is_rare(&spec, a->wall_ms, &warns, a->err));
+    }
+    if (warns) {
+        memcpy(warning->id, id, sizeof warning->id);
+        memcpy(warning->text, has_error_word, sizeof has_error_word);
+    }
+    return STATUS_OK;
+}
+
+/* --- the warning of the job --- */
 
 static enum status publish(struct apply *a, uint64_t job)
 {
     return apply_add_change(a, CHANGE_RUN_WARNING, job, NO_BYTES) != NULL ? STATUS_OK : STATUS_NO_MEMORY;
 }
 
-/* Stores the first warning of a place. The message about another place stands for it if that place has the same
- * warning, or got its warning for the same due time. */
-static enum status open_warning(struct apply *a, const struct row_key *key, struct success *success)
+/* Whether one alert reports both warnings. Below level 9, all warnings of a job have one. */
+static bool share_alert(const struct apply *a, const struct run_warning *x, const struct run_warning *y)
+{
+    return !has_rule(a, RULE_WARNINGS_BY_KIND) || warning_id_kind(x->id) == warning_id_kind(y->id);
+}
+
+/* Stores a warning that begins at its place; with `replaces`, it follows one of another kind. The message about another
+ * place stands for it if that place has the same warning, or got one of its kind for the same due time. */
+static enum status open_warning(struct apply *a, const struct row_key *key, struct success *success, bool replaces)
 {
     struct run_warning *warning = &success->warning;
+    if (has_rule(a, RULE_WARNINGS_BY_KIND))
+        warning->alert_kind = warning_id_kind(warning->id);
+
     struct run_warning other;
     bool is_news = true;
     uint32_t count = 0;
     struct rows rows = apply_rows(a, KEY(&run_warnings_table, success->job));
     for (; rows_next(&rows, &other); count++) {
         const bool began_together = other.due_ms == warning->due_ms && other.since_ms == other.completed_ms;
-        if (began_together || strcmp(other.id, warning->id) == 0)
+        const bool is_known = began_together || strcmp(other.id, warning->id) == 0;
+        if (is_known && share_alert(a, &other, warning)) {
             is_news = false;
+            warning->alert_kind = other.alert_kind;
+        }
     }
     TRY(rows_end(&rows, STATUS_OK));
-    if (count >= RUN_WARNINGS_OF_JOB_MAX)
+    if (count >= RUN_WARNINGS_OF_JOB_MAX && !replaces)
         return STATUS_OK; /* The next run tries again. */
 
     warning->since_ms = warning->completed_ms;
     TRY(apply_put(a, key, warning));
     if (is_news)
-        TRY(alerts_owe_warning(a, EVENT_WARNING, success->job));
+        TRY(alerts_owe_warning(a, EVENT_WARNING, alert_subject(success->job, warning->alert_kind)));
     return publish(a, success->job);
 }
 
 /* NOT_FOUND: the job is deleted, or is a trial. */
 static enum status judge(struct apply *a, struct success *success)
 {
-    TRY(classify(a, success));
+    uint32_t error_lines = 0;
+    TRY(classify(a, success, &error_lines));
+    TRY(classify_error_lines(a, success, error_lines));
+
     struct run_warning *warning = &success->warning;
     const bool is_clean = warning->id[0] == '\0';
     if (is_clean && success->is_idle)
@@ -205,7 +326,7 @@ static enum status judge(struct apply *a, struct success *success)
     struct run_warning before;
     const enum status status = apply_get(a, key, &before);
     if (status == STATUS_NOT_FOUND)
-        return is_clean ? STATUS_OK : open_warning(a, key, success);
+        return is_clean ? STATUS_OK : open_warning(a, key, success, false);
     TRY(status);
 
     const bool is_late_report = warning->completed_ms < before.completed_ms && before.completed_ms <= a->wall_ms;
@@ -213,8 +334,11 @@ static enum status judge(struct apply *a, struct success *success)
         return STATUS_OK;
     if (is_clean)
         return apply_delete(a, key);
+    if (!share_alert(a, &before, warning))
+        return open_warning(a, key, success, true);
 
     warning->since_ms = before.since_ms;
+    warning->alert_kind = before.alert_kind;
     return apply_put(a, key, warning);
 }
 
@@ -233,12 +357,7 @@ static bool counts(const struct apply *a, const struct open_run *run, const stru
     return run->trigger != TRIGGER_NOTIFICATION && !run_has_own_work(run);
 }
 
-static bool needs_warning_for_output(const struct success *success)
-{
-    return success->warning.id[0] != '\0' && !report_has_warning(success->report);
-}
-
-enum status warnings_judge_run(struct apply *a, const struct open_run *run, const struct job_marks *marks,
+enum status warnings_judge_run(struct apply *a, struct open_run *run, const struct job_marks *marks,
                                const struct run_report *report, struct run_end *end)
 {
     if (!counts(a, run, end))
@@ -259,8 +378,11 @@ enum status warnings_judge_run(struct apply *a, const struct open_run *run, cons
     (void)stpcpy(success.warning.place, run->node);
     TRY(or_absent(judge(a, &success)));
 
-    if (needs_warning_for_output(&success))
-        end->warning = has_output;
+    /* A run shows one warning, so the mark replaces one that is accepted. */
+    if (success.mark != NULL && report_has_warning(report))
+        (void)snprintf(run->history[run->history_count - 1].error, ERROR_TEXT_SIZE, "%s", success.mark);
+    else if (success.mark != NULL)
+        end->warning = success.mark;
     return STATUS_OK;
 }
 
@@ -273,6 +395,7 @@ enum status warnings_judge_host_run(struct rollout *r, struct host_run *run, con
     struct success success = {.job = (uint64_t)r->row.serial,
                               .place = r->row.is_all ? run->host : 0,
                               .is_command = is_shell(r->plan.executor) && r->plan.rules.watched == 0,
+                              .is_watched = r->plan.rules.watched != 0,
                               .is_idle = run->reason != REASON_NONE && !report->warning.is_filtered,
                               .report = report,
                               .warning = {.execution = r->id,
@@ -285,9 +408,9 @@ enum status warnings_judge_host_run(struct rollout *r, struct host_run *run, con
     memcpy(success.warning.place, run->name, sizeof success.warning.place);
     TRY(or_absent(judge(r->a, &success)));
 
-    if (needs_warning_for_output(&success)) {
+    if (success.mark != NULL) {
         memcpy(run->facts.cause, WARNING_MARK, sizeof WARNING_MARK);
-        memcpy(run->error, has_output, sizeof has_output);
+        (void)snprintf(run->error, sizeof run->error, "%s", success.mark);
     }
     return STATUS_OK;
 }
@@ -316,6 +439,33 @@ static enum status pass_warning(struct apply *a, const struct row_key *key, stru
     return apply_put(a, key, warning);
 }
 
+/* Writes the warning of a run on all hosts: the text of one host, after its name. */
+static void name_host(const char *host, const char *warning, char ret[ERROR_TEXT_SIZE])
+{
+    const size_t begin = (size_t)snprintf(ret, ERROR_TEXT_SIZE, "%s: ", host);
+    const size_t size = utf8_cut(warning, strlen(warning), ERROR_TEXT_SIZE - 1 - begin);
+    *(char *)mempcpy(ret + begin, warning, size) = '\0';
+}
+
+/* Writes the warning of a run on all hosts if it has an error word on one of them. NOT_FOUND: it has none. */
+static enum status name_suspect_host(struct apply *a, const struct open_run *run, char ret[ERROR_TEXT_SIZE])
+{
+    uint32_t place = 0;
+    uint32_t hash = 0;
+    struct rows rows = apply_rows(a, KEY(&suspect_runs_table, run->serial));
+    for (int i = 0; i < SUSPECTS_READ_MAX && place == 0 && rows_next(&rows, &hash); i++)
+        if (hash == hash_of_run(&run->execution))
+            place = (uint32_t)key_number(&rows.key, 1);
+    TRY(rows_end(&rows, STATUS_OK));
+    if (!is_host(place))
+        return STATUS_NOT_FOUND;
+
+    struct host_row host;
+    TRY(state_get_host(&a->view, place, &host, a->err));
+    name_host(host.name, has_error_word, ret);
+    return STATUS_OK;
+}
+
 enum status warnings_follow_end(struct apply *a, const struct open_run *run, struct run_end *end,
                                 char text[ERROR_TEXT_SIZE])
 {
@@ -329,24 +479,30 @@ enum status warnings_follow_end(struct apply *a, const struct open_run *run, str
     while (status == STATUS_OK && rows_next(&rows, &warning)) {
         const bool is_own = id_compare(&warning.execution, &run->execution) == 0;
         if (is_own && run->extras.on_hosts == ON_ALL_HOSTS && end->warning == NULL) {
-            const size_t begin = (size_t)snprintf(text, ERROR_TEXT_SIZE, "%s: ", warning.place);
-            const size_t size = utf8_cut(warning.text, strlen(warning.text), ERROR_TEXT_SIZE - 1 - begin);
-            *(char *)mempcpy(text + begin, warning.text, size) = '\0';
+            name_host(warning.place, warning.text, text);
             end->warning = text;
         }
         if (!is_own && may_pass)
             status = pass_warning(a, &rows.key, &warning, run->scheduled_ms);
     }
-    return rows_end(&rows, status);
+    TRY(rows_end(&rows, status));
+    if (run->extras.on_hosts != ON_ALL_HOSTS || end->warning != NULL || !has_rule(a, RULE_ERROR_WORDS))
+        return STATUS_OK;
+
+    status = name_suspect_host(a, run, text);
+    if (status == STATUS_OK)
+        end->warning = text;
+    return or_absent(status);
 }
 
 /* --- the event --- */
 
-enum status warnings_add_event(struct apply *a, uint64_t job, uint64_t notifier)
+enum status warnings_add_event(struct apply *a, uint64_t subject, uint64_t notifier)
 {
+    const uint64_t job = alert_subject_job(subject);
     struct run_warning warning;
     uint32_t count = 0;
-    TRY(run_warning_find(&a->view, job, &warning, &count, a->err));
+    TRY(run_warning_find_of_alert(&a->view, job, alert_subject_kind(subject), &warning, &count, a->err));
 
     char places[sizeof warning.place + 1];
     (void)snprintf(places, sizeof places, "%s ", warning.place);
@@ -362,11 +518,20 @@ enum status warnings_add_event(struct apply *a, uint64_t job, uint64_t notifier)
                                     .nodes = warning.is_on_host ? texts_one(places) : NO_BYTES,
                                     .error = texts_one(may_quote_output ? access_was_denied : warning.text),
                                     .warning_id = texts_one(warning.id),
-                                    .output_group = warning.output_group};
+                                    .output_group = warning.output_group,
+                                    .alert_kind = warning.alert_kind};
     return add_event(a, &event);
 }
 
 /* --- jobs and hosts that change or leave --- */
+
+static enum status delete_alerts(struct apply *a, uint64_t job)
+{
+    const int count = has_rule(a, RULE_WARNINGS_BY_KIND) ? WARNING_KIND_COUNT : 1;
+    for (int kind = 0; kind < count; kind++)
+        TRY(alerts_delete_warning(a, EVENT_WARNING, alert_subject(job, kind)));
+    return STATUS_OK;
+}
 
 static enum status drop_if_accepted(struct apply *a, const struct row_key *key, const char *id, bool *ret_is_dropped)
 {
@@ -395,7 +560,7 @@ enum status warnings_follow_edit(struct apply *a, const struct job_spec *before,
 
     /* A person has dealt with all that was reported, so the next warning need not wait for a day. */
     if (dropped == count)
-        return alerts_delete_warning(a, EVENT_WARNING, after->serial);
+        return delete_alerts(a, after->serial);
     return publish(a, after->serial); /* The job may have been enabled. */
 }
 
@@ -409,7 +574,7 @@ static enum status report_last_warning(struct apply *a, const struct job *job)
     TRY(run_warning_find(&a->view, job->spec.serial, &warning, NULL, a->err));
     const bool is_of_last_run =
         (job->marks.flags & MARKS_DISABLED_ITSELF) != 0 && warning.since_ms == warning.completed_ms;
-    return is_of_last_run ? warnings_add_event(a, job->spec.serial, 0) : STATUS_OK;
+    return is_of_last_run ? warnings_add_event(a, alert_subject(job->spec.serial, warning.alert_kind), 0) : STATUS_OK;
 }
 
 enum status warnings_delete_job(struct apply *a, const struct job *job)
@@ -417,7 +582,8 @@ enum status warnings_delete_job(struct apply *a, const struct job *job)
     const uint64_t serial = job->spec.serial;
     TRY(or_absent(report_last_warning(a, job)));
     TRY(apply_delete_all(a, KEY(&run_warnings_table, serial)));
-    TRY(alerts_delete_warning(a, EVENT_WARNING, serial));
+    TRY(apply_delete_all(a, KEY(&suspect_runs_table, serial)));
+    TRY(delete_alerts(a, serial));
 
     enum status status = STATUS_OK;
     struct rows rows = apply_rows(a, KEY(&silent_runs_table, serial));
@@ -433,6 +599,7 @@ enum status warnings_delete_job(struct apply *a, const struct job *job)
 static enum status delete_place(struct apply *a, uint64_t job, uint32_t host)
 {
     TRY(apply_delete_all(a, KEY(&run_warnings_table, job, host)));
+    TRY(apply_delete_all(a, KEY(&suspect_runs_table, job, host)));
     return apply_delete_all(a, KEY(&silent_runs_table, job, host));
 }
 

@@ -8,8 +8,8 @@ struct rollout;
 struct host_run;
 
 /* These two take the report that has ended a run on a node or a host. They open or end the job's warning, and give
- * the run a warning for output if its command is usually silent. */
-must_use enum status warnings_judge_run(struct apply *a, const struct open_run *run, const struct job_marks *marks,
+ * the run a warning if its command is usually silent and has output, or if its output has an error word. */
+must_use enum status warnings_judge_run(struct apply *a, struct open_run *run, const struct job_marks *marks,
                                         const struct run_report *report, struct run_end *end);
 must_use enum status warnings_judge_host_run(struct rollout *r, struct host_run *run, const struct run_report *report);
 
@@ -18,8 +18,9 @@ must_use enum status warnings_judge_host_run(struct rollout *r, struct host_run 
 must_use enum status warnings_follow_end(struct apply *a, const struct open_run *run, struct run_end *end,
                                          char text[ERROR_TEXT_SIZE]);
 
-/* Adds the event about the job's warning for this notifier; 0: for all. NOT_FOUND: the job has no warning. */
-must_use enum status warnings_add_event(struct apply *a, uint64_t job, uint64_t notifier);
+/* Adds the event about the warning of an alert_subject for this notifier; 0: for all. NOT_FOUND: there is no such
+ * warning. */
+must_use enum status warnings_add_event(struct apply *a, uint64_t subject, uint64_t notifier);
 
 must_use enum status warnings_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
 must_use enum status warnings_delete_job(struct apply *a, const struct job *job);

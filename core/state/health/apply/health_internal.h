@@ -73,7 +73,7 @@ must_use enum status alerts_drop_event(struct apply *a, const struct event_row *
 /* The threshold of a notifier for a job. NOT_FOUND: the notifier is deleted. */
 must_use enum status alert_threshold(struct apply *a, uint64_t notifier, uint64_t serial, struct threshold *ret);
 
-/* --- warnings.c; `kind` is an event for which job_event_is_warning holds --- */
+/* --- warnings.c; `kind` is an event for which job_event_is_warning holds, and `subject` an alert_subject --- */
 
 /* Returns the warning that an item of OWE asks for, or EVENT_NONE. */
 enum job_event owed_warning_event(const struct apply *a, const struct owed *owed);
@@ -82,9 +82,9 @@ must_use enum status owe_warning(struct apply *a, const struct owed *owed, enum 
 /* Notes that the message of this entry has the event. */
 must_use enum status alert_send_warning(struct apply *a, uint64_t notifier, const struct event_row *event);
 /* Makes each notifier owe the warning again. The time of its last message stays, for the daily limit. */
-must_use enum status alerts_owe_warning(struct apply *a, enum job_event kind, uint64_t job);
+must_use enum status alerts_owe_warning(struct apply *a, enum job_event kind, uint64_t subject);
 /* Deletes all that the notifiers know about the warning, so the next one is sent at once. */
-must_use enum status alerts_delete_warning(struct apply *a, enum job_event kind, uint64_t job);
+must_use enum status alerts_delete_warning(struct apply *a, enum job_event kind, uint64_t subject);
 
 /* --- subscriptions.c --- */
 

@@ -9,7 +9,7 @@
 struct warning_source {
     enum rule rule; /* from which on notifiers owe the warning */
     /* Adds the event for one notifier. NOT_FOUND: the job has no such warning. */
-    enum status (*add_event)(struct apply *a, uint64_t job, uint64_t notifier);
+    enum status (*add_event)(struct apply *a, uint64_t subject, uint64_t notifier);
     const struct row_table *owners; /* a job without a row in this table has no alert for the warning */
 };
 
@@ -18,9 +18,9 @@ static const struct warning_source sources[EVENT_COUNT] = {
     [EVENT_WARNING] = {RULE_RUN_WARNINGS, warnings_add_event, &sched_table},
 };
 
-static uint64_t alert_serial(enum job_event kind, uint64_t job)
+static uint64_t alert_serial(enum job_event kind, uint64_t subject)
 {
-    return job | job_event_type(kind)->key_bit;
+    return subject | job_event_type(kind)->key_bit;
 }
 
 /* --- OWE --- */
@@ -72,7 +72,7 @@ enum status alert_send_warning(struct apply *a, uint64_t notifier, const struct 
     if (!has_owner)
         return STATUS_OK;
 
-    const uint64_t serial = alert_serial(kind, (uint64_t)event->serial);
+    const uint64_t serial = alert_serial(kind, alert_subject((uint64_t)event->serial, event->alert_kind));
     char key[JOB_NAME_TEXT_SIZE];
     bool is_first = false;
     struct event_row of_warning = *event;
@@ -113,12 +113,12 @@ static enum status reset_alerts(struct apply *a, uint64_t serial, bool keeps_row
     }
 }
 
-enum status alerts_owe_warning(struct apply *a, enum job_event kind, uint64_t job)
+enum status alerts_owe_warning(struct apply *a, enum job_event kind, uint64_t subject)
 {
-    return reset_alerts(a, alert_serial(kind, job), true);
+    return reset_alerts(a, alert_serial(kind, subject), true);
 }
 
-enum status alerts_delete_warning(struct apply *a, enum job_event kind, uint64_t job)
+enum status alerts_delete_warning(struct apply *a, enum job_event kind, uint64_t subject)
 {
-    return reset_alerts(a, alert_serial(kind, job), false);
+    return reset_alerts(a, alert_serial(kind, subject), false);
 }

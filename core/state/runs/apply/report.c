@@ -109,7 +109,7 @@ static int64_t run_duration(const struct open_run *run, const struct run_report 
     return run->started_ms == last->started_ms ? duration_of(report) : last->completed_ms - run->started_ms;
 }
 
-static enum status end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
+static enum status end_run(struct apply *a, struct open_run *run, struct job_marks *marks,
                            const struct run_report *report, enum run_status status, enum reason reason)
 {
     struct run_end end = {
@@ -175,7 +175,7 @@ static enum status fail_attempt(struct apply *a, struct open_run *run, struct jo
     return back_off(a, run, policy_retry_delay_ms(&spec.retry, run->failures, &run->execution, report));
 }
 
-static enum status end_interrupted(struct apply *a, const struct open_run *run, struct job_marks *marks,
+static enum status end_interrupted(struct apply *a, struct open_run *run, struct job_marks *marks,
                                    const struct run_report *report)
 {
     const enum run_status before = run->history_count > 1 ? run->history[run->history_count - 2].outcome : RUN_PENDING;

@@ -17,6 +17,7 @@ struct search {
     struct job_mutes mutes;
     struct error ignored; /* the next look tries again */
     int64_t due_ms;       /* INT64_MAX: the notifier owes none */
+    uint64_t subject;     /* the alert_subject of that warning */
 };
 
 /* --- changes --- */
@@ -48,14 +49,14 @@ enum status run_warning_changed(struct scheduler *s, uint64_t serial, struct byt
 
 /* Notes when the notifier may send a warning, unless it has done so. `host` is NULL for a warning on a node, and
  * `spacing_ms` is the least time between two messages of the alert. */
-static enum status add_warning(struct search *search, const char *host, int64_t spacing_ms)
+static enum status add_warning(struct search *search, uint64_t subject, const char *host, int64_t spacing_ms)
 {
     const struct rules *notifier = search->notifier;
     if ((notifier->given.tells >> search->kind & 1) == 0)
         return STATUS_OK;
 
     struct alert_row alert;
-    const uint64_t serial = search->job | job_event_type(search->kind)->key_bit;
+    const uint64_t serial = subject | job_event_type(search->kind)->key_bit;
     TRY(row_get_or_zeros(&search->view, KEY(&alerts_table, notifier->job->serial, serial), &alert, &search->ignored));
     if (alert.delivered.troubles != 0 || !id_is_zero(&alert.message))
         return STATUS_OK;
@@ -69,7 +70,10 @@ static enum status add_warning(struct search *search, const char *host, int64_t 
     if (has_arrived)
         due_ms = later(due_ms, alert.told_ms + spacing_ms);
 
-    search->due_ms = earlier(search->due_ms, due_ms);
+    if (due_ms < search->due_ms) {
+        search->due_ms = due_ms;
+        search->subject = subject;
+    }
     return STATUS_OK;
 }
 
@@ -88,7 +92,7 @@ static enum status add_early_warnings(struct search *search)
     while (status == STATUS_OK && rows_next(&rows, &warning)) {
         has_warning = true;
         if (job->enabled && warning.job_version == job->version)
-            status = add_warning(search, warning.host != 0 ? warning.place : NULL, 0);
+            status = add_warning(search, search->job, warning.host != 0 ? warning.place : NULL, 0);
     }
     TRY(rows_end(&rows, status));
     return has_warning ? STATUS_OK : STATUS_NOT_FOUND;
@@ -104,7 +108,8 @@ static enum status add_run_warnings(struct search *search)
     struct rows rows = rows_of(&search->view, KEY(&run_warnings_table, search->job), &search->ignored);
     while (status == STATUS_OK && rows_next(&rows, &warning))
         if (!warning.breaks_silence || !sends_output)
-            status = add_warning(search, warning.is_on_host ? warning.place : NULL, DAY_MS);
+            status = add_warning(search, alert_subject(search->job, warning.alert_kind),
+                                 warning.is_on_host ? warning.place : NULL, DAY_MS);
     return rows_end(&rows, status);
 }
 
@@ -133,6 +138,6 @@ bool warning_find_owed(struct scheduler *s, const struct rules *notifier, struct
         watched_look_at(s, watched, search.due_ms);
         return false;
     }
-    *ret = (struct owed){notifier->job->serial, search.job, 1U << kind};
+    *ret = (struct owed){notifier->job->serial, search.subject, 1U << kind};
     return true;
 }
