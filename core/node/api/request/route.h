@@ -40,6 +40,7 @@ enum route_flags {
     X(cluster_routes)                                                                                                  \
     X(snapshot_routes)                                                                                                 \
     X(snapshot_file_routes)                                                                                            \
+    X(node_crontab_routes)                                                                                             \
     X(node_drain_routes)                                                                                               \
     X(node_routes)                                                                                                     \
     X(node_token_routes)                                                                                               \
