@@ -137,7 +137,7 @@ const char *token_of_installation_hint(const struct response *response)
         (void)snprintf(
             hint, sizeof hint,
             "on this machine root and the group chronos-admin need no token: `sudo usermod -aG chronos-admin "
-            "\"$USER\"`, then log in again");
+            "\"$USER\"`, then log in again; that group can run commands as each allowed user, even as root");
     return hint;
 }
 

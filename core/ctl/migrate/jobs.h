@@ -40,7 +40,7 @@ enum {
 /* The tag of a job that the old scheduler runs and that migrate has disabled. `job check` fails for it. */
 #define MIGRATE_TAG "migrate"
 #define MIGRATE_TAG_VALUE "unfinished"
-/* For schedulers that do not catch up: a reboot delays a run, and a night without power does not. */
+/* For timers that do not catch up: a reboot delays a run, and a night without power does not. */
 #define MIGRATE_CATCHUP_WINDOW "1h"
 #define MIGRATE_CATCHUP_WINDOW_MS INT64_C(3600000)
 

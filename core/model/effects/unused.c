@@ -82,6 +82,25 @@ static void warn_of_partners(const cJSON *input, const struct scheduler_settings
         warnings_add(&job->warnings, "no_effect", "/depends_match", "has no effect without depends_on");
 }
 
+/* `migrate` gives a crontab line a window of one minute, which also ends the wait for a lock or in a queue. */
+static void warn_of_short_window(struct job_document *job)
+{
+    const int64_t minute_ms = 60 * 1000, year_ms = 365 * 24 * 60 * minute_ms;
+    const struct job_spec *spec = &job->spec;
+    const bool has_settings_of_cron = spec->timeout_ms == year_ms || spec->on_node_loss == NODE_LOSS_FAIL;
+    const bool has_queue = spec->concurrency == CONCURRENCY_QUEUE || spec->concurrency == CONCURRENCY_QUEUE_ALL;
+    const bool has_lock = spec->rules.locks.size > 0;
+    if (spec->catchup_window_ms != minute_ms || !has_settings_of_cron || (!has_queue && !has_lock))
+        return;
+
+    const struct warning advice = {
+        .code = "window_ends_wait", .field = "/catchup_window", .fix = "catchup_window: 1h", .is_advice = true};
+    warnings_put(&job->warnings, &advice,
+                 "is 1m, so a run that waits longer %s is missed; to let it wait, run: chronosctl job update %s "
+                 "--catchup-window 1h",
+                 has_lock ? "for its lock" : "in the queue", spec->name);
+}
+
 void unused_warn(const cJSON *input, const cJSON *stored, const struct scheduler_settings *settings,
                  const struct schedule *schedule, struct job_document *job)
 {
@@ -91,6 +110,8 @@ void unused_warn(const cJSON *input, const cJSON *stored, const struct scheduler
     if (job_runs_on_hosts(&job->spec.rules))
         warn_on_hosts(input, stored, job);
     warn_of_partners(input, settings, has_schedule, job);
+    if (has_schedule)
+        warn_of_short_window(job);
     if (job->spec.rules.failover_after.is_set && !job_waits_for_machine(&job->spec) &&
         !job_name_is_trial(job->spec.name))
         warnings_add(&job->warnings, "no_effect", "/failover_after",

@@ -510,7 +510,9 @@ static int update_by_tags(struct invocation *invocation)
         const struct flag *flag = arguments->given[i].flag;
         const bool is_about_node = strcmp(flag->name, "failover-after") == 0 || strcmp(flag->name, "node") == 0;
         const bool is_no_change = strcmp(flag->name, "tag") == 0 || strcmp(flag->name, "dry-run") == 0;
-        if (is_about_node || strcmp(flag->name, "catchup-window") == 0)
+        const bool is_about_outage =
+            strcmp(flag->name, "catchup-window") == 0 || strcmp(flag->name, "missed-run-policy") == 0;
+        if (is_about_node || is_about_outage)
             changes++;
         else if (!is_no_change && !is_global_flag(invocation, flag))
             others++;
@@ -518,8 +520,8 @@ static int update_by_tags(struct invocation *invocation)
 
     const bool selects = arguments_has(arguments, "tag") && changes > 0;
     if (!selects || others > 0)
-        return complain_usage("job update needs JOB; --tag selects jobs only for --failover-after, --catchup-window "
-                              "and --node");
+        return complain_usage("job update needs JOB; --tag selects jobs only for --failover-after, --catchup-window, "
+                              "--missed-run-policy and --node");
     return selection_run(invocation, SELECT_JOBS, update_selected);
 }
 
@@ -581,11 +583,11 @@ const struct command command_job_update = {
     .examples = "chronosctl job update nightly --schedule '30 2 * * *'\n"
                 "chronosctl job update nightly --run-timeout 10m --max-attempts 3 --dry-run\n"
                 "chronosctl job update nightly --add-notify chat --remove-lock database --remove-tag team\n"
-                "chronosctl job update --tag crontab=web-1 --failover-after never --catchup-window 1h\n",
+                "chronosctl job update --tag crontab=web-1 --missed-run-policy execute_one --catchup-window 1m\n",
     .details =
         "All other fields stay as they are. --tag, --placement-tag, --host-tag, --env and --header add to the current values.\n"
         "--notify, --lock, --depends-on and the other lists are replaced as a whole, and the command prints what it removed.\n"
         "--add-FLAG and --remove-FLAG change one item.\n"
-        "Without JOB, --tag selects the jobs; then only --failover-after, --catchup-window and --node are allowed.\n"
+        "Without JOB, --tag selects the jobs; then only --failover-after, --catchup-window, --missed-run-policy and --node are allowed.\n"
         "If --command, --webhook or --executor change the executor, the options of the old one are deleted.\n",
 };

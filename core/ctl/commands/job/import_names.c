@@ -184,6 +184,23 @@ static bool has_name(const struct map *names, const char *name)
     return map_get(names, name, strlen(name)) != NULL;
 }
 
+/* Version 0.8.0 gave a crontab line other settings for outages. Nobody has edited such a job, so it keeps them. */
+static enum status keep_settings_of_0_8(cJSON *job, const cJSON *stored)
+{
+    const bool has_new =
+        json_has_string(job, "missed_run_policy", "execute_one") && json_has_string(job, "catchup_window", "1m");
+    const bool has_old =
+        json_has_string(stored, "missed_run_policy", "ignore") && json_has_string(stored, "catchup_window", "1h");
+    if (!has_new || !has_old || !json_has_string(job, "timeout", "365d"))
+        return STATUS_OK;
+
+    if (!cJSON_ReplaceItemInObjectCaseSensitive(job, "missed_run_policy", cJSON_CreateString("ignore")))
+        return STATUS_NO_MEMORY;
+    if (!cJSON_ReplaceItemInObjectCaseSensitive(job, "catchup_window", cJSON_CreateString("1h")))
+        return STATUS_NO_MEMORY;
+    return STATUS_OK;
+}
+
 static enum status name_job(struct naming *naming, size_t index)
 {
     struct manifest *manifest = &naming->import->manifest;
@@ -192,6 +209,8 @@ static enum status name_job(struct naming *naming, size_t index)
     naming->import->items[index].knows_machine = job->home[0] != '\0';
     if (job->twin == NULL)
         warn_of_earlier_version(naming, job, manifest->items[index].label);
+    else
+        TRY(keep_settings_of_0_8(manifest->items[index].json, job->twin->document));
     if (job->twin != NULL && strcmp(job->name, job->twin->name) != 0)
         return set_name(manifest, &manifest->items[index], job->twin->name);
     if (job->twin != NULL || !has_name(&naming->taken, job->name))
