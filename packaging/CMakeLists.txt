@@ -4,7 +4,7 @@ install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME chronos.co
 install(FILES systemd/agent-sysusers.conf DESTINATION lib/sysusers.d RENAME chronos-agent.conf)
 install(PROGRAMS agent-setup consent-setup systemd/prepare-runs-cgroup systemd/end-runs systemd/before-start systemd/after-stop
   systemd/before-removal DESTINATION libexec/chronos)
-install(FILES systemd/chronos-tmp.service systemd/chronos-cleanup.service DESTINATION ${CHRONOS_UNIT_DIR})
+install(FILES systemd/chronos-tmp.service systemd/chronos-cleanup.service systemd/chronos-crontabs.timer DESTINATION ${CHRONOS_UNIT_DIR})
 install(CODE "
   set(source \"${CMAKE_CURRENT_SOURCE_DIR}\")
   set(binary \"${CMAKE_CURRENT_BINARY_DIR}\")

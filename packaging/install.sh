@@ -169,7 +169,8 @@ lay_out() {
     place systemd/chronos-agent.service $units/chronos-agent.service
     place systemd/chronos-agent-runs.service $units/chronos-agent-runs.service
     if [ "$role" = node ]; then
-        for unit in chronos.service chronos-tmp.service chronos-cleanup.service chronos-commands.socket chronos-commands@.service; do
+        for unit in chronos.service chronos-tmp.service chronos-cleanup.service chronos-commands.socket chronos-commands@.service \
+            chronos-crontabs.service chronos-crontabs.timer; do
             place systemd/$unit $units/$unit
         done
         place systemd/run-as.conf "$prefix/share/chronos/systemd/run-as.conf"

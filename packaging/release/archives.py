@@ -98,10 +98,12 @@ def node_files(build: Path, agent: Files) -> Files:
         **{f"bin/{name}": program(build / "bin" / name) for name in ("chronos", "chronosctl")},
         **{f"lib/chronos/plugins/{path.name}": program(path) for path in plugins if path.stem not in AGENT_PLUGINS},
         **{f"{SETUP}/systemd/{name}": template(f"packaging/systemd/{name}.in")
-           for name in ("chronos.service", "chronos-commands.socket", "chronos-commands@.service", "run-as.conf", "webhook-only.conf")},
+           for name in ("chronos.service", "chronos-commands.socket", "chronos-commands@.service", "chronos-crontabs.service", "run-as.conf",
+                        "webhook-only.conf")},
         f"{SETUP}/sysusers/chronos.conf": template("packaging/systemd/sysusers.conf"),
         f"{SETUP}/chronos.yaml": template("configs/chronos.yaml"),
-        **{f"{SETUP}/systemd/{name}": template(f"packaging/systemd/{name}") for name in ("chronos-tmp.service", "chronos-cleanup.service")},
+        **{f"{SETUP}/systemd/{name}": template(f"packaging/systemd/{name}")
+           for name in ("chronos-tmp.service", "chronos-cleanup.service", "chronos-crontabs.timer")},
         **{f"libexec/chronos/{name}": template(f"packaging/systemd/{name}", 0o755) for name in ("before-start", "after-stop", "before-removal")},
         "libexec/chronos/consent-setup": template("packaging/consent-setup", 0o755),
         "lib/chronos/chronos-supervisor": program(build / "lib/chronos/chronos-supervisor"),

@@ -254,6 +254,8 @@ fi
 %{_unitdir}/chronos-cleanup.service
 %{_unitdir}/chronos-commands.socket
 %{_unitdir}/chronos-commands@.service
+%{_unitdir}/chronos-crontabs.service
+%{_unitdir}/chronos-crontabs.timer
 %{_unitdir}/chronos-tmp.service
 %{_unitdir}/chronos.service
 /usr/lib/sysusers.d/chronos.conf

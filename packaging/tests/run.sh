@@ -142,6 +142,23 @@ on_server() {
     make_server "$system" "$1" && SYSTEM=$system PACKAGES=$packages CHRONOS_TEST_DEADLINE=60 /usr/bin/python3 -B "tests/integration/$2"
 }
 
+# mail_packages RELEASE: downloads two further mail programs for that server, each with the packages that it lacks.
+mail_packages() {
+    system=${ROOTS:-$work}/server-$1
+    make_server "$system" "$1" || return 1
+    MAIL_PACKAGES=$work/mail
+    export MAIL_PACKAGES
+    for package in postfix msmtp-mta; do
+        folder=$MAIL_PACKAGES/${package%-mta}
+        mkdir -p "$folder/partial" &&
+            apt-get install -q -y --download-only --no-install-recommends -o "Dir=$system" -o "Dir::State::status=$system/var/lib/dpkg/status" \
+                -o "Dir::Cache=$folder" -o "Dir::Cache::archives=$folder" -o Debug::NoLocking=1 $package >"$work/fetch.log" 2>&1 || {
+            tail -5 "$work/fetch.log" >&2
+            return 1
+        }
+    done
+}
+
 # The other packages leave again, because later checks install an older version.
 the_advice() {
     others="chronos-agent chronos-executor-container chronos-executor-kubernetes chronos-executor-mqtt chronos-executor-sql"
@@ -229,6 +246,7 @@ if [ "$mode" = everyday ]; then
 fi
 if [ "$mode" = leaving_cron ]; then
     check "from cron and back" on_server bookworm cron/leaving_cron.py
+    check "mail programs" mail_packages bookworm && check "the server after the import" on_server bookworm cron/imported_server.py
     check "the first five pages of the manual" on_server bookworm install/five_pages.py
     finish
 fi

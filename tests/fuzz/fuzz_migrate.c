@@ -4,7 +4,8 @@
 
 #include "check.h"
 #include "ctl/manifest/manifest.h"
-#include "ctl/migrate/machine/lines.h"
+#include "ctl/migrate/machine/comments.h"
+#include "ctl/migrate/machine/edits.h"
 #include "ctl/migrate/migrate.h"
 #include "ctl/migrate/systemd.h"
 #include "lib/base/error.h"
@@ -25,7 +26,7 @@ static void check_file(struct migration *migration)
     buffer_deinit(&out);
 }
 
-/* The markers of import-cron: writing the lines back changes no byte. */
+/* The markers of import-cron: writing the lines back changes no byte, and a crontab has no edit against itself. */
 static void check_markers(struct bytes text)
 {
     struct moved_lines lines;
@@ -34,6 +35,18 @@ static void check_markers(struct bytes text)
     moved_lines_write(&lines, &out);
     CHECK(out.size == text.size && (text.size == 0 || memcmp(out.data, text.data, text.size) == 0));
     buffer_deinit(&out);
+
+    (void)crontab_find_tool(text);
+    (void)crontab_overflows_cronie(text);
+    cJSON *baseline = cJSON_CreateObject();
+    CHECK(baseline_add_lines(baseline, &lines));
+    cJSON *edits = baseline_find_edits(baseline, &lines);
+    CHECK(edits != NULL);
+    const cJSON *edit;
+    cJSON_ArrayForEach(edit, edits) /* the text may have an active copy of a marked line */
+        CHECK(cJSON_GetObjectItem(edit, "kind")->valueint == EDIT_LINE_IS_BACK);
+    cJSON_Delete(edits);
+    cJSON_Delete(baseline);
     free(lines.all);
 }
 

@@ -44,7 +44,7 @@ def install(usr):
     (usr / "bin/chronos-setup").chmod(0o755)
     for name in ("systemd/before-start", "systemd/after-stop", "consent-setup"):
         shutil.copy(ROOT / "packaging" / name, usr / "libexec/chronos")
-    for source in (ROOT / "packaging/systemd").glob("*.service"):
+    for source in (*(ROOT / "packaging/systemd").glob("*.service"), *(ROOT / "packaging/systemd").glob("*.timer")):
         shutil.copy(source, usr / "lib/systemd/system")
     for source in (ROOT / "packaging/systemd").glob("chronos-*.in"):
         (usr / "lib/systemd/system" / source.stem).write_text(re.sub(r"@CMAKE_\w+@", lambda found: PLACES[found[0]], source.read_text()))

@@ -39,6 +39,26 @@ class Import(CtlCase):
         self.assertIn("same work", self.load("@daily /shop/backup\n", code=REFUSED)[1])
         self.assertEqual(self.lines(), {"backup": "@weekly /shop/backup\n"})
 
+    def test_a_job_of_version_0_8_stays_and_is_not_edited(self):
+        old = self.convert("@daily /shop/backup\n").replace("execute_one", "ignore").replace("catchup_window: 1m", "catchup_window: 1h")
+        self.ctl("job", "import", "-f", "-", stdin=old)
+        self.assertIn("unchanged", self.load("@daily /shop/backup\n")[0])
+        self.assertEqual([self.job("backup")[field] for field in ("version", "missed_run_policy", "catchup_window")], [1, "ignore", "1h"])
+
+    def test_one_command_gives_stored_lines_the_short_window(self):
+        self.load("@daily /a\n@daily /b\n", "--tag", "crontab=web-1")
+        for policy, window in (("ignore", "1h"), ("execute_one", "1m")):
+            self.ctl("job", "update", "--tag", "crontab=web-1", "--missed-run-policy", policy, "--catchup-window", window)
+            self.assertEqual({(self.job(name)["missed_run_policy"], self.job(name)["catchup_window"]) for name in "ab"}, {(policy, window)})
+
+    def test_a_lock_or_a_queue_gets_advice_about_the_window(self):
+        self.load("@daily /a\n@daily /b\n")
+        self.assertNotIn("catchup", self.ctl("job", "update", "a", "--description", "text")[1])
+        for name, flags in (("a", ("--lock", "db")), ("b", ("--concurrency", "queue"))):
+            advice = re.search("run: chronosctl (job update .* 1h)", self.ctl("job", "update", name, *flags)[1])[1]
+            self.assertNotIn("is missed", self.ctl(*advice.split())[1])
+            self.assertEqual(self.job(name)["catchup_window"], "1h")
+
     def test_an_edited_line_names_its_earlier_job(self):
         self.load("@daily /shop/backup\n")
         for line, code in (("@weekly /shop/backup\n", REFUSED), ("@weekly /shop/backup --all\n", 0)):
@@ -62,8 +82,8 @@ class Import(CtlCase):
             service = f"[Service]\nUser={pwd.getpwuid(os.geteuid()).pw_name}\nExecStart=/a\n"  # only root's node accepts other users
             return f"# /etc/systemd/system/a.timer\n[Timer]\nOnCalendar=daily\n{more}\n# /etc/systemd/system/a.service\n{service}"
 
-        self.assertEqual(fields("crontab", stdin="@daily /a\n"), ("never", "1h"))
-        self.assertEqual(fields("crontab", "--placement-tag", "role=db", stdin="@daily /a\n"), (None, "1h"))
+        self.assertEqual(fields("crontab", stdin="@daily /a\n"), ("never", "1m"))
+        self.assertEqual(fields("crontab", "--placement-tag", "role=db", stdin="@daily /a\n"), (None, "1m"))
         self.assertEqual(fields("systemd", stdin=timer("")), ("never", "1h"))
         self.assertEqual(fields("systemd", stdin=timer("Persistent=true")), ("never", None))
         self.assertEqual(fields("systemd", stdin=timer("RandomizedDelaySec=12h")), ("never", "13h"))

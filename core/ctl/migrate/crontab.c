@@ -119,8 +119,9 @@ static void propose_notifier(struct crontab *tab)
         return;
 
     struct mail_notifier notifier;
-    if (!mail_notifier_init(&notifier, variable(tab, "MAILTO"), variable(tab, "MAILFROM")))
-        (void)mail_notifier_init(&notifier, "ADDRESS", NULL);
+    const char *domain = tab->options->mail_domain != NULL ? tab->options->mail_domain : "localhost";
+    if (!mail_notifier_init(&notifier, variable(tab, "MAILTO"), variable(tab, "MAILFROM"), domain))
+        (void)mail_notifier_init(&notifier, "ADDRESS", NULL, domain);
 
     auto_buffer struct buffer command = {.limit = TEXT_MAX};
     mail_notifier_append_command(&notifier, &command);
@@ -243,14 +244,15 @@ static void add_environment(struct crontab *tab, cJSON *json)
             add_literal(tab, env, one->string, one->valuestring);
 }
 
-/* Cron lets runs overlap, has no timeout, and does not catch up on missed due times. A run that stops its machine must
- * not be retried on the next node. A line may act on its machine, so it stays there, unless the user selects nodes. */
+/* Cron lets runs overlap, and has no timeout. Crontabs express order by time, so a line may be late only by as much as
+ * a restart takes. A run that stops its machine must not be retried on the next node. A line may act on its machine, so
+ * it stays there, unless the user selects nodes. */
 static void add_manners(struct crontab *tab, cJSON *json)
 {
     add_text(tab, json, "timeout", "365d");
     add_text(tab, json, "concurrency", "allow");
-    add_text(tab, json, "missed_run_policy", "ignore");
-    add_text(tab, json, "catchup_window", MIGRATE_CATCHUP_WINDOW);
+    add_text(tab, json, "missed_run_policy", "execute_one");
+    add_text(tab, json, "catchup_window", "1m");
     add_text(tab, json, "on_node_loss", "fail");
     if (tab->options->placement == NULL) {
         add_text(tab, json, "failover_after", "never");

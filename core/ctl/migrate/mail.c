@@ -1,21 +1,26 @@
 #include "ctl/migrate/mail.h"
 
+#include <netdb.h>
 #include <stdio.h>
+#include <unistd.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/file.h"
 
 enum { NAME_KEPT = 40 }; /* of the first recipient, in the name of the notifier */
 
 static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@._+-";
 
-/* Copies a list of addresses without its blanks. An address without a domain is local, as in cron. False: the text is
+/* Copies a list of addresses without its blanks. An address without a domain gets `domain`. False: the text is
  * no such list. */
-static bool read_addresses(const char *text, char out[MAIL_ADDRESSES_SIZE])
+static bool read_addresses(const char *text, const char *domain, char out[MAIL_ADDRESSES_SIZE])
 {
     for (size_t used = 0;; text++) {
         text += strspn(text, " ");
         const size_t size = strspn(text, plain);
-        const char *domain = memchr(text, '@', size) == NULL ? "@localhost" : "";
-        used += (size_t)snprintf(out + used, MAIL_ADDRESSES_SIZE - used, "%s%.*s%s", used > 0 ? "," : "", (int)size,
-                                 text, domain);
+        const bool is_bare = memchr(text, '@', size) == NULL;
+        used += (size_t)snprintf(out + used, MAIL_ADDRESSES_SIZE - used, "%s%.*s%s%s", used > 0 ? "," : "", (int)size,
+                                 text, is_bare ? "@" : "", is_bare ? domain : "");
         if (size == 0 || used >= MAIL_ADDRESSES_SIZE)
             return false;
 
@@ -25,18 +30,23 @@ static bool read_addresses(const char *text, char out[MAIL_ADDRESSES_SIZE])
     }
 }
 
-bool mail_notifier_init(struct mail_notifier *ret, const char *mailto, const char *mailfrom)
+void mail_notifier_name(const char *recipients, char out[MAIL_NAME_SIZE])
 {
-    if (strlen(mailto) > JOB_TAG_VALUE_MAX || !read_addresses(mailto, ret->recipients))
+    recipients += strspn(recipients, " ");
+    const size_t size = strspn(recipients, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
+    (void)snprintf(out, MAIL_NAME_SIZE, "mail-%.*s", size < NAME_KEPT ? (int)size : NAME_KEPT, recipients);
+}
+
+bool mail_notifier_init(struct mail_notifier *ret, const char *mailto, const char *mailfrom, const char *domain)
+{
+    if (strlen(mailto) > JOB_TAG_VALUE_MAX || !read_addresses(mailto, domain, ret->recipients))
         return false;
 
-    const size_t user_size = strcspn(ret->recipients, "@+");
-    (void)snprintf(ret->name, sizeof ret->name, "mail-%.*s", user_size < NAME_KEPT ? (int)user_size : NAME_KEPT,
-                   ret->recipients);
+    mail_notifier_name(ret->recipients, ret->name);
     (void)snprintf(ret->tag, sizeof ret->tag, "mailto=%s", mailto);
 
-    if (mailfrom == NULL || !read_addresses(mailfrom, ret->sender))
-        memcpy(ret->sender, ret->recipients, sizeof ret->sender);
+    if (mailfrom == NULL || !read_addresses(mailfrom, domain, ret->sender))
+        (void)snprintf(ret->sender, sizeof ret->sender, "root@%s", domain);
     ret->sender[strcspn(ret->sender, ",")] = '\0';
     return true;
 }
@@ -61,4 +71,37 @@ void mail_notifier_append_command(const struct mail_notifier *notifier, struct b
     buffer_append_string(out, "chronosctl");
     for (const char **word = words; *word != NULL; word++)
         buffer_appendf(out, strchr(*word, ' ') != NULL ? " '%s'" : " %s", *word);
+}
+
+/* False: the first line of the text is no domain. */
+static bool take_domain(const char *text, char out[MAIL_DOMAIN_SIZE])
+{
+    const size_t size = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-");
+    const bool is_whole = text[size] == '\0' || text[size] == '\n';
+    if (size == 0 || size >= MAIL_DOMAIN_SIZE || !is_whole)
+        return false;
+
+    (void)snprintf(out, MAIL_DOMAIN_SIZE, "%.*s", (int)size, text);
+    return true;
+}
+
+void mail_domain_read(char out[MAIL_DOMAIN_SIZE])
+{
+    struct error ignored; /* only Debian has this file */
+    auto_buffer struct buffer mailname = {.limit = MAIL_ADDRESSES_SIZE};
+    const enum status status = file_read("/etc/mailname", &mailname, &ignored);
+    if (status == STATUS_OK && mailname.size > 0 && take_domain(mailname.data, out))
+        return;
+
+    char host[MAIL_DOMAIN_SIZE] = "";
+    (void)gethostname(host, sizeof host - 1); /* or it stays empty */
+    if (!take_domain(host, out))
+        (void)take_domain("localhost", out);
+
+    struct addrinfo *found = NULL;
+    if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_flags = AI_CANONNAME}, &found) != 0)
+        return;
+    if (found->ai_canonname != NULL && strncmp(found->ai_canonname, "localhost", strlen("localhost")) != 0)
+        (void)take_domain(found->ai_canonname, out);
+    freeaddrinfo(found);
 }

@@ -13,6 +13,7 @@
 #include "ctl/commands/commands.h"
 #include "lib/crontab/system.h"
 #include "ctl/migrate/kube_internal.h"
+#include "ctl/migrate/mail.h"
 #include "ctl/migrate/systemd.h"
 #include "ctl/migrate/text.h"
 #include "lib/crontab/systemd/timers.h"
@@ -118,6 +119,11 @@ static int convert_crontab(struct invocation *invocation, struct migration *migr
         return code;
     options.placement = placement;
     options.lacks_locale = cron_path_is_crontab(path) && !migrate_machine_has_locale();
+    char mail_domain[MAIL_DOMAIN_SIZE];
+    if (cron_path_is_crontab(path)) { /* another file may be of another machine */
+        mail_domain_read(mail_domain);
+        options.mail_domain = mail_domain;
+    }
     migration->nothing = "the file has no line with a schedule";
     options.timezone = crontab_zone(invocation, migration, zone);
     migrate_crontab(migration, text, &options);

@@ -19,6 +19,7 @@ struct crontab_options {
     const cJSON *placement;     /* for each job; NULL: not set */
     bool lacks_locale;          /* cron is known to have given its lines no LANG */
     const char *default_path;   /* the PATH that cron gives its lines; NULL: that of Debian's cron */
+    const char *mail_domain;    /* completes bare names in MAILTO; NULL: localhost */
     bool sets_up_mail;          /* the caller creates the notifiers for MAILTO, so no warning proposes them */
 };
 

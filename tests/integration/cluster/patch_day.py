@@ -195,6 +195,7 @@ class PatchDay(InstalledCase):
         wait_until(home.downs[-1] + 65)
         self.boot(home)
         home.ended(watchdog)
+        self.assertEqual([message for message in self.lines(MESSAGES) if f"{watchdog} missed" in message], [])
 
         due = self.make_due(home, [*jobs, reboot, *moving])
         self.shut_down(home, due)
@@ -203,17 +204,23 @@ class PatchDay(InstalledCase):
             run = self.run_at(others[0], name, due)
             self.assertEqual(run["status"], "success", run)
             self.assertNotEqual(run["node_id"], self.node_of[home], run)
-        self.assertEqual({name for name in lines if others[0].runs(name)[0]["status"] == "pending"}, lines)
+        self.assertEqual({self.run_at(others[0], name, due)["reason"] for name in (*jobs, reboot)}, {"catchup_window"})
 
-        messages = self.lines(MESSAGES)
-        told, = (message for message in messages if " is held: " in message)
-        self.assertEqual(set(re.findall(r"(\S+) is held: it stays on", told)), lines)
-        self.assertEqual([message for message in messages if re.search("cannot start|keeps failing", message)], [])
+        messages = " ".join(self.lines(MESSAGES))
+        self.assertEqual(set(re.findall(r"(\S+) missed (?:a run|\d+ runs)", messages)) & lines, lines)
+        self.assertNotRegex(messages, "cannot start|keeps failing")
 
-        others[0].shell(f"chronosctl run cancel {self.run_at(others[0], reboot, due)['id']}")  # it would interrupt the other jobs
         self.boot(home)
+        wait_for(lambda: home.runs(watchdog)[0]["status"] == "success", "the watchdog", 120)
+        self.assertEqual([name for name, job in jobs.items() if job.is_done(home, "")], [])
+
+        commands = {problem["job_name"]: problem["command"] for problem in home.ask("problem list")["problems"]}
         for name, job in jobs.items():
-            self.check_work(name, job, due, [home])
+            self.assertRegex(commands[name], "^chronosctl retry ")
+            home.shell(commands[name])
+            run = home.ended(name)
+            output = home.shell(f"chronosctl run output {run['id']} 2>/dev/null")
+            wait_for(lambda job=job, output=output: job.is_done(home, output), f"the effect of {name}, which printed: {output}")
             self.assertEqual([other.name for other in others if job.is_done(other, "")], [], name)
         self.assertEqual(set(self.lines(HOSTNAMES)), {home.name})
         self.assertEqual([other.downs for other in others], [[], []])

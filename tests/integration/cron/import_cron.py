@@ -13,7 +13,7 @@ IMPORT, UNDO = "chronos-setup import-cron --yes", "chronos-setup import-cron --u
 SUDO = 'sudo() { "$@"; }\n'
 FILES = "/etc/cron.d/shop /var/spool/cron/crontabs/ann"
 LINES = {"uname": 1, "id": 1, "date": 2}  # how often cron runs each
-MACHINE = """rm -f /etc/cron.d/* /var/spool/cron/crontabs/*; useradd -m ann
+MACHINE = """rm -f /usr/sbin/sendmail /etc/cron.d/* /var/spool/cron/crontabs/*; useradd -m ann
 printf '0 0 1 1 * root uname\\n' >/etc/cron.d/shop
 printf 'MAILTO=ann\\n0 0 1 1 * id\\n0 0 1 1 * date\\n0 0 1 1 * date\\n' | crontab -u ann -"""
 
@@ -66,7 +66,7 @@ class ImportCron(InstalledCase):
 
     def test_a_refusal_changes_nothing(self):
         said = self.shell("echo n | script -qec 'chronos-setup import-cron' /dev/null", 1)
-        self.assertRegex(" ".join(said.split()), "The test failed,.* so no mail.*last 10 lines.*Users to allow: root, ann Each administrator.*Nothing has changed")
+        self.assertRegex(" ".join(said.split()), "The test failed,.* so no mail.*only the end of a long output.*Users to allow: root, ann Each administrator.*Nothing has changed")
         self.assertIn("add --yes", self.shell("chronos-setup import-cron", 2))
         self.assertIn("unknown argument --udno", self.shell("chronos-setup import-cron --udno", 2))
         self.assertIn("as root", self.shell(f"runuser -u ann -- {IMPORT}", 1))

@@ -71,6 +71,8 @@ class LeavingCron(InstalledCase):
 
         said = self.answer("Import the crontabs", IMPORT)
         self.assertIn("The test mail was sent.", said)
+        GUIDE["Mail"].says("same recipients and the same sender")
+        GUIDE["If a crontab changes"].says("Twice a minute")  # imported_server.py tests these two sections
         GUIDE["Repeat the import"].says("Repeat the command")
         self.assertIn("There is nothing to import.", self.answer("Import the crontabs", IMPORT))
         self.assertEqual(len(server.ask("job list")["jobs"]), len(JOBS) + len(OWNERS))
@@ -110,18 +112,23 @@ class LeavingCron(InstalledCase):
     def test_mail_and_homes_in_a_cluster(self):
         alder, birch, cedar = (self.add_node(name, number) for number, name in enumerate(("alder", "birch", "cedar"), 1))
         self.join(alder, [birch, cedar])
-        alder.shell("systemctl start exim4")
         cedar.shell("systemctl start exim4; useradd -m ann; printf 'MAILTO=ann\\n0 0 1 1 * hostname\\n' | crontab -u ann -")
-        alder.shell("useradd -m ann")
-        said = cedar.shell("chronos-setup import-cron --yes")
-        self.assertRegex(said, "Only some nodes sent the test mail.*\n    chronos-2: localhost:25")
+        alder.shell("systemctl start exim4; useradd -m ann; chronos-setup allow-user ann")
+        self.assertIn("another node sends the mail", cedar.shell("chronos-setup import-cron --yes"))
+        cedar.wait_until("grep 'sample failed' /var/mail/ann")
 
+        # Another node sends the mail only while the machine is away.
+        cedar.shell("systemctl stop chronos")
+        alder.wait_until("chronosctl notifier test mail-ann --wait && grep 'sample failed' /var/mail/ann")
+        cedar.shell("systemctl start chronos")
+        cedar.await_ready()
         cedar.shell("chronosctl job trigger hostname --wait")
         cedar.wait_until("grep 'hostname succeeded' /var/mail/ann")
-        cedar.shell(line_of(said, "--email ADDRESS").replace("ADDRESS", "ann@example.com"))
-        self.assertEqual(cedar.ask("notifier get mail-ann")["config"]["to"], ["ann@example.com"])
 
+        cedar.shell("crontab -u ann -l | sed s/=ann/=bob/ | crontab -u ann -")
+        alder.wait_until("chronosctl problem list | grep 'crontab of ann'")
         alder.shell("chronosctl node delete chronos-3")
+        alder.wait_until("chronosctl problem list >problems && ! grep 'crontab of ann' problems")
         cedar.wait_until("chronosctl status | grep 'was removed'")
         self.join(alder, [cedar])
         said = cedar.shell("chronos-setup import-cron")

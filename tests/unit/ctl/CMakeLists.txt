@@ -8,7 +8,7 @@ chronos_unit_test(ctl_calendar_entries tier=main SOURCES calendar/test_entries.c
 chronos_unit_test(ctl_mail_url tier=main SOURCES arguments/test_mail_url.c USES chronos_ctl)
 chronos_unit_test(ctl_docs tier=main SOURCES test_docs.c ../document.c USES chronos_ctl)
 target_compile_definitions(test_ctl_docs PRIVATE DOCUMENTATION="${PROJECT_SOURCE_DIR}/docs")
-foreach(test crontab dkron kubernetes moved_lines property text year)
+foreach(test crontab dkron edits kubernetes moved_lines property text year)
   chronos_unit_test(ctl_migrate_${test} tier=main SOURCES migrate/test_${test}.c migrate/migrate.c USES chronos_ctl)
 endforeach()
 target_compile_definitions(test_ctl_migrate_year PRIVATE CRON_YEAR="${CMAKE_CURRENT_SOURCE_DIR}/migrate/cron_year")

@@ -24,6 +24,7 @@ int machine_find_node(struct machine *machine)
 
     /* If several machines have this host name, the node that responds is the local one. */
     (void)gethostname(machine->host_name, sizeof machine->host_name - 1); /* or it stays empty, and matches no node */
+    cJSON_Delete(machine->other_host_names);
     machine->other_host_names = cJSON_CreateArray();
     const cJSON *node, *nodes = json_get(list, "nodes");
     cJSON_ArrayForEach(node, nodes) {

@@ -2,20 +2,32 @@
 #include "ctl/commands/commands.h"
 #include "ctl/migrate/machine/machine.h"
 
-static int run_import_cron(struct invocation *invocation)
+static int import_or_undo(struct machine *machine, bool is_undo)
 {
-    struct machine machine = {.invocation = invocation, .setup = invocation->arguments.operands[0]};
-    const bool is_undo = arguments_switch(&invocation->arguments, "undo", false);
-    int code = machine_find_node(&machine);
+    int code = machine_find_node(machine);
     if (code == EXIT_CODE_OK)
-        code = machine_read_jobs(&machine);
+        code = machine_read_jobs(machine);
     if (code != EXIT_CODE_OK && is_undo)
         complain(NULL, "nothing has changed, because the undo must delete the jobs. If the node will never run again, "
                        "remove the word \"#moved:...\" from each line of the crontabs");
     if (code == EXIT_CODE_OK)
-        code = crontabs_read(&machine);
-    if (code == EXIT_CODE_OK)
-        code = is_undo ? machine_undo(&machine) : machine_import(&machine);
+        code = crontabs_read(machine);
+    if (code != EXIT_CODE_OK)
+        return code;
+    return is_undo ? machine_undo(machine) : machine_import(machine);
+}
+
+static int run_import_cron(struct invocation *invocation)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    struct machine machine = {.invocation = invocation, .setup = arguments->operands[0]};
+    int code = EXIT_CODE_OK;
+    if (arguments_switch(arguments, "check", false))
+        code = watch_check(&machine);
+    else if (arguments_switch(arguments, "end-check", false))
+        code = watch_end(&machine);
+    else
+        code = import_or_undo(&machine, arguments_switch(arguments, "undo", false));
 
     crontabs_free(&machine);
     map_deinit(&machine.jobs_by_key);
@@ -26,6 +38,8 @@ static int run_import_cron(struct invocation *invocation)
 
 static const struct flag import_cron_flags[] = {
     {"undo", 0, FLAG_SWITCH, NULL, "give the lines back to cron, and delete their jobs"},
+    {"check", 0, FLAG_SWITCH, NULL, "only report the edits of imported crontabs; for chronos-crontabs.service"},
+    {"end-check", 0, FLAG_SWITCH, NULL, "only end that check and its problems; for the removal of the node"},
     {"yes", 'y', FLAG_SWITCH, NULL, "do not ask"},
     END_OF_FLAGS,
 };

@@ -15,6 +15,7 @@ struct conversion {
     const cJSON *allowed;
     cJSON *staying;
     struct map taken; /* the names of the stored jobs, and of the new ones so far */
+    cJSON *refusals;  /* for each user that PAM was asked about, whether it keeps the user from cron */
     cJSON *old_names; /* of renamed jobs; the index of their migration still points to them */
 };
 
@@ -79,6 +80,22 @@ static const char *find_difference(const struct machine *machine, const struct m
     if (has_backslashes && machine->cron.flavour == CRON_FLAVOUR_CRONIE)
         return "cronie keeps two backslashes in a row, but a job would get only one";
     return NULL;
+}
+
+/* Cronie opens no session for root's lines in /etc. */
+static bool is_refused_by_pam(const struct conversion *conversion, const struct machine_crontab *crontab,
+                              const char *user)
+{
+    const struct cron_system *cron = &conversion->machine->cron;
+    const bool is_system_line_of_root = cron_path_owner(crontab->path) == NULL && strcmp(user, "root") == 0;
+    if (cron->flavour == CRON_FLAVOUR_CRONIE && is_system_line_of_root)
+        return false;
+    if (json_get(conversion->refusals, user) != NULL)
+        return json_has_true(conversion->refusals, user);
+
+    const bool is_refused = pam_keeps_from_cron(cron, user);
+    (void)cJSON_AddBoolToObject(conversion->refusals, user, is_refused); /* otherwise it asks again */
+    return is_refused;
 }
 
 /* Returns why cron keeps a line that has no job yet, or NULL. */
@@ -155,6 +172,8 @@ static bool decide_line(struct conversion *conversion, struct machine_crontab *c
 
     auto_buffer struct buffer scratch = {.limit = CELL_TEXT_MAX};
     const char *reason = find_reason_to_stay(conversion, line, plan, &scratch);
+    if (reason == NULL && is_refused_by_pam(conversion, crontab, plan->user))
+        reason = "cron's PAM file refuses the user, so the line does not run, but a job would";
     if (reason != NULL) {
         if (plan->new_job != NULL)
             group_add(conversion->staying, reason, "%s (%s)", json_get_text(plan->new_job, "name"), crontab->label);
@@ -179,6 +198,30 @@ static bool has_active_entry(const struct machine_crontab *crontab)
     return false;
 }
 
+/* Leaves all lines as they are if cronie would refuse the crontab afterwards. */
+static void keep_readable(const struct conversion *conversion, struct machine_crontab *crontab)
+{
+    struct moved_line *lines = crontab->lines.all;
+    bool has_change = false;
+    for (size_t i = 0; i < crontab->lines.count; i++) {
+        lines[i].wants_marker |= crontab->plans[i].new_job != NULL;
+        has_change |= lines[i].wants_marker && !lines[i].is_marked;
+    }
+
+    const bool is_refused = has_change && crontab_has_too_many_markers(conversion->machine, crontab);
+    for (size_t i = 0; i < crontab->lines.count; i++) {
+        if (is_refused || crontab->plans[i].new_job != NULL)
+            lines[i].wants_marker = lines[i].is_marked; /* a line gets its marker only once it has its job */
+        if (is_refused)
+            crontab->plans[i].new_job = NULL;
+    }
+    if (is_refused)
+        group_add(conversion->staying,
+                  "cronie would refuse it, because it would have more than 32 KiB of comments in a row; put a variable "
+                  "such as PART=2 after every 100 lines, and repeat the import",
+                  "%s", crontab->label);
+}
+
 static int convert_crontab(struct conversion *conversion, struct machine_crontab *crontab)
 {
     if (!has_active_entry(crontab))
@@ -200,6 +243,7 @@ static int convert_crontab(struct conversion *conversion, struct machine_crontab
     for (size_t i = 0; i < crontab->lines.count; i++)
         if (!decide_line(conversion, crontab, i))
             return complain_no_memory();
+    keep_readable(conversion, crontab);
     return EXIT_CODE_OK;
 }
 
@@ -209,7 +253,9 @@ int convert_crontabs(struct machine *machine, const cJSON *allowed, cJSON *stayi
     if (old_names == NULL)
         return complain_no_memory();
 
-    struct conversion conversion = {.machine = machine, .allowed = allowed, .staying = staying, .old_names = old_names};
+    auto_json cJSON *refusals = cJSON_CreateObject();
+    struct conversion conversion = {
+        .machine = machine, .allowed = allowed, .staying = staying, .refusals = refusals, .old_names = old_names};
     map_init(&conversion.taken);
 
     int code = EXIT_CODE_OK;

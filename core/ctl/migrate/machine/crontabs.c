@@ -2,6 +2,7 @@
 #include <glob.h>
 #include <stdio.h>
 
+#include "ctl/migrate/machine/comments.h"
 #include "ctl/migrate/machine/machine.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
@@ -93,15 +94,14 @@ static enum cron_obstacle judge_file(const struct cron_system *cron, const struc
     return crontab->file.is_linked ? CRON_OBSTACLE_LINK : CRON_OBSTACLE_NONE;
 }
 
-/* Follows a link only in /etc, as cron does. NOT_FOUND: the path has no regular file. */
-static enum status read_file(struct machine_crontab *crontab, struct error *err)
+enum status crontab_read_file(const char *path, struct cron_file *ret, struct error *err)
 {
     char target[FILE_PATH_SIZE];
-    const bool follows_link = cron_path_owner(crontab->path) == NULL && realpath(crontab->path, target) != NULL;
-    const enum status status = cron_file_read("", follows_link ? target : crontab->path, &crontab->file, err);
-    crontab->file.is_linked = follows_link && strcmp(target, crontab->path) != 0;
+    const bool follows_link = cron_path_owner(path) == NULL && realpath(path, target) != NULL;
+    const enum status status = cron_file_read("", follows_link ? target : path, ret, err);
+    ret->is_linked = follows_link && strcmp(target, path) != 0;
 
-    const bool is_irregular = crontab->file.note == CRON_NOTE_LINK || crontab->file.note == CRON_NOTE_SPECIAL;
+    const bool is_irregular = ret->note == CRON_NOTE_LINK || ret->note == CRON_NOTE_SPECIAL;
     return status == STATUS_IO && is_irregular ? STATUS_NOT_FOUND : status;
 }
 
@@ -117,7 +117,7 @@ static enum status read_crontab(struct machine *machine, const char *path, const
     buffer_init(&crontab->plain, CRON_FILE_SIZE_MAX);
 
     crontab_remove_draft("", path); /* of a call that was killed */
-    const enum status status = read_file(crontab, err);
+    const enum status status = crontab_read_file(path, &crontab->file, err);
     if (status == STATUS_NOT_FOUND)
         return STATUS_OK; /* It counts as a crontab without lines. */
     TRY(status);
@@ -130,6 +130,18 @@ static int64_t read_wall_ms(void *arg)
 {
     (void)arg;
     return clock_wall_ms();
+}
+
+bool crontab_has_too_many_markers(const struct machine *machine, const struct machine_crontab *crontab)
+{
+    if (machine->cron.flavour != CRON_FLAVOUR_CRONIE || cron_path_owner(crontab->path) == NULL)
+        return false;
+
+    struct moved_lines lines = crontab->lines;
+    auto_buffer struct buffer text = {.limit = 2 * CRON_FILE_SIZE_MAX};
+    lines.wants_notice = true;
+    moved_lines_write(&lines, &text);
+    return text.failed != STATUS_OK || crontab_overflows_cronie(buffer_bytes(&text));
 }
 
 int crontab_write(const struct machine_crontab *crontab)

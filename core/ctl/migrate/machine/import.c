@@ -1,6 +1,7 @@
 /* The import: checks the converted lines, shows what it will do, asks once, allows the users, and switches. */
 #include <stdio.h>
 
+#include "ctl/migrate/machine/comments.h"
 #include "ctl/migrate/machine/machine.h"
 #include "ctl/terminal/card.h"
 #include "lib/base/cleanup.h"
@@ -8,10 +9,11 @@
 
 struct import {
     struct machine *machine;
-    cJSON *allowed;  /* the users that root has allowed before */
-    cJSON *staying;  /* reasons, with the files and lines that cron keeps for them */
-    cJSON *users;    /* of the lines that move */
-    cJSON *new_jobs; /* references */
+    cJSON *allowed;   /* the users that root has allowed before */
+    cJSON *staying;   /* reasons, with the files and lines that cron keeps for them */
+    cJSON *users;     /* of the lines that move */
+    cJSON *new_jobs;  /* references */
+    cJSON *notifiers; /* that wait until their users are allowed */
     size_t line_count;
 };
 
@@ -182,27 +184,37 @@ static bool stays_elsewhere(const struct machine *machine, const cJSON *job)
     return home != NULL && strcmp(home, machine->node) != 0;
 }
 
-/* Such a tool takes the marked line for a missing one and writes it again, which no node can notice. */
+/* Such a tool takes the marked line for a missing one, and writes it again. */
 static void warn_of_tool(const struct machine_crontab *crontab, cJSON *remarks)
 {
-    static const struct {
-        const char *name, *comment;
-    } tools[] = {{"Ansible", "#Ansible: "},
-                 {"Puppet", "# Puppet Name: "},
-                 {"Chef", "# Chef Name: "},
-                 {"Salt", "# Lines below here are managed by Salt"}};
+    const char *tool = crontab_find_tool(buffer_bytes(&crontab->plain));
+    if (tool == NULL)
+        return;
 
-    for (size_t i = 0; i < sizeof tools / sizeof *tools; i++) {
-        if (strstr(crontab->plain.data, tools[i].comment) == NULL)
-            continue;
+    char remark[ERROR_MESSAGE_SIZE];
+    const bool is_known = tool[0] != '\0';
+    (void)snprintf(remark, sizeof remark,
+                   "%s will write its lines again, and each of them then runs twice. Take them out of %s, or see "
+                   "\"Replace cron\" in the manual",
+                   is_known ? tool : "a comment says that the file is generated or managed. Such a tool",
+                   is_known ? tool : "that tool");
+    group_add(remarks, remark, "%s", crontab->label);
+}
 
-        char remark[ERROR_MESSAGE_SIZE];
-        (void)snprintf(remark, sizeof remark,
-                       "%s will write its lines again, and each of them then runs twice. Take them out of %s, or see "
-                       "\"Replace cron\" in the manual",
-                       tools[i].name, tools[i].name);
-        group_add(remarks, remark, "%s", crontab->label);
-    }
+/* Accounts of the system have lower numbers, apart from nobody. */
+static void warn_of_person(const struct machine *machine, const struct machine_crontab *crontab, cJSON *remarks)
+{
+    enum { FIRST_UID_OF_PEOPLE = 1000, UID_OF_NOBODY = 65534 };
+    const char *owner = cron_path_owner(crontab->path);
+    uid_t uid = 0;
+    if (owner == NULL || !cron_system_has_user(&machine->cron, owner, &uid))
+        return;
+
+    if (uid >= FIRST_UID_OF_PEOPLE && uid != UID_OF_NOBODY)
+        group_add(remarks,
+                  "the owner can no longer edit these commands; only an administrator of Chronos can. If people "
+                  "should keep their crontabs, see \"Replace cron\" in the manual",
+                  "%s", crontab->label);
 }
 
 static void sort_lines(const struct machine *machine, const struct machine_crontab *crontab, struct sections *sections)
@@ -233,8 +245,10 @@ static void sort_lines(const struct machine *machine, const struct machine_cront
         }
     }
 
-    if (json_get(sections->new_jobs, crontab->label) != NULL)
-        warn_of_tool(crontab, sections->remarks);
+    if (json_get(sections->new_jobs, crontab->label) == NULL)
+        return;
+    warn_of_tool(crontab, sections->remarks);
+    warn_of_person(machine, crontab, sections->remarks);
 }
 
 static void show_lines(const struct import *import)
@@ -248,6 +262,8 @@ static void show_lines(const struct import *import)
     for (size_t i = 0; i < machine->crontab_count; i++)
         if (machine->crontabs[i].obstacle != CRON_OBSTACLE_FILE_NAME)
             sort_lines(machine, &machine->crontabs[i], &sections);
+    if (cJSON_GetArraySize(sections.new_jobs) > 0)
+        pam_warn_of_differences(&machine->cron, sections.remarks);
 
     if (sections.moved_before > 0)
         say_line(invocation, "Chronos already runs %zu line%s of this machine.", sections.moved_before,
@@ -303,7 +319,8 @@ static int ask(const struct import *import)
 static int test_mail_and_ask(const struct import *import)
 {
     auto_json cJSON *created = cJSON_CreateArray();
-    int code = notifiers_prepare(import->machine, import->new_jobs, machine_can_ask(import->machine), created);
+    int code = notifiers_prepare(import->machine, import->new_jobs, machine_can_ask(import->machine), created,
+                                 import->notifiers);
     if (code == EXIT_CODE_OK)
         code = ask(import);
     if (code == EXIT_CODE_OK || cJSON_GetArraySize(created) == 0)
@@ -331,7 +348,7 @@ static int prepare(struct import *import)
     return code == EXIT_CODE_OK ? gather(import) : code;
 }
 
-static int carry_out(const struct import *import)
+static int carry_out(struct import *import)
 {
     struct machine *machine = import->machine;
     auto_json cJSON *failing = cJSON_CreateObject();
@@ -339,39 +356,55 @@ static int carry_out(const struct import *import)
     if (code == EXIT_CODE_OK)
         code = check_jobs(import, false, failing);
 
+    const size_t planned_count = import->line_count;
+    if (code == EXIT_CODE_OK)
+        code = gather(import);
+    if (code == EXIT_CODE_OK)
+        code = notifiers_create_planned(machine, import->notifiers, import->new_jobs);
+    if (code == EXIT_CODE_OK)
+        code = watch_begin(machine, true); /* before the switch, so that the check also finds an interrupted one */
+
     size_t moved = 0;
     for (size_t i = 0; i < machine->crontab_count && code == EXIT_CODE_OK; i++)
         code = import_switch(machine, &machine->crontabs[i], &moved);
 
     say_reasons(machine->invocation,
                 "These lines stay with cron, until you correct them and repeat the import:", failing);
-    if (moved == import->line_count)
+    if (moved == planned_count)
         say_line(machine->invocation, "Moved %zu line%s to Chronos.", moved, plural(moved));
     else
-        say_line(machine->invocation, "Moved %zu of %zu line%s to Chronos.", moved, import->line_count,
-                 plural(import->line_count));
+        say_line(machine->invocation, "Moved %zu of %zu line%s to Chronos.", moved, planned_count,
+                 plural(planned_count));
     if (moved > 0) {
         say_line(machine->invocation, "  See the jobs: sudo chronosctl job list --tag " MACHINE_TAG "=%s",
                  machine->host_name);
         say_line(machine->invocation, "  Go back:      sudo chronos-setup import-cron --undo");
     }
-    return moved == import->line_count ? code : EXIT_CODE_REFUSED;
+    return moved == planned_count ? code : EXIT_CODE_REFUSED;
 }
 
 static int run_steps(struct import *import)
 {
-    int code = prepare(import);
+    struct machine *machine = import->machine;
+    int code = watch_begin(machine, false); /* for lines that version 0.8.0 has moved */
+    if (code == EXIT_CODE_OK)
+        code = prepare(import);
     if (code != EXIT_CODE_OK)
         return code;
 
     show_lines(import);
+    (void)watch_show_edits(machine); /* a crontab that cannot be read has stopped the import already */
     if (import->line_count == 0) {
-        say_line(import->machine->invocation, "There is nothing to import.");
-        return EXIT_CODE_OK;
+        say_line(machine->invocation, "There is nothing to import.");
+    } else {
+        code = test_mail_and_ask(import);
+        if (code != EXIT_CODE_OK)
+            return code;
+        code = carry_out(import);
     }
 
-    code = test_mail_and_ask(import);
-    return code == EXIT_CODE_OK ? carry_out(import) : code;
+    say_jobs_that_alert_nobody(machine);
+    return code;
 }
 
 int machine_import(struct machine *machine)
@@ -385,8 +418,12 @@ int machine_import(struct machine *machine)
 
     auto_json cJSON *allowed = cJSON_CreateArray();
     auto_json cJSON *staying = cJSON_CreateObject();
-    struct import import = {.machine = machine, .allowed = allowed, .staying = staying};
+    auto_json cJSON *notifiers = cJSON_CreateArray();
+    struct import import = {.machine = machine, .allowed = allowed, .staying = staying, .notifiers = notifiers};
+    mail_domain_read(machine->mail_domain);
     const int code = run_steps(&import);
+    if (code != EXIT_CODE_UNREACHABLE)
+        (void)watch_check(machine); /* the timer tries again */
     cJSON_Delete(import.users);
     cJSON_Delete(import.new_jobs);
     return code;

@@ -28,6 +28,7 @@ struct moved_line {
 struct moved_lines {
     struct moved_line *all;
     size_t count;
+    bool wants_notice; /* for moved_lines_write: two comments that explain the markers; at first, the text has them */
 };
 
 /* The lines point into `text`. False: out of memory. Free ret->all in any case. */
@@ -39,5 +40,9 @@ void moved_lines_assign_keys(struct moved_lines *lines, uint64_t seed);
 void moved_lines_write_plain(const struct moved_lines *lines, struct buffer *out);
 /* Appends the text with the wanted markers. It drops a line that would lose its marker while cron has a copy of it. */
 void moved_lines_write(const struct moved_lines *lines, struct buffer *out);
+/* Whether this line, with or without its newline, is one of the two comments. */
+bool moved_line_is_notice(struct bytes line);
+/* Returns the size of the header that `crontab` has written at the top of this text, or 0. */
+size_t crontab_header_size(struct bytes text);
 
 #endif

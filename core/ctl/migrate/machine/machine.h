@@ -1,8 +1,9 @@
 /* `chronos-setup import-cron` moves the lines of this machine's crontabs into jobs, and back.
  *
- * It keeps no state of its own. Cron runs a line without a marker (lines.h), and Chronos runs a line whose key is the
- * tag of a job. In both directions, the new scheduler gets a line before the old one loses it. So a kill can only leave
- * a line with both schedulers, and the next call sees that. Functions that return int return an exit code. */
+ * It keeps state only for the check of later edits (watch.c). Cron runs a line without a marker (lines.h), and Chronos
+ * runs a line whose key is the tag of a job. In both directions, the new scheduler gets a line before the old one loses
+ * it. So a kill can only leave a line with both schedulers, and the next call sees that. Functions that return int
+ * return an exit code. */
 #ifndef CHRONOS_CTL_MIGRATE_MACHINE_MACHINE_H
 #define CHRONOS_CTL_MIGRATE_MACHINE_MACHINE_H
 
@@ -10,7 +11,8 @@
 #include <signal.h>
 
 #include "ctl/migrate/jobs.h"
-#include "ctl/migrate/machine/lines.h"
+#include "ctl/migrate/machine/edits.h"
+#include "ctl/migrate/mail.h"
 #include "lib/crontab/system.h"
 
 #define MACHINE_TAG "crontab"   /* has the host name */
@@ -41,6 +43,7 @@ struct machine {
     const char *setup; /* the path of chronos-setup */
     char host_name[HOST_NAME_MAX + 1];
     char node[NODE_NAME_MAX + 1];
+    char mail_domain[MAIL_DOMAIN_SIZE]; /* only for the import */
     bool has_other_nodes;
     cJSON *other_host_names; /* of the other nodes, unless they equal `host_name` */
 
@@ -58,6 +61,11 @@ struct machine {
 /* Reads /etc/crontab, /etc/cron.d and the spool. Needs `node`. Call crontabs_free in any case. */
 int crontabs_read(struct machine *machine);
 void crontabs_free(struct machine *machine);
+/* Follows a link only in /etc, as cron does. NOT_FOUND: the path has no regular file. Call cron_file_deinit in any
+ * case. */
+must_use enum status crontab_read_file(const char *path, struct cron_file *ret, struct error *err);
+/* Whether cron would refuse the file with the wanted markers. */
+bool crontab_has_too_many_markers(const struct machine *machine, const struct machine_crontab *crontab);
 /* Replaces the file by its text with the wanted markers, unless it has changed since it was read. */
 int crontab_write(const struct machine_crontab *crontab);
 
@@ -126,9 +134,40 @@ int machine_confirm(const struct machine *machine, const char *question);
 
 /* --- notifiers.c --- */
 
-/* Says what mail the new `jobs` will get. With `creates`, it creates and tests the missing notifiers, and adds their
- * names to `created`. */
-int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool creates, cJSON *created);
+/* Says what mail the new `jobs` will get, and gives them the tags for that. It adds the notifiers that need an allowed
+ * user to `planned`. With `creates`, it creates and tests the other ones, and adds their names to `created`. */
+int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool creates, cJSON *created, cJSON *planned);
+/* Creates and tests those of `planned` that one of the `jobs` needs. */
+int notifiers_create_planned(const struct machine *machine, const cJSON *planned, const cJSON *jobs);
+/* Counts the imported jobs of this machine whose failure would reach nobody, and says how to change that. */
+void say_jobs_that_alert_nobody(const struct machine *machine);
+
+/* --- pam.c --- */
+
+/* Whether cron's PAM file refuses the account, so that cron does not run its lines. */
+bool pam_keeps_from_cron(const struct cron_system *cron, const char *user);
+/* Adds the rules that apply only under cron, or only to jobs, to the reasons `remarks`. */
+void pam_warn_of_differences(const struct cron_system *cron, cJSON *remarks);
+
+/* --- edit_words.c; each of the `edits` (edits.h) has the name of its job in the field "job" --- */
+
+enum { EDIT_COMMAND_SIZE = 256 };
+
+/* Appends what the edits of this kind do, without a capital and a full stop; nothing if there are none. */
+void edits_describe(const struct machine *machine, const cJSON *edits, enum edit_kind kind, struct buffer *out);
+void edits_advise(const cJSON *edits, enum edit_kind kind, char out[EDIT_COMMAND_SIZE]); /* writes a command */
+
+/* --- watch.c --- */
+
+/* Records the lines that have a job, also those that are about to get one, and starts the timer. Lines that it has
+ * recorded before stay as they were. Sets `wants_notice` for the crontabs. */
+int watch_begin(struct machine *machine, bool with_new_jobs);
+/* Names the edits that have no effect. */
+int watch_show_edits(const struct machine *machine);
+/* Opens, changes and ends the problems of the crontabs. `machine` needs only its invocation, as for watch_end. */
+int watch_check(struct machine *machine);
+/* Ends the problems and the timer, and deletes the state. */
+int watch_end(struct machine *machine);
 
 /* --- convert.c --- */
 

@@ -1,20 +1,42 @@
-/* The notifiers for the MAILTO of the new jobs. An existing notifier is never changed. */
+/* The notifiers that send the mail of the new jobs. An existing notifier is never changed.
+ *
+ * If cron can send mail, each user and MAILTO gets a notifier that runs cron's mail program as that user. It can be
+ * created only after root has allowed the user. Otherwise each MAILTO gets a notifier for the mail server on port 25.
+ */
 #include <stdio.h>
+#include <unistd.h>
 
 #include "ctl/client/rest.h"
 #include "ctl/migrate/machine/machine.h"
+#include "ctl/migrate/machine/sendmail.h"
 #include "ctl/migrate/mail.h"
 #include "ctl/terminal/card.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "lib/crontab/daemon.h"
+
+#define MAIL_TAG "crontab-mail" /* joins jobs to such a notifier: USER@NODE/MAILTO, or USER@NODE/MAILTO/MAILFROM */
+
+enum { NOTIFIERS_KEPT_FREE = 10 }; /* for the administrator */
 
 struct mailing {
+    const struct machine *machine;
     struct invocation *invocation;
     const cJSON *stored; /* the notifiers of the cluster */
     bool creates;
-    cJSON *created;
+    cJSON *created, *planned;
     bool has_other_nodes;
-    bool has_new; /* there is, or would be, a new notifier */
+    bool has_new; /* there is, or would be, a new notifier for port 25 */
+
+    bool has_program;     /* cron can send mail */
+    bool is_turned_off;   /* by an option of cronie */
+    const char *program;  /* as in struct cron_mail */
+    const char *mailfrom; /* in the environment of cronie; or NULL */
+
+    cJSON *seen;   /* the values of MAILTO and of MAIL_TAG that the screen has named */
+    cJSON *losses; /* reasons, with the jobs that lose their mail for them */
+    int silent_count, unmailed_count;
 };
 
 /* Returns the notifier that has this tag as its only one, or NULL. */
@@ -33,6 +55,9 @@ static bool is_taken(const struct mailing *mailing, const char *name)
 {
     const cJSON *notifier;
     cJSON_ArrayForEach(notifier, mailing->stored)
+        if (json_has_string(notifier, "name", name))
+            return true;
+    cJSON_ArrayForEach(notifier, mailing->planned)
         if (json_has_string(notifier, "name", name))
             return true;
     return list_has(mailing->created, name);
@@ -100,6 +125,24 @@ static bool is_local_address(const char *address)
     return domain != NULL && strcmp(domain, "@localhost") == 0;
 }
 
+/* Version 0.8.0 used the first recipient as the sender, and added "@localhost" to bare names. Relays refuse both. */
+static void warn_of_old_addresses(const struct mailing *mailing, const char *mailto, const cJSON *notifier)
+{
+    const cJSON *config = json_get(notifier, "config");
+    const char *sender = json_get_text(config, "from");
+    const bool has_old_sender = is_local_address(sender) || list_has(json_get(config, "to"), sender);
+    struct mail_notifier right;
+    if (!has_old_sender || !json_has_string(config, "host", "localhost"))
+        return;
+    if (!mail_notifier_init(&right, mailto, NULL, mailing->machine->mail_domain) || strcmp(right.sender, sender) == 0)
+        return;
+
+    say_state(mailing->invocation, "    ", CELL_WARNING, "Its mail has other addresses than cron's,",
+              " so it can bounce unseen. To correct that, run:");
+    say_line(mailing->invocation, "      sudo chronosctl notifier set %s --sender %s --email %s",
+             json_get_text(notifier, "name"), right.sender, right.recipients);
+}
+
 /* Cron's mail for a plain user name stayed on its machine, but a notifier sends from any node. */
 static void warn_of_local_mailbox(const struct mailing *mailing, const char *name)
 {
@@ -126,6 +169,7 @@ static void describe_stored(const struct mailing *mailing, const char *mailto, c
     const bool sends_output = list_has(json_get(notifier, "on"), "success") && json_has_true(notifier, "output");
     say_line(mailing->invocation, "  MAILTO=%s: the notifier %s exists%s.", mailto, name,
              sends_output ? "" : ", but does not send the output of successful runs");
+    warn_of_old_addresses(mailing, mailto, notifier);
     if (has_local_recipient(notifier))
         warn_of_local_mailbox(mailing, name);
     if (mailing->creates)
@@ -141,7 +185,7 @@ static int prepare_notifier(struct mailing *mailing, const char *mailto, const c
     }
 
     struct mail_notifier notifier;
-    if (!mail_notifier_init(&notifier, mailto, mailfrom)) {
+    if (!mail_notifier_init(&notifier, mailto, mailfrom, mailing->machine->mail_domain)) {
         say_line(mailing->invocation, "  MAILTO=%s is no list of plain addresses, so its jobs send no mail.", mailto);
         return EXIT_CODE_OK;
     }
@@ -150,7 +194,7 @@ static int prepare_notifier(struct mailing *mailing, const char *mailto, const c
     mailing->has_new = true;
     say_line(mailing->invocation, "  The new notifier %s mails failures and output to %s.", notifier.name,
              notifier.recipients);
-    if (is_local_address(notifier.recipients) || strstr(notifier.recipients, "@localhost,") != NULL)
+    if (strchr(mailto, '@') == NULL)
         warn_of_local_mailbox(mailing, notifier.name);
     if (!mailing->creates)
         return EXIT_CODE_OK;
@@ -167,43 +211,250 @@ static int prepare_notifier(struct mailing *mailing, const char *mailto, const c
     return EXIT_CODE_OK;
 }
 
-int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool creates, cJSON *created)
+/* --- through cron's mail program --- */
+
+static const cJSON *find_by_mail_tag(const cJSON *notifiers, const char *tag)
 {
+    const cJSON *notifier;
+    cJSON_ArrayForEach(notifier, notifiers)
+        if (json_has_string(json_get(notifier, "tags"), MAIL_TAG, tag))
+            return notifier;
+    return NULL;
+}
+
+static bool has_room(const struct mailing *mailing)
+{
+    const int new_count = cJSON_GetArraySize(mailing->created) + cJSON_GetArraySize(mailing->planned);
+    return cJSON_GetArraySize(mailing->stored) + new_count < NOTIFIERS_MAX - NOTIFIERS_KEPT_FREE;
+}
+
+/* `job` is the first one that needs the notifier. False: out of memory. */
+static bool add_planned(const struct mailing *mailing, const struct cron_mail *mail, const char *command,
+                        const cJSON *job)
+{
+    char name[MAIL_NAME_SIZE];
+    mail_notifier_name(mail->to, name);
+    choose_name(mailing, name);
+    say_line(mailing->invocation, "  The new notifier %s mails failures and output to %s, through %s as %s.", name,
+             mail->to, mail->program != NULL ? "cron's mail command" : "sendmail", mail->user);
+
+    cJSON *notifier = cJSON_CreateObject();
+    bool is_whole = cJSON_AddItemToArray(mailing->planned, notifier);
+    is_whole &= cJSON_AddStringToObject(notifier, "name", name) != NULL;
+    is_whole &= cJSON_AddItemToObject(notifier, "tags", cJSON_Duplicate(json_get(job, "tags"), true));
+
+    cJSON *config = cJSON_AddObjectToObject(notifier, "config");
+    is_whole &= cJSON_AddStringToObject(config, "command", command) != NULL;
+    is_whole &= cJSON_AddStringToObject(config, "user", mail->user) != NULL;
+    is_whole &= cJSON_AddStringToObject(config, "cwd", "/") != NULL;
+    return is_whole;
+}
+
+static int plan_for_program(struct mailing *mailing, const cJSON *job, const struct cron_mail *mail)
+{
+    auto_buffer struct buffer command = {.limit = JOB_DOCUMENT_MAX};
+    auto_buffer struct buffer tag = {.limit = JOB_TAG_VALUE_MAX};
+    buffer_appendf(&tag, "%s@%s/%s", mail->user, mailing->machine->node, mail->to);
+    if (mail->from != NULL)
+        buffer_appendf(&tag, "/%s", mail->from);
+
+    const bool is_plain = cron_mail_write_command(mail, &command);
+    if (!is_plain || command.failed != STATUS_OK || tag.failed != STATUS_OK) {
+        group_add(mailing->losses, "MAILTO, MAILFROM or cron's mail command is too long, or has special characters",
+                  "%s", json_get_text(job, "name"));
+        return EXIT_CODE_OK;
+    }
+
+    const bool is_seen = json_get(mailing->seen, tag.data) != NULL;
+    const cJSON *stored = find_by_mail_tag(mailing->stored, tag.data);
+    if (!is_seen && stored == NULL && !has_room(mailing)) {
+        group_add(mailing->losses, "the cluster has no room for another notifier", "%s", json_get_text(job, "name"));
+        return EXIT_CODE_OK;
+    }
+
+    if (cJSON_AddStringToObject(json_get(job, "tags"), MAIL_TAG, tag.data) == NULL)
+        return complain_no_memory();
+    if (is_seen)
+        return EXIT_CODE_OK;
+
+    (void)cJSON_AddTrueToObject(mailing->seen, tag.data);
+    if (stored != NULL)
+        say_line(mailing->invocation, "  The notifier %s exists, and reports the new jobs of %s, too.",
+                 json_get_text(stored, "name"), mail->user);
+    else if (!add_planned(mailing, mail, command.data, job))
+        return complain_no_memory();
+    return EXIT_CODE_OK;
+}
+
+static int create_planned(const struct machine *machine, const cJSON *notifier)
+{
+    const cJSON *tags = json_get(notifier, "tags");
+    const char *name = json_get_text(notifier, "name"), *mailto = json_get_string(tags, "mailto");
+    auto_buffer struct buffer config = {.limit = JOB_DOCUMENT_MAX};
+    char mail_tag[sizeof "--tag=" MAIL_TAG "=" + JOB_TAG_VALUE_MAX], mailto_tag[sizeof mail_tag];
+    json_print(&config, json_get(notifier, "config"));
+    (void)snprintf(mail_tag, sizeof mail_tag, "--tag=" MAIL_TAG "=%s", json_get_text(tags, MAIL_TAG));
+    (void)snprintf(mailto_tag, sizeof mailto_tag, "--tag=mailto=%s", mailto != NULL ? mailto : "");
+    if (config.failed != STATUS_OK)
+        return complain_no_memory();
+
+    /* clang-format off */
+    const char *const words[] = {
+        "notifier", "set", name, "--executor=shell", "--config", config.data, "--on=recommended,success",
+        "--skip-empty", "--last-lines", mail_tag, mailto != NULL ? mailto_tag : NULL, NULL};
+    /* clang-format on */
+    auto_child struct child creation = child_run(CHRONOSCTL, words, NULL, NULL);
+    if (creation.code != EXIT_CODE_OK)
+        return child_report(&creation);
+
+    auto_child struct child test =
+        child_run(CHRONOSCTL, (const char *[]){"notifier", "test", name, "--wait", NULL}, NULL, NULL);
+    if (test.code == EXIT_CODE_OK) {
+        say_line(machine->invocation, "%s: The test mail was sent.", name);
+        return EXIT_CODE_OK;
+    }
+
+    say_state(machine->invocation, "", CELL_BAD, "The test mail has failed,",
+              " so cron's mail has probably failed, too:");
+    say_line(machine->invocation, "  To see why: sudo chronosctl notifier test %s --wait", name);
+    return EXIT_CODE_OK;
+}
+
+static bool is_needed(const cJSON *notifier, const cJSON *jobs)
+{
+    return find_by_mail_tag(jobs, json_get_text(json_get(notifier, "tags"), MAIL_TAG)) != NULL;
+}
+
+int notifiers_create_planned(const struct machine *machine, const cJSON *planned, const cJSON *jobs)
+{
+    const cJSON *notifier;
+    cJSON_ArrayForEach(notifier, planned) {
+        const int code = is_needed(notifier, jobs) ? create_planned(machine, notifier) : EXIT_CODE_OK;
+        if (code != EXIT_CODE_OK)
+            return code;
+    }
+    return EXIT_CODE_OK;
+}
+
+/* --- all jobs --- */
+
+static void read_mail_options(const struct cron_daemon *daemon, struct mailing *mailing)
+{
+    if (mailing->machine->cron.flavour == CRON_FLAVOUR_CRONIE) {
+        const char *program = cron_daemon_option(daemon, 'm');
+        const bool is_off = program != NULL && strcmp(program, "off") == 0;
+        mailing->is_turned_off = is_off || cron_daemon_option(daemon, 's') != NULL;
+        mailing->program = program != NULL && program[0] != '\0' ? program : NULL;
+        mailing->mailfrom = cron_daemon_variable(daemon, "MAILFROM");
+    }
+    mailing->has_program = mailing->program != NULL || access(SENDMAIL, X_OK) == 0;
+}
+
+static int plan_for_job(struct mailing *mailing, const cJSON *job)
+{
+    const cJSON *env = json_get(job, "env");
+    const char *user = json_get_text(job, "user"), *mailto = json_get_string(env, "MAILTO");
+    const char *mailfrom =
+        json_get_text(env, "MAILFROM")[0] != '\0' ? json_get_text(env, "MAILFROM") : mailing->mailfrom;
+    if (mailto != NULL && mailto[0] == '\0') {
+        mailing->silent_count++;
+        return EXIT_CODE_OK;
+    }
+    if (mailing->is_turned_off || (mailto == NULL && !mailing->has_program)) {
+        mailing->unmailed_count++;
+        return EXIT_CODE_OK;
+    }
+
+    /* A notifier for this MAILTO reports the job in any case, so a second one would double each mail. */
+    const bool has_notifier = mailto != NULL && find_by_tag(mailing->stored, mailto) != NULL;
+    if (mailing->has_program && !has_notifier) {
+        const struct cron_mail mail = {mailing->machine->cron.flavour, mailing->program, user,
+                                       mailto != NULL ? mailto : user, mailfrom};
+        return plan_for_program(mailing, job, &mail);
+    }
+
+    if (json_get(mailing->seen, mailto) != NULL)
+        return EXIT_CODE_OK;
+    (void)cJSON_AddTrueToObject(mailing->seen, mailto);
+    return prepare_notifier(mailing, mailto, mailfrom);
+}
+
+static void say_differences(const struct mailing *mailing)
+{
+    struct invocation *invocation = mailing->invocation;
+    const bool has_planned = cJSON_GetArraySize(mailing->planned) > 0;
+    if (has_planned || mailing->has_new)
+        say_line(invocation, "  Unlike cron's, a mail can name several jobs, and has only the end of a long output. "
+                             "Equal failures send one mail.");
+    if (has_planned)
+        say_line(invocation, "  Each new notifier sends a test mail after you agree.");
+    if (has_planned && mailing->has_other_nodes)
+        say_line(invocation, "  While this machine is away, another node sends the mail if it allows the same user.");
+    if (mailing->has_new)
+        say_line(invocation, "  This machine has no sendmail, so the mail server is localhost until you change it.");
+    if (mailing->silent_count > 0)
+        say_line(invocation, "  %d job%s MAILTO=\"\", and will send no mail, as under cron.", mailing->silent_count,
+                 mailing->silent_count == 1 ? " has" : "s have");
+    if (mailing->unmailed_count > 0)
+        say_line(invocation, "  Cron sends no mail here, because %s. So %d job%s will send none either.",
+                 mailing->is_turned_off ? "its option -m off or -s turns that off" : "there is no " SENDMAIL,
+                 mailing->unmailed_count, mailing->unmailed_count == 1 ? "" : "s");
+    say_reasons(invocation, "These jobs lose the mail that cron sends for their lines:", mailing->losses);
+}
+
+int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool creates, cJSON *created, cJSON *planned)
+{
+    if (cJSON_GetArraySize(jobs) == 0)
+        return EXIT_CODE_OK;
+
     auto_json cJSON *list = NULL;
     int code = rest_list(machine->invocation, "/api/v1/notifiers?consistent=true", "notifiers", 0, &list);
     if (code != EXIT_CODE_OK)
         return code;
 
-    struct mailing mailing = {.invocation = machine->invocation,
+    auto_json cJSON *seen = cJSON_CreateObject();
+    auto_json cJSON *losses = cJSON_CreateObject();
+    struct mailing mailing = {.machine = machine,
+                              .invocation = machine->invocation,
                               .stored = json_get(list, "notifiers"),
                               .creates = creates,
                               .created = created,
-                              .has_other_nodes = machine->has_other_nodes};
-    auto_json cJSON *seen = cJSON_CreateObject();
-    int without_mailto = 0;
-    const cJSON *job;
-    cJSON_ArrayForEach(job, jobs) {
-        const cJSON *env = json_get(job, "env");
-        const char *mailto = json_get_text(env, "MAILTO");
-        without_mailto += mailto[0] == '\0';
-        if (mailto[0] == '\0' || json_get(seen, mailto) != NULL)
-            continue;
+                              .planned = planned,
+                              .has_other_nodes = machine->has_other_nodes,
+                              .seen = seen,
+                              .losses = losses};
+    __attribute__((cleanup(cron_daemon_deinit))) struct cron_daemon daemon;
+    cron_daemon_read("", &daemon);
+    read_mail_options(&daemon, &mailing);
 
-        if (cJSON_GetArraySize(seen) == 0)
-            say_line(machine->invocation, "Mail:");
-        (void)cJSON_AddTrueToObject(seen, mailto);
-        code = prepare_notifier(&mailing, mailto, json_get_string(env, "MAILFROM"));
-        if (code != EXIT_CODE_OK)
-            return code;
+    say_line(machine->invocation, "Mail:");
+    for (const cJSON *job = jobs->child; job != NULL && code == EXIT_CODE_OK; job = job->next)
+        code = plan_for_job(&mailing, job);
+    if (code == EXIT_CODE_OK)
+        say_differences(&mailing);
+    return code;
+}
+
+void say_jobs_that_alert_nobody(const struct machine *machine)
+{
+    char tag[sizeof "--tag=" MACHINE_TAG "=" + HOST_NAME_MAX];
+    (void)snprintf(tag, sizeof tag, "--tag=" MACHINE_TAG "=%s", machine->host_name);
+    const char *const words[] = {"job", "list", tag, "--alerts-nobody", "--output=json", NULL};
+    auto_child struct child list = child_run(CHRONOSCTL, words, NULL, NULL);
+    if (list.code != EXIT_CODE_OK) {
+        (void)child_report(&list);
+        return;
     }
 
-    if (mailing.has_new)
-        say_line(machine->invocation,
-                 "  A mail has only the last 10 lines of output. The mail server is localhost until you change it.");
-    if (without_mailto > 0)
-        say_line(machine->invocation,
-                 "%s%d job%s no MAILTO, so Chronos only stores %s output. Alerts need another notifier.",
-                 cJSON_GetArraySize(seen) > 0 ? "  " : "Mail: ", without_mailto,
-                 without_mailto == 1 ? " has" : "s have", without_mailto == 1 ? "its" : "their");
-    return EXIT_CODE_OK;
+    const int count = cJSON_GetArraySize(json_get(list.json, "jobs"));
+    if (count == 0)
+        return;
+
+    say_line(machine->invocation, "%d job%s of this machine alert%s nobody after a failure.", count,
+             count == 1 ? "" : "s", count == 1 ? "s" : "");
+    say_line(machine->invocation, "  List them:    sudo chronosctl job list %s --alerts-nobody", tag);
+    say_line(machine->invocation,
+             "  Get alerts:   sudo chronosctl notifier set alerts --on recommended --last-lines --email ADDRESS "
+             "--sender root@%s --smtp smtp://SERVER",
+             machine->mail_domain);
 }

@@ -164,7 +164,8 @@ static int give_back(const struct machine *machine, const struct machine_crontab
 static int undo_crontab(const struct machine *machine, struct machine_crontab *crontab)
 {
     auto_json cJSON *ids = cJSON_CreateArray();
-    bool has_markers = false;
+    bool has_markers = crontab->lines.wants_notice && crontab->obstacle == CRON_OBSTACLE_NONE;
+    crontab->lines.wants_notice = false;
     for (size_t i = 0; i < crontab->lines.count; i++) {
         if (!is_affected(machine, crontab, i))
             continue;
@@ -195,7 +196,7 @@ int machine_undo(struct machine *machine)
     if (count == 0) {
         say_line(machine->invocation, "No line of this machine is imported.");
         show_lines_moved_by_hand(machine);
-        return EXIT_CODE_OK;
+        return watch_end(machine);
     }
 
     char question[ERROR_MESSAGE_SIZE];
@@ -210,5 +211,5 @@ int machine_undo(struct machine *machine)
              count, count == 1 ? "" : "s");
     say_line(machine->invocation, "  To revoke a user: sudo chronos-setup deny-user USER");
     show_lines_moved_by_hand(machine);
-    return EXIT_CODE_OK;
+    return watch_end(machine);
 }

@@ -42,9 +42,9 @@ static void test_manners_of_cron(void **state)
 {
     const char *line = "0 21 * * * shutdown now\n";
     (void)state;
-    assert_line(line, "missed_run_policy", "\"ignore\"");
+    assert_line(line, "missed_run_policy", "\"execute_one\"");
     assert_line(line, "on_node_loss", "\"fail\"");
-    assert_line(line, "catchup_window", "\"1h\"");
+    assert_line(line, "catchup_window", "\"1m\"");
     assert_line(line, "failover_after", "\"never\"");
     assert_line(line, "concurrency", "\"allow\"");
     assert_line(line, "timeout", "\"365d\"");
@@ -501,6 +501,12 @@ static void test_mail(void **state)
     assert_file_warned(
         "MAILTO=root\n0 0 * * * x\n",
         "--tag mailto=root --email root@localhost --smtp smtp://localhost --tls none --sender root@localhost");
+    struct migration installed = migrated_crontab("MAILTO=ann,bob@example.org\n0 0 * * * x\n",
+                                                  (struct crontab_options){.mail_domain = "shop.example"});
+    assert_warned(
+        &installed, -1,
+        "--email ann@shop.example,bob@example.org --smtp smtp://localhost --tls none --sender root@shop.example ");
+    migration_deinit(&installed);
     assert_file_warned("MAILTO=ann\n0 0 * * * x\n", " --on recommended,success --skip-empty --last-lines");
     assert_file_warned("MAILTO=ann\nMAILFROM=cron@example.org\n0 0 * * * x\n", "--sender cron@example.org ");
     assert_file_warned("MAILTO=ann, bob@example.org\n0 0 * * * x\n",

@@ -1,0 +1,109 @@
+# ctest: tier=ci once release timeout=600
+"""What a server keeps through `chronos-setup import-cron`: its mail, its PAM rules, and a check of later edits. On a guest; needs root.
+
+No line is ever due here, and the test starts the check itself. imported_server.py has the timer and real mail servers."""
+import email
+
+from support.crontab_edits import EDITS, check_reports, crontab_problems, install_crontabs, make_edits
+from support.guests import main
+from support.harness import wait_for
+from support.installed import InstalledCase
+from support.networked_guests import line_of
+
+IMPORT, UNDO = "chronos-setup import-cron --yes", "chronos-setup import-cron --undo --yes"
+SUDO = 'sudo() { "$@"; }\n'
+SENDMAIL = '#!/bin/sh\n{ echo "$(id -un) $*"; cat; } >/srv/mail/.$$ && mv /srv/mail/.$$ /srv/mail/$$\n'
+
+
+class ImportedCrontabs(InstalledCase):
+    def setUp(self):
+        super().setUp()
+        self.node = self.add_node_of_build("alder")
+        self.shell = self.node.shell
+        self.shell("rm -f /usr/sbin/sendmail")
+
+    def check(self):
+        self.shell("systemctl start chronos-crontabs.service")
+        return crontab_problems(self.node)
+
+    def test_edits(self):
+        install_crontabs(self.node)
+        self.shell(f"! systemctl is-active chronos-crontabs.timer; {IMPORT}; systemctl restart chronos; systemctl is-active chronos-crontabs.timer")
+        self.node.await_ready()
+        self.assertRegex(self.shell("crontab -u deleted -l"), r'\A# Chronos runs .*\n# Chronos is the place .*\nMAILTO=""\n')
+        self.assertEqual(self.shell("stat -c '%a %U' /var/lib/chronos-import; grep -r secret /var/lib/chronos-import || :"), "700 root\n")
+
+        self.shell("chronosctl job update retimed --schedule @yearly --env TARGET=other; echo '@daily root true' >>/etc/cron.d/purged")
+        self.assertEqual(self.check(), {})
+
+        make_edits(self.node)
+        before = self.shell("cat /etc/cron.d/* /var/spool/cron/crontabs/*; chronosctl job export")
+        self.assertIn("crontab of retargeted: the edit of TARGET has no effect", self.shell("chronos-setup import-cron", 2))
+        check_reports(self, crontab_problems(self.node))
+        problems = self.check()
+        check_reports(self, problems)
+        self.assertEqual(self.shell("cat /etc/cron.d/* /var/spool/cron/crontabs/*; chronosctl job export"), before)
+
+        for edit in EDITS:
+            command = problems[edit.label]["command"]
+            if "job edit" in command:
+                self.shell(f"EDITOR='sed -i s/old-secret/new-secret/' {command}; chronosctl problem dismiss {problems[edit.label]['id']} --comment done")
+            elif "job delete" in command:
+                self.shell(command)
+        self.shell(SUDO + problems["crontab of deployed"]["command"] + " --yes")
+        self.assertIn("# Chronos runs", self.shell("cat /etc/cron.d/rewritten"))
+        self.assertEqual((crontab_problems(self.node), self.check()), ({}, {}))
+
+        self.shell("crontab -u retargeted -l | sed 's/^MAILTO=.*/MAILTO=ann/' | crontab -u retargeted -")
+        problem, = self.check().values()
+        self.assertRegex(problem["cause"], "^the edit of MAILTO has no effect on retargeted [^;]*$")
+
+        self.shell(f"{UNDO}; ! systemctl is-active chronos-crontabs.timer; test ! -e /var/lib/chronos-import")
+        self.assertEqual((crontab_problems(self.node), self.shell("grep -r Chronos /etc/cron.d /var/spool/cron/crontabs || :")), ({}, ""))
+
+    def mails(self, words):
+        """The call of sendmail, the sender and the recipients of each mail with these words."""
+        texts = (path.read_text().split("\n", 1) for path in self.node.path("/srv/mail").glob("[0-9]*"))
+        return [(call, *map(email.message_from_string(text).get, ("From", "To"))) for call, text in texts if words in text]
+
+    def test_mail(self):
+        self.node.path("/usr/sbin/sendmail").write_text(SENDMAIL)
+        self.node.path("/root/lines").write_text('0 0 1 1 * whoami\nMAILTO=ops@example.org\nMAILFROM=cron@example.org\n0 0 1 1 * uname\n'
+                                                 'MAILTO=""\n0 0 1 1 * date\nMAILTO=$USER\n0 0 1 1 * hostname\n')
+        self.shell("chmod 755 /usr/sbin/sendmail; mkdir -m 1777 /srv/mail; useradd -m ann; crontab -u ann lines")
+        plan = self.shell("chronos-setup import-cron", 2)
+        self.assertRegex(plan, "lose the mail.*\n  hostname: MAILTO")
+        self.assertRegex(plan, "crontab of ann: the owner can no longer edit these commands.*Replace cron")
+        self.assertEqual((self.mails(""), self.shell("chronosctl notifier list -o name")), ([], ""))
+
+        said = self.shell(IMPORT)
+        self.assertEqual((said.count("The test mail was sent"), self.shell("chronos-setup allow-user")), (2, "ann\n"))
+        self.shell("for job in date hostname whoami uname; do chronosctl job trigger $job --wait; done")
+        call = "ann -FCronDaemon -i -B8BITMIME -oem "
+        self.assertEqual(wait_for(lambda: self.mails("whoami"), "the owner's mail"), [(call + "ann", "root (Cron Daemon)", "ann")])
+        self.assertEqual(wait_for(lambda: self.mails("uname"), "the mail for MAILTO"), [(call + "ops@example.org", "cron@example.org", "ops@example.org")])
+        self.assertEqual(self.mails("date succeeded"), [])
+
+        self.shell("crontab -u ann -r")
+        self.check()
+        wait_for(lambda: self.mails("was edited after its import"), "the mail about the crontab")
+
+        self.assertIn("2 jobs of this machine alert nobody", said)
+        self.assertEqual(self.shell(SUDO + line_of(said, "List them").split(":", 1)[1] + " -o name").split(), ["date", "hostname"])
+        self.shell(SUDO + line_of(said, "Get alerts").split(":", 1)[1].replace("ADDRESS", "ops@example.org").replace("SERVER", "localhost"))
+        self.assertNotIn("nobody", self.shell(IMPORT))
+
+    def test_pam(self):
+        self.shell("useradd -m leaver; useradd -m ann; for user in leaver ann; do echo '0 0 1 1 * true' | crontab -u $user -; done")
+        self.assertNotIn("PAM", self.shell("chronos-setup import-cron", 2))
+        self.shell("echo 'account  required pam_access.so' >>/etc/pam.d/cron; echo -:leaver:cron >>/etc/security/access.conf")
+        self.shell("echo 'cron;*;ann;Al0000-2400;floppy' >>/etc/security/group.conf")
+        plan = self.shell("chronos-setup import-cron", 2)
+        self.assertRegex(plan, r"Stays with cron:\n  true\S* \(crontab of leaver\): cron's PAM file refuses the user")
+        self.assertIn("Users to allow: ann\n", plan)
+        self.assertIn("`account required pam_access.so`: only the PAM file /etc/pam.d/cron has this", plan)
+        self.assertIn("/etc/security/group.conf: a rule names the PAM service of cron", plan)
+
+
+if __name__ == "__main__":
+    main()
