@@ -1,4 +1,5 @@
-/* The choices of an agent in place of cronie. tests/integration/cron/replace_cron.py compares them with the real one. */
+/* The choices of an agent in place of cronie. tests/integration/cron/replace_cron.py compares them with the real one.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

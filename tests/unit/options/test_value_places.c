@@ -1,4 +1,5 @@
-/* The places of values for a plugin that says nothing about them. tests/integration/pipelines/test_values.py has the others. */
+/* The places of values for a plugin that says nothing about them. tests/integration/pipelines/test_values.py has the
+ * others. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

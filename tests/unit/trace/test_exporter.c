@@ -1,5 +1,5 @@
-/* The queue of spans while the collector accepts connections and never answers. tests/integration/api/test_traces.py has
- * one that answers. */
+/* The queue of spans while the collector accepts connections and never answers. tests/integration/api/test_traces.py
+ * has one that answers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

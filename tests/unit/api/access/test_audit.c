@@ -169,8 +169,9 @@ static const struct sample {
     {"/api/v1/cluster/snapshots", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/snapshot", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/cluster/nodes/:node", METHOD_DELETE, NULL, NULL, NULL},
-    {"/api/v1/cluster/settings/:node", METHOD_DELETE, NULL, NULL, NULL}, /* tests/integration/cluster/test_settings.py */
-    {"/api/v1/cluster/nodes/:node", METHOD_PATCH, NULL, NULL, NULL},     /* tests/world/test_routes.py */
+    {"/api/v1/cluster/settings/:node", METHOD_DELETE, NULL, NULL,
+     NULL},                                                          /* tests/integration/cluster/test_settings.py */
+    {"/api/v1/cluster/nodes/:node", METHOD_PATCH, NULL, NULL, NULL}, /* tests/world/test_routes.py */
     /* world/test_routes.py for these */
     {"/api/v1/jobs:check", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/jobs:try", METHOD_POST, NULL, NULL, NULL},
