@@ -1,5 +1,6 @@
 # ctest: tier=main container
 """Runs whose plain result would mislead: scripts that the shell cannot start, and responses that only look good."""
+import re
 import unittest
 
 from support.world import CtlCase, Fleet, Node, listens
@@ -135,12 +136,39 @@ class Hints(CtlCase):
                         self.assertIn("`set -e`", run["warning"])
                     script.write_text("set -e\n" + script.read_text())
                     self.assertEqual(self.run_once(command=f"{shell} {script}")["status"], "failed")
-        for command in ("echo 'cache: key: not found'", "ls /no/such; true", "no-such-program 2>/dev/null || true"):
-            self.assertNotIn("warning", self.run_once(command=command))
+        for command in "echo 'cache: key: not found'", "ls /no/such; true":
+            self.assertIn("its output reports an error", self.run_once(command=command)["warning"])
+        self.assertNotIn("warning", self.run_once(command="no-such-program 2>/dev/null || true"))
 
     def test_other_programs_in_a_script_that_continues(self):
         self.assertIn("set cwd", self.run_once(command="tar cf - no-such | wc -c")["warning"])
         self.assertIn("needs a terminal", self.run_once(command="echo 'the input device is not a TTY' >&2")["warning"])
+
+    def test_which_output_is_searched_for_error_words(self):
+        self.fleet.add("web-1")
+        for place, fields in PLACES.items():
+            for command, is_found in ("echo upload failed; seq 300000", True), ("seq 300000; echo upload failed", True), ("seq 9000; echo failed; seq 9000", False):
+                self.assertEqual("warning" in self.run_once(command=command, **fields), is_found, (place, command))
+            self.assertNotIn("warning", self.run_once(command="echo upload failed", expect={"output_lacks": "ERROR"}, **fields), place)
+
+        self.assertIn("warning", self.run_once(command="sleep 2; echo upload failed", expect={"min_duration": "1s"}))
+        self.assertNotIn("warning", self.run_once(command="echo no such file; exit 3", skip_exit_codes=[3]))
+        receiver = self.enterContext(Receiver(lambda path, nth: (200, {}, b"the upload of last week has failed")))
+        self.assertNotIn("warning", self.run_once(webhook=receiver.url))
+
+    def test_the_advice_accepts_error_words_in_a_text_that_varies(self):
+        log = self.fleet.folder / "log"
+        self.node.create(name="report", schedule="@manually", command=f"cat {log}")
+
+        def status_after(*users):
+            for user in users:
+                log.write_text(f"login failed for {user}\n")
+                self.fleet.run("report")
+            return " ".join(self.out("status").split())
+
+        advice = re.search(r"if its text varies: chronosctl (job update \S+ \S+ \w+)", status_after("ann", "bob"))
+        self.out(*advice[1].split())
+        self.assertNotIn("Warning", status_after("carl", "dora"))
 
     def test_zone_after_the_schedule(self):
         for schedule in ("0 8 L * * Asia/Kuala_Lumpur", "0 0 8 * * * UTC"):

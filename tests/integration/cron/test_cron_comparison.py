@@ -40,7 +40,8 @@ OPEN_FIRST_GUARDS = ["test -d / && ", "[ -d / ] && ", "[ -d / ] || exit 0; ", "{
 FIRST_GUARDS = [*OPEN_FIRST_GUARDS, "[ -e /missing ] && ", "{ [ -e /missing ] || [ -f / ]; } && "]
 OPEN_SECOND_GUARDS = ["grep -q root /etc/passwd && ", "! pgrep -x absent && ", "! pidof absent && ", "cmp -s /etc/group /etc/group && ", "[ -d / ] && ",
                       "flock -n $FREE ", "flock -n $OUT/$LINE.lock ", ""]
-SECOND_GUARDS = [*OPEN_SECOND_GUARDS, "grep -q absent: /etc/passwd && ", "pgrep -x absent && ", "cmp /etc/passwd /etc/group && ", "flock -n $TAKEN "]
+DECLINING_PROBES = ["grep -q absent: /etc/passwd && ", "pgrep -x absent && ", "cmp /etc/passwd /etc/group && "]
+SECOND_GUARDS = [*OPEN_SECOND_GUARDS, *DECLINING_PROBES, "flock -n $TAKEN "]
 WORK = ["good", "good loud", "bad", "bad loud"]
 FILTERS = [" | grep printed", " 2>&1 | grep -v printed", " | sort | grep -v noise"]
 
@@ -138,10 +139,12 @@ class Comparison(CtlCase):
             self.assertEqual(run["status"], "failed", config)
 
     def judge_guarded_line(self, run, config, calls):
-        """Only the programs that were called decide. Each stand-in but `good` exits with 1."""
+        """The programs that were called decide, and a probe that declines after the first guard gives a warning. Each stand-in but `good` exits with 1."""
         program = calls[0].split()[0] if calls else None
         result = "warning" if run["status"] == "success" and run.get("warning") else run["status"]
         wanted = {"bad": "failed" if self.fails_in_shell(config) else "warning", "tar": "warning"}.get(program, "success")
+        if script_of(config).startswith(tuple(first + probe for first in OPEN_FIRST_GUARDS for probe in DECLINING_PROBES)):
+            wanted = "warning"
         self.assertEqual(result, wanted, (config, run))
         self.followed.add((program, result))
 
