@@ -32,7 +32,7 @@ struct snapshot_summary {
     uint8_t digest[SNAPSHOT_DIGEST_SIZE]; /* SHA-256 of the whole file */
     uint64_t rows, row_bytes;             /* row_bytes: keys and rows, uncompressed */
     uint64_t table_rows[STATE_TABLE_COUNT];
-    int64_t last_stamp_ms; /* only after reading: the time of the newest entry; 0: none has a time */
+    int64_t last_stamp_ms; /* the time of the newest entry; 0: none has a time */
 };
 
 /* Called between blocks, on the working thread; `bytes`: size of the file so far. False: stop with CANCELLED. */

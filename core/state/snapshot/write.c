@@ -169,6 +169,7 @@ enum status snapshot_write(struct state_view *view, const struct snapshot_info *
         return error_wrap(err, "write the snapshot %s", path);
     if (ret_info != NULL)
         *ret_info = written;
+    w.summary.last_stamp_ms = view->stamp_ms;
     *ret = w.summary;
     return STATUS_OK;
 }
