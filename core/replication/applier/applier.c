@@ -138,8 +138,11 @@ bool applier_is_synced(const struct applier *applier)
 
 enum status applier_start(struct applier *applier, void (*notify)(void *arg), void *arg, struct error *err)
 {
-    struct apply_worker_config worker = {
-        .state = applier->used.state, .clock = applier->store.clock, .notify = notify, .notify_arg = arg};
+    struct apply_worker_config worker = {.directory = applier->used.path,
+                                         .state = applier->used.state,
+                                         .clock = applier->store.clock,
+                                         .notify = notify,
+                                         .notify_arg = arg};
     applier->notify = notify;
     applier->notify_arg = arg;
     applier->is_stopped = applier->is_synced = false;
@@ -315,7 +318,9 @@ uint64_t applier_live(const struct applier *applier)
 
 uint64_t applier_bytes(const struct applier *applier)
 {
-    return directory_bytes(applier->used.path);
+    struct applier_stats stats;
+    applier_stats(applier, &stats);
+    return stats.file_bytes;
 }
 
 /* --- reading --- */

@@ -55,6 +55,7 @@ void applier_recycle(struct applier *applier, struct applied *applied);
 
 struct applier_stats {
     uint64_t batches, entries, apply_ns;
+    uint64_t file_bytes;    /* the size of the state, as of a recent transaction */
     uint64_t running_write; /* the number of the transaction that the thread is in; 0: none */
     bool out_of_space;
 };
@@ -76,7 +77,7 @@ bool applier_take_loaded(struct applier *applier, enum status *ret, struct error
 /* Switches to the loaded state. The old one is deleted after its last applier_state_ref is released. */
 void applier_switch(struct applier *applier);
 uint64_t applier_live(const struct applier *applier);  /* state-<live> is in use */
-uint64_t applier_bytes(const struct applier *applier); /* of its files */
+uint64_t applier_bytes(const struct applier *applier); /* of its files; it does not touch the disk */
 
 /* --- reading the state --- */
 

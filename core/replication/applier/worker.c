@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/fatal.h"
+#include "lib/base/file.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
 #include "lib/base/wake.h"
@@ -12,6 +13,7 @@
 enum {
     APPLIED_BATCHES = 4, /* transactions whose changes the loop has not read yet */
     FULL_RETRY_MS = 200,
+    MEASURE_EVERY_MS = 1000,
 };
 
 struct apply_worker {
@@ -26,7 +28,8 @@ struct apply_worker {
     /* Used by the thread only. */
     struct state_entry *entries;
     uint64_t writes;
-    bool is_synced; /* at the end of the thread */
+    int64_t measure_at_ms; /* monotonic */
+    bool is_synced;        /* at the end of the thread */
 };
 
 static bool sync_state(struct apply_worker *worker)
@@ -79,6 +82,20 @@ static void set_running_write(struct apply_worker *worker, uint64_t number)
     wake_unlock(&worker->wake);
 }
 
+/* Measures the files of the state. The loop must not do that, because it would stop with a disk that hangs. */
+static void measure_files(struct apply_worker *worker)
+{
+    const int64_t now_ms = clock_read_monotonic_ms(worker->config.clock);
+    if (now_ms < worker->measure_at_ms)
+        return;
+    worker->measure_at_ms = now_ms + MEASURE_EVERY_MS;
+
+    const uint64_t bytes = directory_bytes(worker->config.directory);
+    wake_lock(&worker->wake);
+    worker->stats.file_bytes = bytes;
+    wake_unlock(&worker->wake);
+}
+
 /* False: the disk is full and the applier is stopping. The log keeps the entries. */
 static bool apply_entries(struct apply_worker *worker, struct applied *applied, uint32_t count)
 {
@@ -88,6 +105,7 @@ static bool apply_entries(struct apply_worker *worker, struct applied *applied, 
         set_running_write(worker, ++worker->writes);
         enum status status =
             state_apply(worker->config.state, worker->entries, count, applied->results, &applied->changes, &err);
+        measure_files(worker);
         set_running_write(worker, 0);
         if (status == STATUS_OK) {
             applied->count = count;
@@ -190,6 +208,7 @@ static void *run(void *arg)
     struct batch_queue queue;
     (void)pthread_setname_np(pthread_self(), "applier");
     batch_queue_init(&queue);
+    measure_files(worker);
     for (;;) {
         wake_lock(&worker->wake);
         while (worker->submitted.head == NULL && !worker->stopping)

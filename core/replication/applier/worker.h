@@ -8,6 +8,7 @@ struct apply_worker;
 
 struct apply_worker_config {
     struct state *state;
+    const char *directory; /* of the state; borrowed */
     const struct clock *clock;
     void (*notify)(void *arg); /* any thread */
     void *notify_arg;

@@ -33,7 +33,7 @@ static void applying_start(struct applying *a)
     a->store = store_of("lmdb", a->folder, CHRONOS_STORAGE_STATE);
     OK(state_new(a->store, &a->state, &failure));
     struct apply_worker_config config = {
-        .state = a->state, .clock = &clock_system, .notify = on_applied, .notify_arg = a};
+        .directory = a->folder, .state = a->state, .clock = &clock_system, .notify = on_applied, .notify_arg = a};
     OK(apply_worker_start(&config, &a->worker, &failure));
 }
 
