@@ -43,7 +43,7 @@ static void answer_taken(struct operation *operation, const struct outcome *outc
         if (kept[i].index == outcome->result.index)
             write_snapshot(&w, operation->api, &kept[i]);
     const struct change *change = operation->data;
-    if (body.size > 0)
+    if (body.size > 0 && !warnings_empty(&change->warnings))
         warnings_append(&change->warnings, &body);
     answer_json(operation->api, operation->token, 201, &body, NULL);
     operation_end(operation);
