@@ -195,6 +195,21 @@ class Symptoms(ManualCase):
         self.account(host, MISSED)
 
 
+class VanishedData(ManualCase):
+    def test_the_jobs_and_their_history_are_saved(self):
+        page, host = TROUBLESHOOTING["The data directory has vanished"], self.one_node()
+        host.shell(page["status --check"])
+        host.shell(f"rm -r {DATA}/*")
+        self.logs(host, "the data directory has vanished")
+        self.assertIn("has vanished", host.shell(page["status --check"], code=4))
+
+        host.shell("mkdir -p /srv/backup; cd /srv/backup\n" + page["job export"])
+        self.assertIn("name: tick", host.shell("cat /srv/backup/jobs.yaml"))
+        self.restore(host, file="/srv/backup/last.snapshot")
+        self.assertEqual(self.jobs(host), {"tick"})
+        self.goes_on()
+
+
 class Whole(unittest.TestCase):
     """The last class by its name."""
 
@@ -203,6 +218,7 @@ class Whole(unittest.TestCase):
         for words in ("timedatectl", "chronosctl job get"):
             self.assertTrue(TROUBLESHOOTING["The time is wrong"][words])
         self.assertTrue(TROUBLESHOOTING["Report a bug"]["gdb"])  # not run: it repairs nothing, and needs a debugger
+        self.assertTrue(TROUBLESHOOTING["A disk hangs or is slow"]["status --check"])  # faults/failing_disks.py runs it
         self.assertEqual(TROUBLESHOOTING.untested(), [])
 
 

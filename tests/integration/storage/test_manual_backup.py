@@ -81,6 +81,10 @@ class Backups(ManualCase):
             self.create(host, name=name, description="right")
         self.take_backup(host)
         self.assertEqual(host.request("DELETE", "/api/v1/jobs/deleted").status, 204)
+        host.shell(page["job restore"].replace("NAME", "deleted"))
+        self.assertEqual(host.get("jobs/deleted")["description"], "right")
+
+        self.assertEqual(host.request("DELETE", "/api/v1/jobs/deleted").status, 204)
         self.assertEqual(host.request("PATCH", "/api/v1/jobs/edited", {"description": "wrong"}).status, 200)
         host.shell(page["job import"])
         self.assertEqual([host.get(f"jobs/{name}")["description"] for name in ("deleted", "edited")], ["right", "wrong"])
