@@ -226,6 +226,12 @@ static int convert_crontab(struct conversion *conversion, struct machine_crontab
 {
     if (!has_active_entry(crontab))
         return EXIT_CODE_OK;
+    if (crontab->obstacle == CRON_OBSTACLE_PACKAGE && strcmp(crontab->path, "/etc/crontab") == 0) {
+        group_add(conversion->staying,
+                  "the file belongs to a package; to import your own lines, move them to a file in /etc/cron.d", "%s",
+                  crontab->label);
+        return EXIT_CODE_OK;
+    }
     if (crontab->obstacle != CRON_OBSTACLE_NONE) {
         group_add(conversion->staying, cron_obstacle_text(crontab->obstacle), "%s", crontab->label);
         return EXIT_CODE_OK;

@@ -152,23 +152,25 @@ static bool has_active_copy(const struct moved_lines *lines, const struct moved_
     return false;
 }
 
-/* Returns the line above which the notice belongs. `crontab -l` hides its header, and so would hide a notice above it.
+/* Returns the index of the line above which the notice belongs. `crontab -l` hides its header, and so would hide a
+ * notice above it.
  */
-static const struct moved_line *find_place_of_notice(const struct moved_lines *lines)
+static size_t find_place_of_notice(const struct moved_lines *lines)
 {
     const bool has_header = lines->count > HEADER_LINES && begins_header(lines->all[0].text);
     size_t index = 0;
     while (has_header && index < HEADER_LINES && !lines->all[index].is_entry)
         index++;
-    return &lines->all[index];
+    return index;
 }
 
 void moved_lines_write(const struct moved_lines *lines, struct buffer *out)
 {
     const bool adds_notice = lines->wants_notice && !has_notice(lines);
-    const struct moved_line *place = adds_notice ? find_place_of_notice(lines) : NULL;
-    for (const struct moved_line *line = lines->all; line < lines->all + lines->count; line++) {
-        if (line == place)
+    const size_t place = find_place_of_notice(lines);
+    for (size_t i = 0; i < lines->count; i++) {
+        const struct moved_line *line = &lines->all[i];
+        if (adds_notice && i == place)
             buffer_appendf(out, "%s\n%s\n", notice[0], notice[1]);
         if (!lines->wants_notice && !line->is_marked && moved_line_is_notice(line->text))
             continue;
