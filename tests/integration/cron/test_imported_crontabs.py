@@ -104,6 +104,20 @@ class ImportedCrontabs(InstalledCase):
         self.assertIn("`account required pam_access.so`: only the PAM file /etc/pam.d/cron has this", plan)
         self.assertIn("/etc/security/group.conf: a rule names the PAM service of cron", plan)
 
+    def test_cronie(self):
+        """The stand-in has the words by which Chronos recognises cronie."""
+        self.shell("rm -r /usr/sbin/cron /var/spool/cron/crontabs; printf '# CRON_TZ /var/spool/cron\\n' | install /dev/stdin /usr/sbin/crond")
+        self.shell("install /bin/true /usr/sbin/sendmail; useradd web; mkdir /home/web; echo 'EXTRA_OPTS=\"-m off\"' >/etc/default/cron")
+        crontab = self.node.path("/var/spool/cron/web")
+        lines = [f"0 0 1 1 * echo {number} {900 * 'x'}\n" for number in range(40)]
+        crontab.write_text("".join(lines))
+        self.shell("chown web /var/spool/cron/web; chmod 600 /var/spool/cron/web")
+        self.assertRegex(self.shell(IMPORT), "crontab of web: cronie would refuse it.*PART=2 after every 25 lines.*\nThere is nothing to import")
+        self.assertEqual(crontab.read_text(), "".join(lines))
+
+        crontab.write_text("".join([*lines[:25], "PART=2\n", *lines[25:]]))
+        self.assertRegex(self.shell("chronos-setup import-cron", 2), "Cron sends no mail here, because its option -m off.* 40 jobs")
+
 
 if __name__ == "__main__":
     main()

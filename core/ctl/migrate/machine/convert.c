@@ -218,7 +218,7 @@ static void keep_readable(const struct conversion *conversion, struct machine_cr
     if (is_refused)
         group_add(conversion->staying,
                   "cronie would refuse it, because it would have more than 32 KiB of comments in a row; put a variable "
-                  "such as PART=2 after every 100 lines, and repeat the import",
+                  "such as PART=2 after every 25 lines, and repeat the import",
                   "%s", crontab->label);
 }
 
