@@ -39,6 +39,7 @@ class Stall(TestCase):
     def give_disk(self, node, backend):
         disk = disks.StallingDisk(self.folder / node.work.name)
         disk.create()
+        self.addCleanup(node.close)  # a node that fails to start would keep its loop devices
         node.data_dir = disk.path / "data"
         node.environment["CHRONOS_STORAGE_BACKEND"] = backend
         return disk
