@@ -388,7 +388,7 @@ class Stops(Case):
         self.assertEqual(len(self.successes("step")), 1)
 
     def test_a_dropped_one_off_job_gets_a_new_time(self):
-        self.job("once", schedule=f"@at {rfc3339(START + 30)}")
+        self.node.create(name="once", schedule=f"@at {rfc3339(START + 30)}", command="true")
         self.out("job", "pause", "once", "--for", "1m")
         self.minutes(2)
         warning, = self.api("PATCH", "/jobs/once", {"schedule": f"@at {rfc3339(START + 170)}"})["warnings"]

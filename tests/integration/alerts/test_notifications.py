@@ -60,7 +60,7 @@ class NotificationTest(TestCase):
             self.assertEqual(blocks[0]["text"]["text"], "50 runs failed")
             text = "".join(block["text"]["text"] for block in blocks[1:])
             for number in range(50):
-                self.assertRegex(text, rf"- job-{number} failed: .*\b{number + 1}\n")
+                self.assertRegex(text, rf"- job-{number} failed: the process exited with code {number + 1}[;\n]")
             self.assertIn("Subject: [Chronos] 50 runs failed\n", mail.read_text())
             self.assertEqual(said.read_text(), "failed 50: 50 runs failed\n")
 

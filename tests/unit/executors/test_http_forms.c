@@ -236,6 +236,7 @@ static void test_pagerduty_keys(void **state)
         {{"event=deleted", "job=a", "alert_key=k"}, "resolve job_01:k;"},
         {{"event=unusual", "job=a", "alert_key=k"}, "trigger job_01:k;"},
         {{"event=unusual", "job=a", "reason=no_line", "alert_key=k"}, "trigger job_01:k;resolve job_01:k;"},
+        {{"event=unusual", "job=a", "reason=node_absent", "alert_key=k"}, "trigger job_01:k;resolve job_01:k;"},
         /* Of several events of one job, the newest decides. */
         {{"event=failed", "job=a", "alert_key=k", "at=1", "event=recovered", "job=renamed", "alert_key=k", "at=2"},
          "resolve job_01:k;"},
