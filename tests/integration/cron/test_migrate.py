@@ -96,7 +96,7 @@ class Files(CtlCase):
         self.out("job", "apply", "-f", "-", stdin=jobs)
         self.assertIn("unchanged", self.out("job", "apply", "-f", "-", stdin=jobs))
         job = self.job("sync")
-        self.assertEqual((job["schedule"], job["catchup_window"], job["tags"]), ("* 3 * * 1", "1m", {"app": "web"}))
+        self.assertEqual((job["schedule"], job["catchup_window"], job["tags"]), ("* 3 * * 1", "1h", {"app": "web"}))
         run = self.out("job", "trigger", "sync", "--wait", "-o", "name").split()[0]
         self.assertEqual(self.out("execution", "output", run), "you  there it's\n")
 
