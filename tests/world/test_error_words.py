@@ -47,6 +47,14 @@ class Case(on_call.Case):
 
 
 class Rule(Case):
+    def test_a_first_error_word_ends_no_other_warning(self):
+        self.job("backup")
+        self.prints(NOT_FOUND)
+        self.prints(DENIED)
+        self.assertEqual(self.warnings(), ["missing_command"])
+        self.prints(FINE)
+        self.assertEqual(self.warnings(), [])
+
     def test_the_first_success_is_marked_and_the_second_warns(self):
         self.job("backup")
         for _ in range(2):

@@ -332,6 +332,8 @@ static enum status judge(struct apply *a, struct success *success)
     const bool is_late_report = warning->completed_ms < before.completed_ms && before.completed_ms <= a->wall_ms;
     if (is_late_report)
         return STATUS_OK;
+    if (is_clean && success->mark == has_error_word)
+        return STATUS_OK; /* A first success with an error word opens no warning, but it shows no repair either. */
     if (is_clean)
         return apply_delete(a, key);
     if (!share_alert(a, &before, warning))
