@@ -294,6 +294,23 @@ static void write_text(struct notifier_document *document, const char *name)
     buffer_deinit(&own);
 }
 
+/* A notifier that has become one for PagerDuty keeps the events that `recommended` gave it before. */
+static void advise_on_unresolved_events(struct notifier_document *document, uint32_t level)
+{
+    if (!is_for_pagerduty(json_get(document->input, "config")))
+        return;
+
+    const int64_t usual = events_of_word(RECOMMENDED_EVENTS, level, false);
+    const int64_t suitable = events_of_word(RECOMMENDED_EVENTS, level, true);
+    const int64_t unresolved = document->job.spec.rules.tells & usual & ~suitable;
+    if (unresolved != 0)
+        warnings_put(&document->job.warnings,
+                     &(struct warning){.code = "stays_unresolved", .field = "/on", .is_advice = true},
+                     "nothing resolves an incident in PagerDuty that the event %s opens; --on recommended leaves out "
+                     "such events",
+                     notifier_event_name((uint32_t)__builtin_ctzll((uint64_t)unresolved)));
+}
+
 static void add_warnings(struct notifier_document *document)
 {
     const struct job_rules *rules = &document->job.spec.rules;
@@ -382,6 +399,7 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
         rules.notify_after_ms = document.job.spec.rules.notify_after_ms;
         document.job.spec.rules = rules;
         add_warnings(&document);
+        advise_on_unresolved_events(&document, defaults->feature_level);
         done = finish(&document, name, ret_code, errors);
     }
     if (done)

@@ -141,6 +141,27 @@ class Changes(Case):
         self.assertEqual((self.answer("a"), len(self.unalerted())), ("nobody, because chat cannot send", 5))
         self.assertIn("5 jobs alert nobody", self.ctl("notifier", "delete", "chat")[1])
 
+    def test_a_notifier_does_not_count_while_it_is_shown_as_failing(self):
+        self.api("DELETE", "/notifiers/shared")
+        self.put("chat", tags=DATA, webhook={"url": "http://127.0.0.1:1/"})
+        self.api("POST", "/notifiers/chat/test")
+        self.node.clock.step(1)
+        self.assertEqual(self.api("GET", "/notifiers/chat")["health"]["shown"]["state"], "failing")
+        self.assertEqual((self.answer("a"), len(self.unalerted())), ("nobody, because chat cannot send", 5))
+
+    def test_a_notifier_that_becomes_one_for_pagerduty(self):
+        self.ctl("notifier", "set", "shared", "--on", "recommended")
+        self.assertIn("nothing resolves", self.ctl("notifier", "set", "shared", "--pagerduty", "abc", "--dry-run")[1])
+        self.assertNotIn("nothing resolves", self.ctl("notifier", "set", "shared", "--pagerduty", "abc", "--on", "recommended", "--dry-run")[1])
+
+    def test_job_update(self):
+        self.assertNotIn("nobody", self.ctl("job", "update", "b", "--tag", "team=web")[1])
+        self.api("DELETE", "/notifiers/shared")
+        self.assertNotIn("nobody", self.ctl("job", "update", "a", "--tag", "env=prod")[1])
+        for flags in (["--dry-run"], []):
+            self.assertIn("a failure of the job alerts nobody", self.ctl("job", "update", "a", "--tag", "team=web", *flags)[1])
+        self.assertNotIn("nobody", self.ctl("job", "update", "a", "--tag", "team=mail")[1])
+
     def test_notifier_set(self):
         self.assertNotIn("nobody", self.ctl("notifier", "set", "shared", "--on", "missed")[1])
         for flags in (["--on", "missed"], ["--tag", "env=prod"]):
@@ -189,7 +210,7 @@ class NewPluginVersion(Case):
             self.node.start()
             self.node.clock.step(2)
             self.assertRegex(self.out("notifier", "list"), "failing")
-            self.assertRegex(self.out("status"), "the notifier ops cannot send: the executor chat refuses the notifier's config: .*unknown key")
+            self.assertRegex(self.out("status"), "the notifier ops cannot send: the executor chat refuses the notifier's config: .*unknown key.*notifier set ops --config")
             self.assertEqual((self.answer("backup"), self.unalerted()), ("nobody, because ops cannot send", ["backup"]))
 
             self.ctl("notifier", "set", "ops", "--config", repair)

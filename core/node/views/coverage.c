@@ -6,6 +6,7 @@
 
 #include "lib/base/cleanup.h"
 #include "state/health/rows.h"
+#include "state/jobs/selection.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -68,6 +69,33 @@ enum status coverage_warn_of_job(const struct state *state, const struct job_rul
                      "alerts nobody, because no notifier sends %s for this job; add that to the events of a notifier",
                      fields[i].events);
     }
+    return STATUS_OK;
+}
+
+void coverage_warn_of_lost_job(struct warnings *warnings)
+{
+    warnings_add(warnings, "loses_notifier", "",
+                 "with this change, a failure of the job alerts nobody; give it the tags of a notifier that sends the "
+                 "event failed, or name one in notify");
+}
+
+enum status coverage_warn_of_edit(const struct state *state, const struct job_rules *before,
+                                  struct bytes document_before, const struct job_rules *after,
+                                  struct bytes document_after, struct warnings *warnings, struct error *err)
+{
+    const bool keeps_tags =
+        texts_equal(document_member(document_before, "tags"), document_member(document_after, "tags"));
+    if (keeps_tags && texts_equal(before->notify, after->notify))
+        return STATUS_OK;
+
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    struct recipients recipients;
+    TRY(state_view_begin(state, &view, err));
+    TRY(recipients_load(&view, RECIPIENTS_AS_CONFIGURED, &recipients, err));
+
+    const bool had_notifier = !recipient_set_is_empty(recipients_of_failure(&recipients, before, document_before));
+    if (had_notifier && recipient_set_is_empty(recipients_of_failure(&recipients, after, document_after)))
+        coverage_warn_of_lost_job(warnings);
     return STATUS_OK;
 }
 

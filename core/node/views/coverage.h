@@ -10,6 +10,12 @@
 /* For a job that is being saved, if notifiers exist. It begins a view of its own if the job has such a field. */
 must_use enum status coverage_warn_of_job(const struct state *state, const struct job_rules *job, struct bytes document,
                                           struct warnings *warnings, struct error *err);
+/* Warns if the edit of an enabled job takes its last notifier from it. It begins a view of its own if the tags or
+ * `notify` differ. */
+must_use enum status coverage_warn_of_edit(const struct state *state, const struct job_rules *before,
+                                           struct bytes document_before, const struct job_rules *after,
+                                           struct bytes document_after, struct warnings *warnings, struct error *err);
+void coverage_warn_of_lost_job(struct warnings *warnings);
 
 /* The jobs that lose their last notifier for an event. */
 enum { COVERAGE_NAMED_MAX = 3 };

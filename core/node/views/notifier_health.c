@@ -46,6 +46,24 @@ static enum status read_refusal(struct state_view *view, uint64_t serial, struct
     return STATUS_OK;
 }
 
+/* Finds whether the notifier is shown as failing because of its last attempt, although a retry may follow. */
+static enum status read_last_failure(struct state_view *view, const struct job_spec *notifier, bool *ret,
+                                     struct error *err)
+{
+    struct job_marks marks;
+    TRY(state_get_marks(view, notifier->serial, &marks, err));
+    *ret = false;
+    if (marks.active == 0 && !run_status_is_failure(marks.last_status))
+        return STATUS_OK; /* This saves reading the messages of each working notifier. */
+
+    struct job_row row;
+    struct last_delivery last;
+    TRY(state_get_job(view, &notifier->id, &row, err));
+    TRY(last_delivery_read(view, &row, &last, err));
+    *ret = last.result == LAST_DELIVERY_FAILED;
+    return STATUS_OK;
+}
+
 enum status notifier_can_send(struct state_view *view, const struct job_spec *notifier,
                               const struct permitted_nodes *nodes, bool *ret, struct error *err)
 {
@@ -62,7 +80,11 @@ enum status notifier_can_send(struct state_view *view, const struct job_spec *no
     if (has_trouble)
         TRY(read_stored_health(view, notifier->serial, &health, err));
 
-    *ret = notifier->enabled && has_node && health.state == HEALTH_OK;
+    bool has_failed = false;
+    TRY(read_last_failure(view, notifier, &has_failed, err));
+
+    const bool is_failing = health.state != HEALTH_OK || has_failed;
+    *ret = notifier->enabled && has_node && !is_failing;
     return STATUS_OK;
 }
 

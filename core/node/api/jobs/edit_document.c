@@ -249,6 +249,20 @@ static enum status check_team_limits(const struct edit *edit, const struct job_c
                                             : team_check_size(edit->change.api, team, err);
 }
 
+static enum status warn_of_coverage(struct edit *edit, const struct job_current *present,
+                                    const struct job_document *job, struct error *err)
+{
+    const struct bytes document = buffer_bytes(&job->text);
+    TRY(coverage_warn_of_job(edit_state(edit), &job->spec.rules, document, &edit->warnings, err));
+
+    /* A plan looks at its finished draft instead, because it may change the notifiers too. */
+    const bool is_single_edit = present != NULL && edit->change.part == NULL;
+    if (!is_single_edit || !job->spec.enabled)
+        return STATUS_OK;
+    return coverage_warn_of_edit(edit_state(edit), &present->spec.rules, present->row.document, &job->spec.rules,
+                                 document, &edit->warnings, err);
+}
+
 static void warn_of_place(struct edit *edit, const struct job_current *present, const struct job_document *job,
                           const struct team *team)
 {
@@ -263,7 +277,7 @@ static void warn_of_place(struct edit *edit, const struct job_current *present, 
     if (present != NULL)
         withheld_warn_below(&defaults, change_teams(&edit->change), present->row.serial, job, &edit->warnings);
     struct error err;
-    if (coverage_warn_of_job(edit_state(edit), &job->spec.rules, buffer_bytes(&job->text), &edit->warnings, &err))
+    if (warn_of_coverage(edit, present, job, &err))
         warnings_add(&edit->warnings, "no_notifier", "", "its notifiers cannot be read: %s", err.message);
     planned_stop_warn_of_one_off(&edit->change, &job->spec, buffer_bytes(&job->text), &edit->warnings);
     const uint32_t count = edit->warnings.count;

@@ -190,9 +190,7 @@ static enum status warn_of_job(const struct comparison *c, struct plan_item *ite
     if (!recipient_sets_meet(told, c->kept))
         return STATUS_NOT_FOUND;
 
-    warnings_add(&item->warnings, "loses_notifier", "",
-                 "with this change, a failure of the job alerts nobody; give it the tags of a notifier that sends the "
-                 "event failed, or name one in notify");
+    coverage_warn_of_lost_job(&item->warnings);
     return STATUS_OK;
 }
 

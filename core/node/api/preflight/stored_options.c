@@ -50,9 +50,14 @@ static struct check_result describe_refusal(const struct validation *validation)
 
     char text[2 * ERROR_MESSAGE_SIZE];
     const bool is_notifier = strncmp(validation->job->name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
-    const char *noun = is_notifier ? "notifier" : "job";
-    (void)snprintf(text, sizeof text, "the executor %s refuses the %s's config: %s; edit the %s",
-                   validation->executor->id, noun, cause.message, noun);
+    if (is_notifier)
+        (void)snprintf(
+            text, sizeof text,
+            "the executor %s refuses the notifier's config: %s; correct it with chronosctl notifier set %s --config JSON",
+            validation->executor->id, cause.message, validation->job->name + strlen(NOTIFIER_PREFIX));
+    else
+        (void)snprintf(text, sizeof text, "the executor %s refuses the job's config: %s; edit the job",
+                       validation->executor->id, cause.message);
     return check_result_make(CHECK_CANNOT_START, text);
 }
 
