@@ -6,8 +6,9 @@
 #include <stdbool.h>
 
 /* Whether the line has an error word such as "failed", as a whole word in any case. A part of a file name or an option
- * does not count, and neither does a word that says there was no error, as in "0 failed" or "error: none". The line
- * may have any bytes, but no escape sequences of terminals. */
+ * does not count, and neither does a word that says there was no error, as in "0 failed" or "error: none". A plural
+ * counts only with a number above zero, as in "3 errors". The line may have any bytes, but no escape sequences of
+ * terminals. */
 bool error_words_are_in(const char *line);
 
 #endif

@@ -36,13 +36,19 @@ static const char *const errors[] = {
     "mysqldump: Got error: 1045: Access denied", "[ERROR] x", "level=error msg=x", "Saving...failed", "It failed.",
     "10 failed", "12:00:00 ERROR x", "md-0 failed", "v1.0 failed", "failed: 1", "failed=10", "failed: 0.5",
     "error: 0 bytes written", "error: 0x8007", "error: none of the hosts responds", "0 failed, 1 error",
-    "shard 0 could not start", "Erreur\xC2\xA0: x", "‘error’", "{\"error\": \"locked\"}"};
+    "shard 0 could not start", "Erreur\xC2\xA0: x", "‘error’", "{\"error\": \"locked\"}",
+    "Backup finished with 3 errors", "Errors: 12", "errors=10", "{\"failures\": 2}", "1,000 errors.", "(2 erreurs)",
+    "3 errors 0 warnings", "2 errors: a and b", "10 files failed", "shard 0 upload failed", "worker 0 has failed",
+    "worker 0 process failed", "0 skipped 3 files failed", "0 copied, files failed", "0 rows error"};
 
 static const char *const harmless[] = {
     "", "0 errors", "no errors", "No error", "failed: 0", "12 passed, 0 failed", "(0 failed)", "ok=3 failed=0 skipped=1",
     "Failed: 0 Passed: 3", "Failed:   0, Passed: 3", "failed: 0.", "{\"error\": null, \"failed\": false}", "error=\"\"",
     "done without error", "0 Fehler", "keine Fehler", "aucune erreur", "terror", "errorless", "Fehlerfrei", "méchec",
-    "failedé", "/var/log/error", "error/a", "error.log", "app.error", "--on-failure", "on_error", "error-pages", "\xC3"};
+    "failedé", "/var/log/error", "error/a", "error.log", "app.error", "--on-failure", "on_error", "error-pages", "\xC3",
+    "0 files failed", "0 loaded units failed", "no requests timed out", "Errors: 0", "Files: 12 Errors: 0 in total",
+    "sent 12 errors 0", "checking for errors", "12 files without errors", "12:00:01 errors are logged", "00 errors",
+    "errors: 12:00:01", "max_errors=3", "3 errors.log", "{\"errors\": []}"};
 /* clang-format on */
 
 static void lines_are_judged_by_their_words(void **state)
