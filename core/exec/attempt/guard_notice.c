@@ -36,6 +36,13 @@ static const struct chronos_param *find_script(const struct chronos_run *run, co
     return script;
 }
 
+bool run_has_observable_guard(const struct chronos_run *run)
+{
+    const char *shell;
+    const struct chronos_param *script = find_script(run, &shell);
+    return script != NULL && guard_script_has_notices(script->value.data, shell);
+}
+
 bool observed_run_init(struct observed_run *ret, const struct chronos_run *run)
 {
     const char *shell;

@@ -128,10 +128,19 @@ void verdict_hint_at_guarded(struct attempt *attempt)
     /* The job of `chronos --jobs` may be a crontab line, which has no fields. A call does not know the last success. */
     const bool has_fields = attempt->check == 0 && attempt->trigger != TRIGGER_NOTIFICATION && !attempt->logs_output;
     const bool has_never_succeeded = attempt->facts.last_success_ms == 0 && id_is_zero(&attempt->call_id);
-    if (has_fields && has_never_succeeded)
+    if (!has_fields || !has_never_succeeded)
+        return;
+
+    /* No guard has caused this exit code, so the work has failed. */
+    if (attempt->values.size > 0 && run_values_of(buffer_bytes(&attempt->values)).observes_guards)
+        return;
+
+    if (attempt->has_guards)
+        append_error(attempt, "it printed nothing and has never succeeded; if 1 only means that a test, flock -n or "
+                              "grep in the command found nothing to do, set --observe-guards");
+    else
         append_error(attempt, "it printed nothing and has never succeeded; if 1 only means that there was nothing to "
-                              "do, as for pkill or a last test, set --guarded, which also hides a silent failure "
-                              "(for flock -n or a test before the work, use --observe-guards)");
+                              "do, as for pkill, set --guarded, which also hides a silent failure");
 }
 
 /* `message`: that of the executor. Returns "" if there is nothing to add. */
