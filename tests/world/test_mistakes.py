@@ -132,7 +132,10 @@ MISTAKES = [
     *(("invalid_json", {"webhook": URL, "body": body}, '{"name": "value"}') for body in ("{'a': 1}", '{"a": "b "c""}', "[1,]")),
     *(("parameter_by_name", with_parameter(command), "$CHRONOS_PARAM_CUSTOMER") for command in (
         "rm -rf exports/$customer", 'run --customer "${customer}"', "run customer=$customer", "run $CUSTOMER", "run ${customer:-all}",
-        "run $CHRONOS_PARAM_customer", ". ./env && run $customer", 'ssh db1 "run $customer"')),
+        "run $CHRONOS_PARAM_customer", ". ./env && run $customer", 'ssh db1 "run $customer"',
+        "bash -c 'rm -rf exports/$customer'", "sh -c 'run $customer'", "flock -n l sh -c 'run $customer'", "flock l -c 'run $customer'",
+        'sh -c "run \\$customer"', "nice sh -c 'flock l sh -c \"run \\$customer\"'")),
+    ("unknown_parameter", with_parameter("sh -c 'run $CHRONOS_PARAM_CUSTOMR'"), "$CHRONOS_PARAM_CUSTOMER"),
     *(("parameter_by_name", with_parameter(f"ssh db1 'run ${name}'"), None) for name in ("customer", "CHRONOS_PARAM_CUSTOMER")),
     ("unknown_parameter", with_parameter("run $CHRONOS_PARAM_CUSTOMR"), "$CHRONOS_PARAM_CUSTOMER"),
     ("unknown_parameter", "run $CHRONOS_PARAM_DAY", None),
@@ -140,7 +143,12 @@ MISTAKES = [
     ("foreign_template", {"command": "run", "env": {"A": "${{ secrets.A }}"}}, "${var:NAME}"),
     *(("ssh_outlives_attempt", fields, "ssh HOST flock -n LOCK_FILE timeout 600 COMMAND") for fields in (
         retried("ssh db1 backup"), retried("timeout 60 ssh -p 22 -t db1 backup"), retried("flock lock -c 'ssh db1 backup'"),
-        {**retried(None), "executor": "shell", "argv": ["ssh", "db1", "backup"]})),
+        {**retried(None), "executor": "shell", "argv": ["ssh", "db1", "backup"]}, retried("ssh db1 'backup --all' >log"))),
+    *(("ssh_outlives_attempt", fields, "ssh HOST \"flock -n LOCK_FILE timeout 600 sh -c 'COMMAND'\"") for fields in (
+        retried("ssh db1 'cd /srv && ./b.sh'"), retried('ssh db1 "cd $HOME && ./b.sh"'), retried("ssh db1 'MODE=full backup'"),
+        {**retried(None), "executor": "shell", "argv": ["ssh", "db1", "cd /srv && ./b.sh"]})),
+    *(("ssh_outlives_attempt", retried(command), "ssh HOST flock -n LOCK_FILE timeout 600 SCRIPT") for command in (
+        "ssh db1 \"cd /srv && ./b.sh 'a b'\"", "ssh db1 cd /srv '&&' ./b.sh", "flock lock -c 'ssh db1 \"cd /srv && ./b.sh\"'")),
     *(("pipe_hides_failure", fields, None) for fields in (
         "ssh db1 'pg_dump shop | gzip > a.gz'", strict('ssh -i key -p$PPID db1 -- "pg_dump shop | gzip > a.gz"'),
         {"executor": "shell", "argv": ["ssh", "db1", "pg_dump shop | gzip > a.gz"]})),
@@ -185,6 +193,7 @@ SOUND = [
     {"webhook": URL, "body": "{}\n{}", "headers": {"Content-Type": "application/x-ndjson"}},
     *map(with_parameter, ("run $CHRONOS_PARAM_CUSTOMER", "customer=$CHRONOS_PARAM_CUSTOMER; run $customer", "for customer in a b; do run $customer; done",
                           "echo a | while read -r id customer; do run $customer; done", "run $customers '$customer'",
+                          "sh -c 'run $CHRONOS_PARAM_CUSTOMER'", "sh -c 'customer=$1; run $customer' sh a", "customer=a sh -c 'run $customer'",
                           'echo "$CHRONOS_PARAM_CUSTOMER" | ssh db1 \'read -r customer && run "$customer"\'')),
     with_parameter("run $customer", env={"customer": "${param:customer}"}), {"command": "run $USER", "params": {"user": {"default": "a"}}},
     "docker ps --format '{{ .Names }}'", "ssh db1 backup", *map(retried, ("ssh -tt db1 backup", "ssh db1 'timeout 9m backup'", "ssh -V")),

@@ -3,6 +3,7 @@
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "lib/shell/calls.h"
 #include "model/mistakes/checks.h"
 #include "state/rows/members.h"
 
@@ -13,6 +14,13 @@ enum {
     READS_JUDGED_MAX = 64, /* each one may need a search of the pipeline, and one of the script */
     USES_JUDGED_MAX = 64,  /* a name that occurs more often counts as set */
     STATEMENT_BYTES_MAX = 80,
+    INNER_SCRIPTS_MAX = 16,
+};
+
+/* The script of the job, or one that it gives to another shell, as in `sh -c 'SCRIPT'`. */
+struct scope {
+    const struct script *script;
+    const struct scope *outer; /* NULL: it is the script of the job */
 };
 
 /* Copies the name of $NAME or ${NAME...}. False: the "$" begins something else. */
@@ -113,12 +121,8 @@ static bool sets_variable_at(const char *text, const char *at, size_t size)
     return strncmp(after, "+=", 2) == 0 || follows_setter(text, at);
 }
 
-static bool is_set(const struct review *review, const char *name)
+static bool script_sets(const char *text, const char *name)
 {
-    if (json_get(json_get(review->config, "env"), name) != NULL || mistake_is_always_set(name))
-        return true;
-
-    const char *text = review->shell.script.text;
     int uses = 0;
     for (const char *at = strstr(text, name); at != NULL; at = strstr(at + 1, name))
         if (++uses > USES_JUDGED_MAX || sets_variable_at(text, at, strlen(name)))
@@ -126,10 +130,85 @@ static bool is_set(const struct review *review, const char *name)
     return false;
 }
 
+static bool is_set(const struct review *review, const struct scope *scope, const char *name)
+{
+    for (; scope != NULL; scope = scope->outer)
+        if (script_sets(scope->script->text, name))
+            return true;
+    return json_get(json_get(review->config, "env"), name) != NULL || mistake_is_always_set(name);
+}
+
+static bool loads_files(const struct scope *scope)
+{
+    for (; scope != NULL; scope = scope->outer)
+        if (script_runs(scope->script, " . source eval "))
+            return true;
+    return false;
+}
+
+/* --- the variables that a script reads --- */
+
+/* Judges the variable that is read at `dollar`, and fills in all but the place of its mistake. */
+typedef bool read_check(const struct review *review, const struct scope *scope, const char *dollar,
+                        struct mistake *out);
+
+struct search {
+    const struct review *review;
+    read_check *check;
+    int reads, inner_scripts; /* so far */
+};
+
+/* Returns the script that the command gives to a shell with the job's variables, or NULL. The shell behind sudo or
+ * `docker exec` has other variables. */
+static const struct script_token *find_inner_script(const struct script_command *command)
+{
+    SCRIPT_EACH_CALL(call, command) {
+        if ((call.wrapping.traits & WRAPPER_CHANGES_USER) != 0)
+            return NULL;
+        if (call.text != NULL)
+            return call.text;
+    }
+    return NULL;
+}
+
+/* Whether the check finds its mistake in the script, or in an inner one. */
+static bool search_reads(struct search *search, const struct scope *scope, struct mistake *out)
+{
+    const struct script *script = scope->script;
+    for (uint32_t i = 0; i < script->dollar_count && search->reads < READS_JUDGED_MAX; i++) {
+        search->reads++;
+        if (search->check(search->review, scope, script->dollars[i], out)) {
+            out->at = script->dollars[i];
+            return true;
+        }
+    }
+
+    SCRIPT_EACH_COMMAND(command, script) {
+        const struct script_token *word = find_inner_script(command);
+        if (word == NULL || !script_token_has(word, "$") || search->inner_scripts == INNER_SCRIPTS_MAX)
+            continue;
+
+        search->inner_scripts++;
+        auto_script struct script inner;
+        script_read_word(word, &inner);
+        if (inner.state == SCRIPT_VALID && search_reads(search, &(struct scope){&inner, scope}, out)) {
+            out->at = word->begin;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool check_reads(const struct review *review, read_check *check, struct mistake *out)
+{
+    struct search search = {.review = review, .check = check};
+    return search_reads(&search, &(struct scope){.script = &review->shell.script}, out);
+}
+
 /* --- the checks --- */
 
 /* Returns the parameter that the author means with this variable, although the variable is empty; or NULL. */
-static const char *find_meant_parameter(const struct review *review, const char *variable)
+static const char *find_meant_parameter(const struct review *review, const struct scope *scope, const char *variable)
 {
     const bool is_remote = review->shell.place == SCRIPT_BEHIND_SSH;
     if (has_prefix(variable)) {
@@ -139,42 +218,40 @@ static const char *find_meant_parameter(const struct review *review, const char 
     }
 
     /* A file that the script loads may well turn the parameter into a variable in capitals. */
-    const bool may_be_loaded = !has_small_letters(variable) && script_runs(&review->shell.script, " . source eval ");
+    const bool may_be_loaded = !has_small_letters(variable) && loads_files(scope);
     if (may_be_loaded || mistake_has_parameter(review, variable) != MISTAKES_YES)
         return NULL;
-    return is_set(review, variable) ? NULL : variable;
+    return is_set(review, scope, variable) ? NULL : variable;
+}
+
+static bool reads_parameter_by_name(const struct review *review, const struct scope *scope, const char *dollar,
+                                    struct mistake *out)
+{
+    char variable[VARIABLE_SIZE];
+    if (!read_name(dollar, variable))
+        return false;
+    const char *parameter = find_meant_parameter(review, scope, variable);
+    if (parameter == NULL)
+        return false;
+
+    buffer_appendf(&out->subject, "$%s", variable);
+    if (review->shell.place != SCRIPT_BEHIND_SSH) {
+        append_variable_of(parameter, &out->fix);
+        return true;
+    }
+
+    /* Within the text of the remote command, a value could become code. */
+    out->consequence = "is empty, because ssh passes on no variable of the job";
+    buffer_append_string(&out->effect, "send the value as input: pipe `printf '%s\\n' \"");
+    append_variable_of(parameter, &out->effect);
+    buffer_append_string(&out->effect, "\"` into ssh, and get it there with `read -r`");
+    mistake_only_explain(out->effect.failed == STATUS_OK ? out->effect.data : "send the value as input", out);
+    return true;
 }
 
 bool finds_parameter_by_name(const struct review *review, struct mistake *out)
 {
-    const struct script *script = &review->shell.script;
-    if (review->shell.is_expanded_locally)
-        return false;
-
-    for (uint32_t i = 0; i < script->dollar_count && i < READS_JUDGED_MAX; i++) {
-        char variable[VARIABLE_SIZE];
-        if (!read_name(script->dollars[i], variable))
-            continue;
-        const char *parameter = find_meant_parameter(review, variable);
-        if (parameter == NULL)
-            continue;
-
-        out->at = script->dollars[i];
-        buffer_appendf(&out->subject, "$%s", variable);
-        if (review->shell.place != SCRIPT_BEHIND_SSH) {
-            append_variable_of(parameter, &out->fix);
-            return true;
-        }
-
-        /* Within the text of the remote command, a value could become code. */
-        out->consequence = "is empty, because ssh passes on no variable of the job";
-        buffer_append_string(&out->effect, "send the value as input: pipe `printf '%s\\n' \"");
-        append_variable_of(parameter, &out->effect);
-        buffer_append_string(&out->effect, "\"` into ssh, and get it there with `read -r`");
-        mistake_only_explain(out->effect.failed == STATUS_OK ? out->effect.data : "send the value as input", out);
-        return true;
-    }
-    return false;
+    return !review->shell.is_expanded_locally && check_reads(review, reads_parameter_by_name, out);
 }
 
 /* Proposes the job's own parameter with a similar name, if it has one. */
@@ -195,28 +272,30 @@ static void advise_declared_name(const struct review *review, const char *unknow
     mistake_only_explain("correct the name, or add the parameter to the job", out);
 }
 
+static bool reads_unknown_parameter(const struct review *review, const struct scope *scope, const char *dollar,
+                                    struct mistake *out)
+{
+    (void)scope;
+    char variable[VARIABLE_SIZE];
+    if (!read_name(dollar, variable) || !has_prefix(variable))
+        return false;
+
+    const char *name = variable + strlen(PREFIX);
+    const char *after = strstr(dollar, variable) + strlen(variable);
+    const bool has_default = dollar[1] == '{' && *after != '}';
+    if (has_default || mistake_has_parameter(review, name) != MISTAKES_NO)
+        return false;
+    if (json_get(json_get(review->config, "env"), variable) != NULL)
+        return false;
+
+    buffer_appendf(&out->subject, "$%s", variable);
+    advise_declared_name(review, name, out);
+    return true;
+}
+
 bool finds_unknown_parameter(const struct review *review, struct mistake *out)
 {
-    const struct script *script = &review->shell.script;
-    for (uint32_t i = 0; i < script->dollar_count && i < READS_JUDGED_MAX; i++) {
-        char variable[VARIABLE_SIZE];
-        if (!read_name(script->dollars[i], variable) || !has_prefix(variable))
-            continue;
-
-        const char *name = variable + strlen(PREFIX);
-        const char *after = strstr(script->dollars[i], variable) + strlen(variable);
-        const bool has_default = script->dollars[i][1] == '{' && *after != '}';
-        if (has_default || mistake_has_parameter(review, name) != MISTAKES_NO)
-            continue;
-        if (json_get(json_get(review->config, "env"), variable) != NULL)
-            continue;
-
-        out->at = script->dollars[i];
-        buffer_appendf(&out->subject, "$%s", variable);
-        advise_declared_name(review, name, out);
-        return true;
-    }
-    return false;
+    return check_reads(review, reads_unknown_parameter, out);
 }
 
 /* Whether the text has a template such as "${{ secrets.KEY }}" or "{{ params.day }}". */

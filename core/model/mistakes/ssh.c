@@ -8,6 +8,8 @@
 #include "lib/shell/ssh.h"
 #include "model/mistakes/checks.h"
 
+#define OPERATORS ";&|<>\n" /* of a shell */
+
 enum { MS_PER_SECOND = 1000 };
 
 /* --- the script after ssh --- */
@@ -124,23 +126,98 @@ static bool command_leaves_command(const struct script_command *command)
     return inner_ssh != NULL && !limits_itself(inner_ssh) && ssh_script_leaves_command(call.text->value);
 }
 
+/* How the advice puts the remote command behind flock and timeout, which start only one program. */
+enum remote_form {
+    FORM_PLAIN,
+    FORM_SHELL,         /* sh -c, between double quotes */
+    FORM_LITERAL_SHELL, /* the same for a text that double quotes would change */
+    FORM_SCRIPT_FILE,   /* no quotes are safe */
+};
+
+static bool has_any(const char *text, size_t size, const char *bytes)
+{
+    return strcspn(text, bytes) < size;
+}
+
+/* Whether a remote command is more than one program with its arguments. */
+static bool needs_shell(const char *text, size_t size)
+{
+    return has_any(text, size, OPERATORS) || text[0] == '(' || text[script_name_size(text)] == '=';
+}
+
+/* `is_literal`: the local shell expands nothing in the text. */
+static enum remote_form form_of_text(const char *text, size_t size, bool is_literal)
+{
+    if (!needs_shell(text, size))
+        return FORM_PLAIN;
+    if (has_any(text, size, "'"))
+        return FORM_SCRIPT_FILE;
+    return is_literal && has_any(text, size, "\"$`\\") ? FORM_LITERAL_SHELL : FORM_SHELL;
+}
+
+static enum remote_form form_of_argv(const struct review *review)
+{
+    struct ssh_arguments arguments;
+    const cJSON *first = find_remote_argument(review, &arguments);
+    if (first != NULL && first->next == NULL)
+        return form_of_text(first->valuestring, strlen(first->valuestring), true);
+
+    for (const cJSON *word = first; cJSON_IsString(word); word = word->next)
+        if (has_any(word->valuestring, strlen(word->valuestring), OPERATORS))
+            return FORM_SCRIPT_FILE;
+    return FORM_PLAIN;
+}
+
+static enum remote_form form_of_command(const struct script_command *command)
+{
+    struct ssh_arguments arguments;
+    const struct script_token *first = ssh_find_remote_command(command, &arguments);
+    if (first != NULL && script_next_word(command, first) == NULL && mistake_is_quoted(first))
+        return form_of_text(first->begin + 1, (size_t)(first->end - first->begin) - 2, first->begin[0] == '\'');
+
+    /* The call of ssh may itself stand between quotes, as after `flock -c`. */
+    struct script_call call;
+    if (!arguments.has_destination && script_find_inner_shell(command, &call))
+        return strpbrk(strstr(call.text->value, "ssh "), OPERATORS) != NULL ? FORM_SCRIPT_FILE : FORM_PLAIN;
+
+    for (const struct script_token *word = first; word != NULL; word = script_next_word(command, word))
+        if (has_any(word->begin, (size_t)(word->end - word->begin), OPERATORS))
+            return FORM_SCRIPT_FILE;
+    return FORM_PLAIN;
+}
+
+static void advise_lock(enum remote_form form, int64_t timeout_ms, struct mistake *out)
+{
+    buffer_appendf(&out->fix, "ssh HOST %sflock -n LOCK_FILE ", form == FORM_SHELL ? "\"" : "");
+    if (timeout_ms > 0 && timeout_ms < LONG_TIMEOUT_MS)
+        buffer_appendf(&out->fix, "timeout %" PRId64 " ", (timeout_ms + MS_PER_SECOND - 1) / MS_PER_SECOND);
+
+    static const char *const ends[] = {[FORM_PLAIN] = "COMMAND",
+                                       [FORM_SHELL] = "sh -c 'COMMAND'\"",
+                                       [FORM_LITERAL_SHELL] = "sh -c \\''COMMAND'\\'",
+                                       [FORM_SCRIPT_FILE] = "SCRIPT"};
+    buffer_append_string(&out->fix, ends[form]);
+    if (form == FORM_SCRIPT_FILE)
+        out->remedy = "move it into a script file there, lock it and limit its time, as in";
+}
+
 bool finds_ssh_outlives_attempt(const struct review *review, struct mistake *out)
 {
     const struct job_spec *spec = review->job->spec;
     if (spec->retry.max_attempts <= 1)
         return false;
 
-    bool is_found = argv_leaves_command(review);
-    SCRIPT_EACH_COMMAND(command, &review->shell.script) {
-        if (is_found || !command_leaves_command(command))
-            continue;
-        is_found = true;
-        out->at = command->first->begin;
+    if (argv_leaves_command(review)) {
+        advise_lock(form_of_argv(review), spec->timeout_ms, out);
+        return true;
     }
 
-    const bool has_timeout = spec->timeout_ms > 0 && spec->timeout_ms < LONG_TIMEOUT_MS;
-    if (is_found && has_timeout)
-        buffer_appendf(&out->fix, "ssh HOST flock -n LOCK_FILE timeout %" PRId64 " COMMAND",
-                       (spec->timeout_ms + MS_PER_SECOND - 1) / MS_PER_SECOND);
-    return is_found;
+    SCRIPT_EACH_COMMAND(command, &review->shell.script) {
+        if (!command_leaves_command(command))
+            continue;
+        out->at = command->first->begin;
+        advise_lock(form_of_command(command), spec->timeout_ms, out);
+        return true;
+    }
+    return false;
 }

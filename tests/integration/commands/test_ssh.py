@@ -97,9 +97,23 @@ class Ssh(CtlCase):
             self.assertEqual(self.copies(), copies)
 
     def test_the_advice_prevents_a_second_copy(self):
-        job = self.create(command="ssh db1 ./backup.sh", retry_policy={"max_attempts": 2, "initial_interval": "1s"})
+        self.check_advice("./backup.sh", quote="")
+
+    def test_the_advice_covers_a_compound_command(self):
+        self.check_advice("cd . && ./backup.sh")
+
+    def test_the_advice_keeps_quotes_and_variables(self):
+        self.check_advice('cd . && name="backup.sh" && "./$name"')
+
+    def test_the_advice_moves_a_command_with_both_quotes_into_a_file(self):
+        remote = "cd . && './backup.sh'"
+        self.write_program("moved.sh", f"#!/bin/sh\n{remote}\n")
+        self.check_advice(remote, quote='"')
+
+    def check_advice(self, remote, quote="'"):
+        job = self.create(command=f"ssh db1 {quote}{remote}{quote}", retry_policy={"max_attempts": 2, "initial_interval": "1s"})
         fix, = (one["fix"] for one in job["warning_details"] if one["code"] == "ssh_outlives_attempt")
-        command = fix.replace("HOST", "db1").replace("LOCK_FILE", "lock").replace("COMMAND", "./backup.sh")
+        command = fix.replace("HOST", "db1").replace("LOCK_FILE", "lock").replace("COMMAND", remote).replace("SCRIPT", "./moved.sh")
         self.assertEqual(self.node.patch("/api/v1/jobs/backup", {"command": command}).json.get("warnings", []), [])
 
         self.cancel_after_start()
