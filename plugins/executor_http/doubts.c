@@ -1,7 +1,10 @@
-/* The warnings quote nothing of the response, because it may contain secrets. */
+/* The warnings quote nothing of the response, because it may contain secrets. Users accept a hash of a warning, so
+ * neither its wording nor its checksum may change. */
 #include "doubts.h"
 
 #include <ctype.h>
+#include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -9,6 +12,7 @@
 #include <cjson/cJSON.h>
 
 enum { INSPECTED_BYTES_MAX = 4096, PARSED_BYTES_MAX = 16 * 1024 /* an error may have a stack trace */ };
+enum { CHECKSUM_LETTERS = 7, CHECKSUM_SIZE = CHECKSUM_LETTERS + 1, ALPHABET_SIZE = 26 };
 
 /* `words` are in lower case, and end with NULL. Ignores the case of the data; strcasestr would be much slower. */
 static bool has_any(const char *data, size_t size, const char *const *words)
@@ -63,8 +67,39 @@ static bool json_reports_failure(const char *data, size_t size)
     return denies_success || has_failed;
 }
 
-/* As in {"error": "database is locked"}. Many services send "error": null, "" or {} with a success. */
-static bool json_has_error(const char *data, size_t size)
+/* FNV-1a. The id of a warning ignores digits, so the checksum ignores them too, and has only letters. */
+static void write_checksum(const char *text, size_t size, char ret[CHECKSUM_SIZE])
+{
+    uint32_t hash = UINT32_C(2166136261);
+    for (size_t i = 0; i < size; i++) {
+        if (!isdigit((unsigned char)text[i])) {
+            hash = (hash ^ (unsigned char)text[i]) * UINT32_C(16777619);
+        }
+    }
+
+    for (size_t i = 0; i < CHECKSUM_LETTERS; i++) {
+        ret[i] = (char)('a' + hash % ALPHABET_SIZE);
+        hash /= ALPHABET_SIZE;
+    }
+    ret[CHECKSUM_LETTERS] = '\0';
+}
+
+/* Whether the value has anything but null, false, 0 and "". The parser limits the depth. */
+static bool has_content(const cJSON *value)
+{
+    for (const cJSON *member = value->child; member != NULL; member = member->next) {
+        if (has_content(member)) {
+            return true;
+        }
+    }
+    if (cJSON_IsString(value)) {
+        return value->valuestring[0] != '\0';
+    }
+    return cJSON_IsTrue(value) || (cJSON_IsNumber(value) && value->valueint != 0);
+}
+
+/* As in {"error": "database is locked"}. Many services send "error": null, "" or {"code": 0} with a success. */
+static bool json_has_error(const char *data, size_t size, char ret_checksum[CHECKSUM_SIZE])
 {
     static const char name[] = "\"error\"";
     if (size > PARSED_BYTES_MAX || memmem(data, size, name, strlen(name)) == NULL) {
@@ -73,30 +108,51 @@ static bool json_has_error(const char *data, size_t size)
 
     cJSON *json = cJSON_ParseWithLength(data, size);
     const cJSON *error = cJSON_GetObjectItemCaseSensitive(json, "error");
-    const bool is_text = cJSON_IsString(error) && error->valuestring[0] != '\0';
-    const bool is_object = cJSON_IsObject(error) && error->child != NULL;
+    const bool has_error = (cJSON_IsString(error) || cJSON_IsObject(error)) && has_content(error);
+    if (has_error) {
+        char *text = cJSON_PrintUnformatted(error);
+        write_checksum(text, text != NULL ? strlen(text) : 0, ret_checksum);
+        cJSON_free(text);
+    }
     cJSON_Delete(json);
-    return is_text || is_object;
+    return has_error;
 }
 
-/* PHP writes the first form with html_errors, and the second one without. */
-static bool has_php_error(const char *data, size_t size)
+/* Returns the beginning of a fatal error, or NULL. PHP writes the first form with html_errors, and the second one
+ * without. */
+static const char *find_php_error(const char *data, size_t size)
 {
     static const char *const forms[] = {
         "<b>Fatal error</b>: ", "\nFatal error: ", "<b>Parse error</b>: ", "\nParse error: "};
     static const char shared[] = " error";
     if (memmem(data, size, shared, strlen(shared)) == NULL) {
-        return false;
+        return NULL;
     }
 
     for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
         const char *form = forms[i], *unbroken = form + (form[0] == '\n');
-        const bool begins_with = size >= strlen(unbroken) && memcmp(data, unbroken, strlen(unbroken)) == 0;
-        if (begins_with || memmem(data, size, form, strlen(form)) != NULL) {
-            return true;
+        if (size >= strlen(unbroken) && memcmp(data, unbroken, strlen(unbroken)) == 0) {
+            return data;
+        }
+        const char *found = memmem(data, size, form, strlen(form));
+        if (found != NULL) {
+            return found + (unbroken - form);
         }
     }
-    return false;
+    return NULL;
+}
+
+/* Returns the size of the error's message and file. The arguments in a stack trace and the rest of the page vary. */
+static size_t php_error_size(const char *error, size_t size)
+{
+    static const char *const ends[] = {"\nStack trace:", " on line "};
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
+        const char *end = memmem(error, size, ends[i], strlen(ends[i]));
+        if (end != NULL) {
+            size = (size_t)(end - error);
+        }
+    }
+    return size;
 }
 
 void body_end_add(struct body_end *end, const char *data, size_t size)
@@ -109,15 +165,23 @@ void body_end_add(struct body_end *end, const char *data, size_t size)
     end->size = kept + taken;
 }
 
-const char *doubt_of_body_end(const struct body_end *end)
+const char *doubt_of_body_end(const struct body_end *end, char room[DOUBT_SIZE])
 {
-    if (!has_php_error(end->data, end->size)) {
+    const char *error = find_php_error(end->data, end->size);
+    if (error == NULL) {
         return NULL;
     }
-    return "the status is good, but the body has a fatal error of PHP; use assert to check the body";
+
+    char checksum[CHECKSUM_SIZE];
+    write_checksum(error, php_error_size(error, (size_t)(end->data + end->size - error)), checksum);
+    (void)snprintf(
+        room, DOUBT_SIZE,
+        "the status is good, but the body has a fatal error of PHP (checksum %s); use assert to check the body",
+        checksum);
+    return room;
 }
 
-const char *doubt_of_body(const char *data, size_t size)
+const char *doubt_of_body(const char *data, size_t size, char room[DOUBT_SIZE])
 {
     static const char *const needs_browser[] = {"requires javascript", "enable javascript", NULL};
     if (size == 0) {
@@ -130,10 +194,16 @@ const char *doubt_of_body(const char *data, size_t size)
     if (data[0] == '<' && has_any(data, size, needs_browser)) {
         return "the response is a page that needs JavaScript, such as a bot check, so the work may not have run; use assert to check the body";
     }
-    if (json_has_error(data, size)) {
-        return "the status is good, but the JSON body has an error; with assert.json, such a run fails";
+
+    char checksum[CHECKSUM_SIZE];
+    if (!json_has_error(data, size, checksum)) {
+        return NULL;
     }
-    return NULL;
+    (void)snprintf(
+        room, DOUBT_SIZE,
+        "the status is good, but the JSON body has an error (checksum %s); with assert.json, such a run fails",
+        checksum);
+    return room;
 }
 
 const char *doubt_of_age(const char *value)

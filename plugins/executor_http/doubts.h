@@ -17,11 +17,13 @@ struct body_end {
 };
 void body_end_add(struct body_end *end, const char *data, size_t size);
 
-/* Each of these returns a static warning, or NULL. */
+/* Each of these returns a warning, or NULL. It is static, or in `room`. The warning about an error has a checksum of
+ * the error's text, so that a person who accepts one error still learns of another. */
+enum { DOUBT_SIZE = 128 };
 
 /* `data` is the first part of the body. */
-const char *doubt_of_body(const char *data, size_t size);
-const char *doubt_of_body_end(const struct body_end *end);
+const char *doubt_of_body(const char *data, size_t size, char room[DOUBT_SIZE]);
+const char *doubt_of_body_end(const struct body_end *end, char room[DOUBT_SIZE]);
 /* `value` is that of the header Age. */
 const char *doubt_of_age(const char *value);
 /* `url` is the target of a redirect. */

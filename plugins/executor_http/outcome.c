@@ -234,20 +234,23 @@ static const char *status_advice(const struct transfer *t, long status)
 }
 
 /* A job with assertions has said itself what a good response is. */
-static void note_doubt(const struct transfer *t, const char *doubt, struct chronos_result *result)
+static void note_doubt(const struct transfer *t, const char *doubt, struct chronos_result *result,
+                       char message[MESSAGE_SIZE])
 {
     const bool is_unchecked = !t->is_notification && !assertions_exist(&t->job.assertions);
     if (is_unchecked) {
         result->cause = CHRONOS_CAUSE_WARNING;
-        result->message = doubt;
+        result->message = message;
+        (void)snprintf(message, MESSAGE_SIZE, "%s", doubt);
     }
 }
 
 void outcome_add_warning(const struct transfer *t, struct chronos_result *result, char message[MESSAGE_SIZE])
 {
-    const char *doubt = t->doubt != NULL ? t->doubt : doubt_of_body_end(&t->body_end);
+    char room[DOUBT_SIZE];
+    const char *doubt = t->doubt != NULL ? t->doubt : doubt_of_body_end(&t->body_end, room);
     if (doubt != NULL && result->outcome == CHRONOS_OUTCOME_SUCCESS) {
-        note_doubt(t, doubt, result);
+        note_doubt(t, doubt, result, message);
         return;
     }
     if (t->post_lost_to == 0) {

@@ -146,7 +146,7 @@ static size_t on_body(char *data, size_t one, size_t size, void *arg)
         (void)host->ops->output(host, t->token, CHRONOS_STREAM_STDOUT, data, size);
         keep_answer(t, data, size);
         if (!t->has_body && t->doubt == NULL) {
-            t->doubt = doubt_of_body(data, size);
+            t->doubt = doubt_of_body(data, size, t->doubt_room);
         }
         body_end_add(&t->body_end, data, size);
         t->has_body = true;

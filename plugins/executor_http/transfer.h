@@ -75,6 +75,7 @@ struct transfer {
     int redirects;
     long post_lost_to; /* the status of the redirect that has turned the POST into a GET; 0: none */
     const char *doubt; /* about the last response; see doubts.h */
+    char doubt_room[DOUBT_SIZE];
     struct body_end body_end;
     bool has_location, has_body, cut;
     bool is_resolved, has_begun_tls;

@@ -20,7 +20,8 @@ RESPONSES = {
     "/php": (200, {}, b"<p>row</p>" * 9000 + b"<br />\n<b>Fatal error</b>:  Uncaught PDOException in cron.php:5"),
     "/php-text": (200, {}, b"\nFatal error: Allowed memory size exhausted in cron.php on line 5"),
     **{f"/empty-{i}": (200, {}, body) for i, body in enumerate((
-        b'{"error": null}', b'{"error": ""}', b'{"error": {}}', b'{"error": false}', b'{"last": {"error": "a"}}', b"No Fatal error: all is well"))},
+        b'{"error": null}', b'{"error": ""}', b'{"error": {}}', b'{"error": false}',
+        b'{"error":{"code":0,"message":""}}', b'{"error": {"details": [], "cause": {"id": null}}}', b'{"last": {"error": "a"}}', b"No Fatal error: all is well"))},
     "/cached": (200, {"Age": "86400"}, b"done"),
     "/fine": (200, {"Age": "0"}, b'{"status": "ok", "errors": 0, "last": {"status": "error"}, "dry_run": false}'),
 }
@@ -95,7 +96,7 @@ class Hints(CtlCase):
         for place, fields in PLACES.items():
             with self.subTest(place):
                 marker = self.fleet.folder / place
-                name = self.run_once(command=f"test -e {marker}", **fields)["job_name"]
+                name = self.run_once(command=f"cd / && true && sh -c 'test -e {marker}'", **fields)["job_name"]
                 self.assertRegex(self.out("run", "get", self.fleet.run(name)["id"]), r"(?s)--guarded,\s+which\s+also\s+hides\s+a\s+silent\s+failure")
                 marker.touch()
                 self.node.clock.step(1)
@@ -110,6 +111,32 @@ class Hints(CtlCase):
         self.assertEqual(self.run_once(command="echo why; false")["error"], plain)
         for fields in {"command": "exit 2"}, {"command": "false 2>/dev/null"}, {"executor": "shell", "argv": ["sh", "-c", "false 2>/dev/null"]}:
             self.assertNotIn("--guarded", self.run_once(**fields)["error"], fields)
+
+    def test_a_command_with_a_guard_gets_only_the_hint_at_observe_guards(self):
+        self.fleet.add("web-1")
+        dump = self.fleet.folder / "dump"
+        dump.write_text("cut")
+        for place, fields in PLACES.items():
+            with self.subTest(place):
+                run = self.run_once(command=f"test -s {dump} && grep -q 'Dump completed' {dump} && echo upload", **fields)
+                shown = self.out("run", "get", run["id"])
+                self.assertEqual(set(re.findall(r"--\S*guard\S*", shown)), {"--observe-guards"})
+                self.out("job", "update", run["job_name"], "--observe-guards")
+                self.assertIn("a check after the first guard", self.fleet.run(run["job_name"])["warning"])
+
+                run = self.run_once(command=f"flock -n {dump} false", observe_guards=True, **fields)
+                self.assertEqual(run["status"], "failed")
+                self.assertNotRegex(self.out("run", "get", run["id"]), r"--\S*guard")
+
+    def test_the_hint_for_a_converted_pkill_leads_to_no_further_advice(self):
+        (self.fleet.folder / "pkill").write_text("#!/bin/sh\nexit 1\n")
+        (self.fleet.folder / "pkill").chmod(0o755)
+        crontab = self.file("crontab", f"0 3 1 1 * {self.fleet.folder}/pkill -f name\n")
+        self.out("job", "apply", "-f", self.file("jobs.yaml", self.out("migrate", "crontab", crontab)))
+        name, = (job["name"] for job in self.node.get("/api/v1/jobs").json["jobs"])
+        self.assertIn("set --guarded", self.fleet.run(name)["error"])
+        self.assertNotIn("guard_hides_failure", "".join(self.ctl("job", "update", name, "--guarded")))
+        self.assertEqual(self.fleet.run(name)["status"], "success")
 
     def test_a_stopped_ssh_leaves_its_command(self):
         self.fleet.add("web-1")
@@ -198,6 +225,28 @@ class Hints(CtlCase):
             self.assertNotIn("warning", call(path), path)
         self.assertNotIn("warning", call("/php", **{"assert": {"contains": "row"}}))
         self.assertNotIn("warning", call("/not-ok", **{"assert": {"contains": "false"}}))
+
+    def test_an_accepted_error_of_a_webhook_hides_no_other(self):
+        body = b""
+        receiver = self.enterContext(Receiver(lambda path, nth: (200, {}, body)))
+
+        def ids_of(name):
+            return set(re.findall(rf"{name}\s+--add-accepted-warning\s+(executor-\w+)", self.out("status")))
+
+        for form in (b'{"error": "%s"}', b'{"error": {"message": "%s"}}', b"<br />\n<b>Fatal error</b>:  %s in <b>a.php</b> on line <b>5</b>",
+                     b"page\nFatal error: Uncaught Exception: %s in a.php:5\nStack trace:\n#0 {main}\n  thrown in a.php on line 5"):
+            with self.subTest(form):
+                body = form % b"none of 12"
+                name = self.run_once(webhook=receiver.url)["job_name"]
+                accepted, = ids_of(name)
+                self.out("job", "update", name, "--add-accepted-warning", accepted)
+                body = form % b"none of 345"
+                self.fleet.run(name)
+                self.assertEqual(ids_of(name), set())
+                body = form % b"database is locked"
+                self.assertNotIn("locked", self.fleet.run(name)["warning"])
+                self.assertEqual(len(ids_of(name) - {accepted}), 1)
+                self.out("job", "update", name, "--add-accepted-warning", "executor")
 
 
 if __name__ == "__main__":
