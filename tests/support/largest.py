@@ -224,6 +224,8 @@ def the_node(c, admin):
     c.ask("POST", f"cluster/nodes/{'n' * 63}/rotate-key", status=(404,))
     c.ask("POST", "cluster/secrets-key/rotate", status=(204, 409))
     c.ask("PATCH", "cluster/nodes/node-1", {"drained": False})
+    for cause in ("c" * 200, ""):
+        c.ask("POST", "cluster/nodes/node-1/crontabs", {"crontab": "n" * 160, "cause": cause, "job": "stuck"})
     c.get("times?text=yesterday+02:00&timezone=Europe/Berlin")
     c.ask("DELETE", "cluster/nodes/" + "n" * 63, status=(404, 409))
 

@@ -226,6 +226,10 @@ class Samples:
         job = self.job(schedule="@yearly", autonomous=True, cron_entry="cron_01m83nfykj065bdd188gn904xm", placement={"hosts": ["*"], "all": True})
         return "cron/release", {"jobs": [job]}
 
+    def reportCrontab(self):
+        self.count += 1
+        return "cluster/nodes/node-1/crontabs", {"crontab": f"/etc/cron.d/file-{self.count}", "cause": "a moved line is back"}
+
     def patchNode(self):
         return "cluster/nodes/node-1", {"drained": False}
 

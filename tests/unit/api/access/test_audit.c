@@ -173,6 +173,7 @@ static const struct sample {
      NULL},                                                          /* tests/integration/cluster/test_settings.py */
     {"/api/v1/cluster/nodes/:node", METHOD_PATCH, NULL, NULL, NULL}, /* tests/world/test_routes.py */
     /* world/test_routes.py for these */
+    {"/api/v1/cluster/nodes/:node/crontabs", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/jobs:check", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/jobs:try", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/jobs/:job/pause", METHOD_POST, NULL, NULL, NULL},
@@ -207,6 +208,7 @@ static const struct sample {
     /* world/test_problems.py for this one */
     {"/api/v1/problems/:problem/dismiss", METHOD_POST, NULL, NULL, NULL},
     /* world/test_routes.py for these */
+    {"/api/v1/cluster/nodes/:node/crontabs", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/problems/:problem/retry", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/jobs/:job/retry", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/jobs/:job/renew-hook-url", METHOD_POST, NULL, NULL, NULL},
