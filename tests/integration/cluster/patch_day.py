@@ -212,7 +212,8 @@ class PatchDay(InstalledCase):
 
         self.boot(home)
         wait_for(lambda: home.runs(watchdog)[0]["status"] == "success", "the watchdog", 120)
-        self.assertEqual([name for name, job in jobs.items() if job.is_done(home, "")], [])
+        self.assertEqual({home.runs(name)[0]["status"] for name in (*jobs, reboot)}, {"skipped"})
+        everyday_jobs.undo(home)  # the boot has emptied /tmp, which is the work of one job
 
         commands = {problem["job_name"]: problem["command"] for problem in home.ask("problem list")["problems"]}
         for name, job in jobs.items():
