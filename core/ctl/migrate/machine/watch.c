@@ -84,8 +84,16 @@ static int save_client_variables(void)
     return text.failed == STATUS_OK ? write_file(CLIENT_FILE, text.data) : complain_no_memory();
 }
 
+static bool has_systemd(void)
+{
+    return access("/run/systemd/system", F_OK) == 0;
+}
+
 static int switch_timer(const char *verb)
 {
+    if (!has_systemd())
+        return EXIT_CODE_OK;
+
     const char *const words[] = {"systemctl", verb, TIMER, NULL};
     auto_child struct child systemctl = child_run("/usr/bin/env", words, NULL, NULL);
     return child_report(&systemctl) == EXIT_CODE_OK ? EXIT_CODE_OK : EXIT_CODE_REFUSED;
@@ -155,7 +163,14 @@ int watch_begin(struct machine *machine, bool with_new_jobs)
     code = save_client_variables();
     if (code == EXIT_CODE_OK)
         code = save_state(state);
-    return code == EXIT_CODE_OK ? switch_timer("start") : code;
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    /* A machine without systemd, or with units of its own, can still move its lines. */
+    if (!has_systemd() || switch_timer("start") != EXIT_CODE_OK)
+        warn_user(NULL, TIMER " does not run, so nothing reports later edits of the crontabs; let root run this each "
+                              "minute: chronos-setup import-cron --check");
+    return EXIT_CODE_OK;
 }
 
 /* --- edits --- */
@@ -405,8 +420,9 @@ int watch_end(struct machine *machine)
         return EXIT_CODE_OK;
 
     auto_json cJSON *state = NULL;
-    (void)load_state(&state); /* a damaged file is deleted, too */
-    int code = switch_timer("stop");
+    (void)load_state(&state);   /* a damaged file is deleted, too */
+    (void)switch_timer("stop"); /* without its state, the unit does not start again */
+    int code = EXIT_CODE_OK;
 
     const cJSON *baseline;
     cJSON_ArrayForEach(baseline, state) {
