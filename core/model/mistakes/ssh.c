@@ -162,7 +162,7 @@ static enum remote_form form_of_argv(const struct review *review)
     if (first != NULL && first->next == NULL)
         return form_of_text(first->valuestring, strlen(first->valuestring), true);
 
-    for (const cJSON *word = first; cJSON_IsString(word); word = word->next)
+    for (const cJSON *word = first; word != NULL && cJSON_IsString(word); word = word->next)
         if (has_any(word->valuestring, strlen(word->valuestring), OPERATORS))
             return FORM_SCRIPT_FILE;
     return FORM_PLAIN;
