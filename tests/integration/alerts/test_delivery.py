@@ -69,20 +69,20 @@ class MessageTest(TestCase):
         return self.first_attempt(run)["outcome"]
 
     def test_hanging_servers_hold_up_no_other(self):
-        servers = [self.mail_server(b"DATA") for _ in range(5)]
-        runs = [self.mail(server) for server in servers for _ in range(9)]
+        servers = [self.mail_server(b"DATA") for _ in range(12)]
+        runs = [self.mail(server) for server in servers for _ in range(4)]
 
         def mails():
             return [server.verbs.count(b"DATA") for server in servers]
         self.assertEqual(self.status(self.mail(self.mail_server())), "success")
-        wait_for(lambda: mails() == [8, 8, 8, 8, 1], "each server to have its share of the threads")
+        wait_for(lambda: mails() == [3] * 10 + [2, 1], "each server to have its share of the threads")
 
         waiting = runs.pop()
         self.node.post(f"/api/v1/executions/{waiting}/cancel")
         self.assertEqual(self.node.ended(waiting)["status"], "cancelled")
         for server in servers:
             server.gate.set()
-        self.assertEqual(({self.status(run) for run in runs}, mails()), ({"success"}, [9, 9, 9, 9, 8]))
+        self.assertEqual(({self.status(run) for run in runs}, mails()), ({"success"}, [4] * 11 + [3]))
 
     def test_a_server_has_ten_minutes_to_accept_a_mail(self):
         (slow, accepted), (_, unanswered), (_, unsent), (_, without_goodbye) = map(self.hanging_mail, (b"DATA", b"DATA", b"RCPT", b"QUIT"))
