@@ -87,7 +87,7 @@ static bool is_converted_without_window(const struct job_spec *spec)
 void home_choice_command(const struct job_spec *spec, char ret[HOME_COMMAND_SIZE])
 {
     (void)snprintf(ret, HOME_COMMAND_SIZE, "chronosctl job update %s --failover-after never%s", spec->name,
-                   is_converted_without_window(spec) ? " --catchup-window 1h" : "");
+                   is_converted_without_window(spec) ? " --catchup-window 1m" : "");
 }
 
 /* --- what a job will do --- */
