@@ -12,6 +12,7 @@ from support.harness import BUILD, DEADLINE_S, TestCase, wait_for
 from support.joining import JoinCase
 from support.laws.inbox import Inbox
 from support.members import QuickCluster
+from support.releases import LEVEL
 from support.root_guardian import Machine, listening
 from support.cases.homes import create, create_at, run
 from support.cases.jobs_user import JOBS, ServiceCase
@@ -325,7 +326,7 @@ class DefaultTest(Steps, ServiceCase):
         del self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"]
         self.first.start()
         self.cluster.settle()
-        wait_for(lambda: self.cluster.step(1) or self.first.status()["feature_level"] == 8, "the next level")
+        wait_for(lambda: self.cluster.step(1) or self.first.status()["feature_level"] == LEVEL, "the next level")
         export = self.first.work / "jobs.yaml"
         self.ctl("job", "export", "--name-prefix", "typed", "-f", export)
 
@@ -338,7 +339,7 @@ class DefaultTest(Steps, ServiceCase):
 
         advised = commands_in(self.ctl("cluster", "status"))
         self.assertEqual(advised, [["job", "update", "typed", "--failover-after", "never"],
-                                   ["job", "update", "line", "--failover-after", "never", "--catchup-window", "1h"]])
+                                   ["job", "update", "line", "--failover-after", "never", "--catchup-window", "1m"]])
         self.assertEqual(commands_in(advice), advised[:1])
         for words in advised:
             self.ctl(*words)
