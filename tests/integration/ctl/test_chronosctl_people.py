@@ -232,10 +232,10 @@ class People(CtlCase):
         wait_for(lambda: "changed config" in self.seen("problem", "list"), "the problem")
 
     def test_a_retry_has_its_time(self):
-        self.node.create(name="a", schedule="@yearly", command="exit 1", retry_policy={"max_attempts": 2, "initial_interval": "30m"})
+        self.node.create(name="a", schedule="@yearly", command="exit 3", retry_policy={"max_attempts": 2, "initial_interval": "30m"})
         self.seen("job", "trigger", "a")
         wait_for(lambda: "waits to retry" in self.seen("job", "list"), "the first attempt")
-        self.assertRegex(self.seen("job", "explain", "a"), r"^Right now, .*\n.*code 1\n.*next attempt is due .*, in \d+m.\n  Run id: ")
+        self.assertRegex(self.seen("job", "explain", "a"), r"^Right now, .*\n.*code 3\n.*next attempt is due .*, in \d+m.\n  Run id: ")
         self.assertRegex(self.seen("job", "get", "a"), r"Retry at .*, in \d+m")
         self.assertRegex(self.seen("run", "get", "a"), "(?s)Requested .*RESULT +DETAILS")
         self.assertRegex(self.seen("forecast"), "unknown .*a retry")
