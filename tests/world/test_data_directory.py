@@ -47,6 +47,8 @@ class Vanished(CtlCase):
         self.ctl(*advice, self.node.work / file)
         self.assertIn("name: report", (self.node.work / file).read_text())
 
+        self.assertIn("has vanished; save the jobs", self.node.post("/api/v1/cluster/snapshots").json["detail"])
+
         # The troubleshooting page saves the history, too.
         (self.node.data_dir / "snapshots").mkdir(parents=True)
         self.assertEqual(self.out("cluster", "restore", "--check", self.node.post("/api/v1/cluster/snapshots").json["file"], "-o", "name"), "report\n")

@@ -8,6 +8,7 @@
 #include "node/api/request/pagination.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "replication/cluster/disk_faults.h"
 
 enum { LIST_DOCUMENT_MAX = 256 * 1024, PAGE_KIND = 's' };
 
@@ -49,12 +50,21 @@ static void answer_taken(struct operation *operation, const struct outcome *outc
     operation_end(operation);
 }
 
+static void explain_missing_directory(const struct cluster *cluster, struct error *err)
+{
+    if (cluster_disk_fault(cluster, cluster_node_id(cluster)) == DISK_FAULT_MISSING)
+        (void)error_set(err, STATUS_IO,
+                        "no snapshot was written, because the data directory has vanished; save the jobs now with "
+                        "`chronosctl job export -f jobs.yaml`");
+}
+
 static void on_taken(struct operation *operation, const struct outcome *outcome)
 {
     struct change *change = operation->data;
     struct error err;
     char id[64];
     if (operation_check(outcome, "no snapshot was written", &err) != STATUS_OK) {
+        explain_missing_directory(operation->api->config.cluster, &err);
         operation_refuse(operation, &err);
         return;
     }
