@@ -17,8 +17,8 @@ class WorkFolderTest(unittest.TestCase):
         self.folder, self.is_sweeping = Path(folder.name), False
         self.addCleanup(mock.patch.stopall)
         mock.patch("tempfile.tempdir", folder.name).start()
-        mock.patch("network.namespaces", return_value=[]).start()
-        self.take_down = mock.patch("network.take_down").start()
+        mock.patch("support.network.namespaces", return_value=[]).start()
+        self.take_down = mock.patch("support.network.take_down").start()
 
     def sweep_before(self, module, name):
         """A second flock of a file fails in the same process, too."""
