@@ -114,6 +114,14 @@ class EditedCrontab(Case):
         self.node.clock.step(120)
         self.assertEqual((self.problems(), len(everybody()), len(ann()), bob()), ([], 2, 2, []))
 
+    def test_a_further_difference_alerts_again(self):
+        self.node.create(name="backup", schedule="@daily", command="true", tags={"owner": "ann"})
+        ann = self.notifier("ann", "--tag", "owner=ann")
+        for cause, has_grown, count in (("one", True, 1), ("one; two", True, 2), ("one; two", True, 2), ("two", False, 2)):
+            self.report(cause=cause, job="backup", has_grown=has_grown)
+            self.assertEqual(len(ann()), count, cause)
+        self.assertIn("one; two", ann()[1])
+
     def test_a_repeated_report_writes_nothing_and_learns_of_a_dismissal(self):
         for _ in range(3):
             self.assertFalse(self.report(cause="it differs"))

@@ -10,6 +10,7 @@
 #include "node/api/request/route.h"
 #include "replication/cluster/members.h"
 #include "state/level.h"
+#include "state/problems/crontab.h"
 #include "state/problems/system.h"
 
 enum { CRONTAB_NAME_MAX = 160 }; /* leaves room for the name of the node in a subject */
@@ -18,6 +19,7 @@ struct report {
     struct change change;
     char subject[PROBLEM_VALUES_SIZE];
     const char *cause, *command, *job; /* only during `build` */
+    bool has_grown;
 };
 
 static const char *read_line(struct change *change, const char *field, size_t size_max)
@@ -43,6 +45,7 @@ static enum status read_report(struct change *change, struct report *ret)
     ret->cause = read_line(change, "cause", ERROR_TEXT_SIZE - 1);
     ret->command = read_line(change, "command", PROBLEM_REMEDY_SIZE - 1);
     ret->job = read_line(change, "job", JOB_NAME_MAX);
+    ret->has_grown = field_bool(&change->body, "has_grown", false);
     return change->body.errors->count == 0 ? STATUS_OK : STATUS_INVALID;
 }
 
@@ -76,7 +79,8 @@ static enum status build_report(struct change *change, struct state_view *view, 
         return change_skip(change, 0);
 
     const struct system_problem problem = {SYSTEM_CRONTAB, report->subject, report->cause, report->command};
-    crontab_problem_encode(&problem, job, change->command);
+    const bool is_news = report->has_grown && stored.count > 0;
+    crontab_problem_encode(&problem, is_news ? job | CRONTAB_IS_NEWS : job, change->command);
 
     auto_buffer struct buffer after = {.limit = 4 * ERROR_TEXT_SIZE};
     struct json_writer w = json_writer_on(&after);
@@ -104,7 +108,7 @@ static enum status answer_report(struct change *change, struct state_view *view,
 static const struct change_type crontab_report = {
     .action = "node.report_crontab",
     .noun = "node",
-    .fields = CHANGE_NAMES("crontab", "cause", "command", "job"),
+    .fields = CHANGE_NAMES("crontab", "cause", "command", "job", "has_grown"),
     .http_status = 200,
     .level = LEVEL_ALERTS,
     .build = build_report,

@@ -1528,6 +1528,7 @@ types:
     cause?: text 0..512 - what differs from the crontab as it was imported; without it, the problem ends
     command?: text 0..255 - a command that helps
     job?: text - id or name of a job that the difference concerns; notifiers with that job's tags report the problem, too
+    has_grown?: boolean - the report has a further difference; if it changes an open problem, the notifiers report that again
   CrontabReported:
     dismissed: boolean - whether somebody has dismissed the problem
   LeavingNode:

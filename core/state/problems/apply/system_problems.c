@@ -1,8 +1,9 @@
-/* Writes system problems. It adds no events: the leader compares each summary with what the notifiers have delivered
- * (state/scheduler/alerts.c). */
+/* Writes system problems. A new one adds no event: the leader compares each summary with what the notifiers have
+ * delivered (state/scheduler/alerts.c). */
 #include <stdio.h>
 
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/crontab.h"
 #include "state/problems/system.h"
 #include "state/sources/record.h"
 
@@ -107,5 +108,9 @@ enum status apply_system_problem(struct apply *a)
     if (!reader_done(&a->body) || kind >= known_kind_count(a))
         return apply_malformed(a);
 
-    return set_problem(a, &(struct system_problem){(enum system_kind)kind, subject, cause, command}, job);
+    const struct system_problem problem = {(enum system_kind)kind, subject, cause, command};
+    TRY(set_problem(a, &problem, job & ~CRONTAB_IS_NEWS));
+    if ((job & CRONTAB_IS_NEWS) == 0 || a->state->work.notifier_count == 0)
+        return STATUS_OK;
+    return problems_tell_again(a, system_problem_key(problem.kind, subject).serial, EVENT_HELD, 0);
 }
