@@ -30,7 +30,7 @@ EDITS = (
     Edit("emptied", "{crontab} -r", DELETED, DELETE),
     Edit("purged", "rm {file}", DELETED, DELETE),
     Edit("retargeted", "{crontab} -l | sed s/old-secret/new-secret/ | {crontab} -", "the edit of TARGET has no effect on {job}", EDIT),
-    Edit("redirected", "{crontab} -l | sed 's/^MAILTO=.*/MAILTO=secret/' | {crontab} -", "the edit of MAILTO has no effect on {job}", EDIT),
+    Edit("redirected", "{crontab} -l | sed 's/^MAILTO=.*/MAILTO=secret/' | {crontab} -", "the edit of MAILTO has no effect on {job}", f"{REPEAT} --undo && {REPEAT}"),
     Edit("retimed", "{crontab} -l | sed '/^#moved/s/ 0 0 / 5 0 /' | {crontab} -", "the edit of the moved line of {job} has no effect", EDIT),
 )
 

@@ -3,6 +3,7 @@
 
 No line is ever due here, and the test starts the check itself. imported_server.py has the timer and real mail servers."""
 import email
+import re
 
 from support.crontab_edits import EDITS, check_reports, crontab_problems, install_crontabs, make_edits
 from support.guests import main
@@ -26,6 +27,9 @@ class ImportedCrontabs(InstalledCase):
         self.shell("systemctl start chronos-crontabs.service")
         return crontab_problems(self.node)
 
+    def dismiss(self, problem):
+        self.shell(re.search("`(.*)`", problem["cause"])[1].replace("PROBLEM", problem["id"]))
+
     def test_edits(self):
         install_crontabs(self.node)
         self.shell(f"! systemctl is-active chronos-crontabs.timer; {IMPORT}; systemctl restart chronos; systemctl is-active chronos-crontabs.timer")
@@ -47,7 +51,10 @@ class ImportedCrontabs(InstalledCase):
         for edit in EDITS:
             command = problems[edit.label]["command"]
             if "job edit" in command:
-                self.shell(f"EDITOR='sed -i s/old-secret/new-secret/' {command}; chronosctl problem dismiss {problems[edit.label]['id']} --comment done")
+                self.shell(f"EDITOR='sed -i s/old-secret/new-secret/' {command}")
+                self.dismiss(problems[edit.label])
+            elif "--undo" in command:
+                self.shell(f"chronosctl problem dismiss {problems[edit.label]['id']} --comment known")
             elif "job delete" in command:
                 self.shell(command)
         self.shell(SUDO + problems["crontab of deployed"]["command"] + " --yes")
@@ -92,6 +99,41 @@ class ImportedCrontabs(InstalledCase):
         self.assertEqual(self.shell(SUDO + line_of(said, "List them").split(":", 1)[1] + " -o name").split(), ["date", "hostname"])
         self.shell(SUDO + line_of(said, "Get alerts").split(":", 1)[1].replace("ADDRESS", "ops@example.org").replace("SERVER", "localhost"))
         self.assertNotIn("nobody", self.shell(IMPORT))
+
+    def test_further_edits(self):
+        self.node.path("/usr/sbin/sendmail").write_text(SENDMAIL)
+        self.node.path("/etc/cron.d/two").write_text('TARGET=a\nMAILTO=""\n0 0 1 1 * root date\nMAILTO=ann\n0 0 1 1 * root nproc\n')
+        self.shell(f"chmod 755 /usr/sbin/sendmail; mkdir -m 1777 /srv/mail; {IMPORT}")
+        self.shell("chronosctl notifier set mail-ann --group-wait 1s")
+
+        self.shell("mv /etc/cron.d/two /etc/cron.d/two.off")
+        self.assertIn("were deleted", self.check()["/etc/cron.d/two"]["cause"])
+        self.shell("mv /etc/cron.d/two.off /etc/cron.d/new")
+        self.assertEqual(self.check(), {})
+
+        def edit(script):
+            self.shell(f"sed -i '{script}' /etc/cron.d/new")
+            return self.check()["/etc/cron.d/new"]
+
+        edit("s/TARGET=a/TARGET=b/")
+        wait_for(lambda: self.mails("TARGET has no effect on date, nproc"), "the mail through the second job")
+        problem = edit("/date/s/^#moved:[^ ]* //")
+        wait_for(lambda: self.mails("cron has the line of date again"), "the mail about a further edit")
+
+        self.dismiss(problem)
+        self.assertNotIn("TARGET", self.shell(f"echo '0 0 1 1 * root uname' >>/etc/cron.d/new; {IMPORT}"))
+        self.assertEqual((self.shell("grep -c ^#moved /etc/cron.d/new"), self.check()), ("3\n", {}))
+
+        edit("/nproc/s/^#moved:[^ ]* 0/5/")
+        advice = re.search("the command runs twice.*`(.*)`", self.shell(IMPORT))[1]
+        self.assertIn("the line of nproc was changed or replaced", self.check()["/etc/cron.d/new"]["cause"])
+        self.shell(f"{SUDO}{advice}; {IMPORT}")
+        self.assertEqual((self.shell("chronosctl job list -o name").split(), self.check()), (["date", "nproc", "uname"], {}))
+
+        self.shell('sudo() { "$@" --yes; }\n' + edit("s/MAILTO=ann/MAILTO=bob/")["command"])
+        self.shell("chronosctl notifier set mail-bob --group-wait 1s; chronosctl job trigger uname --wait")
+        self.assertEqual([to for *_, to in wait_for(lambda: self.mails("uname succeeded"), "the output")], ["bob"])
+        self.assertEqual(self.check(), {})
 
     def test_pam(self):
         self.shell("useradd -m leaver; useradd -m ann; for user in leaver ann; do echo '0 0 1 1 * true' | crontab -u $user -; done")

@@ -111,6 +111,26 @@ static const char *find_reason_to_stay(const struct conversion *conversion, cons
     return find_difference(conversion->machine, line, plan, scratch);
 }
 
+/* A second job would hide that the command runs twice. Returns that reason to stay in `scratch`, or NULL. */
+static const char *find_former_job(const struct machine *machine, const struct line_plan *plan, struct buffer *scratch)
+{
+    const cJSON *job;
+    cJSON_ArrayForEach(job, json_get(machine->job_list, "jobs")) {
+        const cJSON *config = json_get(job, "config");
+        const bool does_the_same = json_has_string(config, "command", json_get_text(plan->new_job, "command")) &&
+                                   json_has_string(config, "user", plan->user);
+        if (!does_the_same || !json_has_true(job, "enabled") || !job_has_lost_its_line(machine, job))
+            continue;
+
+        buffer_appendf(scratch,
+                       "the command runs twice, because the job of its former line still runs it; run `sudo chronosctl "
+                       "job delete %s`, and repeat the import",
+                       json_get_text(job, "name"));
+        return scratch->data;
+    }
+    return NULL;
+}
+
 static bool has_name(const struct map *names, const char *name)
 {
     return map_get(names, name, strlen(name)) != NULL;
@@ -174,6 +194,8 @@ static bool decide_line(struct conversion *conversion, struct machine_crontab *c
     const char *reason = find_reason_to_stay(conversion, line, plan, &scratch);
     if (reason == NULL && is_refused_by_pam(conversion, crontab, plan->user))
         reason = "cron's PAM file refuses the user, so the line does not run, but a job would";
+    if (reason == NULL)
+        reason = find_former_job(conversion->machine, plan, &scratch);
     if (reason != NULL) {
         if (plan->new_job != NULL)
             group_add(conversion->staying, reason, "%s (%s)", json_get_text(plan->new_job, "name"), crontab->label);

@@ -31,6 +31,13 @@ static const char *list_briefly(const cJSON *names, struct buffer *out)
     return out->size > 0 ? out->data : "";
 }
 
+/* The import makes the notifiers from these variables, so an edit of the job would change no mail. */
+static bool concerns_mail(const cJSON *edits, enum edit_kind kind)
+{
+    auto_json cJSON *variables = collect(edits, kind, "variable");
+    return list_has(variables, "MAILTO") || list_has(variables, "MAILFROM");
+}
+
 void edits_describe(const struct machine *machine, const cJSON *edits, enum edit_kind kind, struct buffer *out)
 {
     auto_json cJSON *names = collect(edits, kind, "job");
@@ -58,8 +65,13 @@ void edits_describe(const struct machine *machine, const cJSON *edits, enum edit
     else
         buffer_appendf(out, "the edit of %s has no effect on %s", list_briefly(variables, &variable_list), jobs);
 
-    if (kind >= EDIT_MARKED_LINE)
-        buffer_appendf(out, " (make the change in the %s, then dismiss the problem)", is_one ? "job" : "jobs");
+    if (concerns_mail(edits, kind))
+        buffer_appendf(out, " (to change the mail, undo and repeat the import on %s, which replaces all its jobs)",
+                       machine->host_name);
+    else if (kind >= EDIT_MARKED_LINE)
+        buffer_appendf(out,
+                       " (make the change in the %s, then run `chronosctl problem dismiss PROBLEM --comment done`)",
+                       is_one ? "job" : "jobs");
 }
 
 void edits_advise(const cJSON *edits, enum edit_kind kind, char out[EDIT_COMMAND_SIZE])
@@ -72,6 +84,11 @@ void edits_advise(const cJSON *edits, enum edit_kind kind, char out[EDIT_COMMAND
 
     if (kind == EDIT_LINE_IS_BACK) {
         (void)snprintf(out, EDIT_COMMAND_SIZE, "sudo chronos-setup import-cron");
+        return;
+    }
+    if (concerns_mail(edits, kind)) {
+        (void)snprintf(out, EDIT_COMMAND_SIZE,
+                       "sudo chronos-setup import-cron --undo && sudo chronos-setup import-cron");
         return;
     }
     if (kind >= EDIT_MARKED_LINE) {

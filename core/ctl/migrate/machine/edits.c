@@ -24,6 +24,24 @@ static uint64_t hash_text(uint64_t seed, const char *text)
 
 /* --- a walk through the lines with a schedule --- */
 
+struct line_hashes {
+    char text[HASH_TEXT_SIZE];
+    char schedule[HASH_TEXT_SIZE], command[HASH_TEXT_SIZE]; /* its two parts */
+};
+
+static void hash_line(const char *text, struct line_hashes *ret)
+{
+    const char *schedule = text + strspn(text, " \t"), *command = schedule;
+    for (int fields = schedule[0] == '@' ? 1 : 5; fields > 0; fields--) {
+        command += strcspn(command, " \t");
+        command += strspn(command, " \t");
+    }
+
+    format_hash(hash_text(0, text), ret->text);
+    format_hash(hash64(0, schedule, (size_t)(command - schedule)), ret->schedule);
+    format_hash(hash_text(0, command), ret->command);
+}
+
 struct walk {
     const struct moved_lines *lines;
     size_t next;
@@ -33,7 +51,7 @@ struct walk {
     bool lacks_memory;
 
     const struct moved_line *line;
-    char text[HASH_TEXT_SIZE]; /* the hash of that line */
+    struct line_hashes hashes; /* of that line */
 };
 #define auto_walk __attribute__((cleanup(walk_deinit)))
 
@@ -105,7 +123,7 @@ static bool walk_next(struct walk *walk)
         }
 
         copy[strcspn(copy, "\n")] = '\0';
-        format_hash(hash_text(0, copy), walk->text);
+        hash_line(copy, &walk->hashes);
         const char *line = copy + strspn(copy, " \t");
         if (walk->line->is_marked)
             return true;
@@ -120,9 +138,27 @@ static bool walk_next(struct walk *walk)
 static bool add_line(cJSON *lines, const struct walk *walk)
 {
     cJSON *line = cJSON_AddObjectToObject(lines, walk->line->key);
-    if (cJSON_AddStringToObject(line, "text", walk->text) == NULL)
-        return false;
-    return cJSON_AddItemToObject(line, "variables", cJSON_Duplicate(walk->variables, true));
+    bool is_whole = cJSON_AddStringToObject(line, "text", walk->hashes.text) != NULL;
+    is_whole &= cJSON_AddStringToObject(line, "schedule", walk->hashes.schedule) != NULL;
+    is_whole &= cJSON_AddStringToObject(line, "command", walk->hashes.command) != NULL;
+    return is_whole && cJSON_AddItemToObject(line, "variables", cJSON_Duplicate(walk->variables, true));
+}
+
+static bool has_key(const struct moved_lines *lines, const char *key)
+{
+    for (size_t i = 0; i < lines->count; i++)
+        if (strcmp(lines->all[i].key, key) == 0)
+            return true;
+    return false;
+}
+
+static bool lacks_a_line(const cJSON *known, const struct moved_lines *lines)
+{
+    const cJSON *imported;
+    cJSON_ArrayForEach(imported, known)
+        if (!has_key(lines, imported->string))
+            return true;
+    return false;
 }
 
 bool baseline_add_lines(cJSON *baseline, const struct moved_lines *lines)
@@ -130,16 +166,23 @@ bool baseline_add_lines(cJSON *baseline, const struct moved_lines *lines)
     cJSON *known = json_get(baseline, "lines");
     if (known == NULL)
         known = cJSON_AddObjectToObject(baseline, "lines");
-    cJSON_DeleteItemFromObjectCaseSensitive(baseline, "of_cron");
-    cJSON *of_cron = cJSON_AddArrayToObject(baseline, "of_cron");
+    cJSON *of_cron = cJSON_CreateArray();
 
     auto_walk struct walk walk = walk_begin(lines);
     bool is_whole = known != NULL && of_cron != NULL;
     while (is_whole && walk_next(&walk)) {
         if (!walk.line->wants_marker)
-            is_whole = cJSON_AddItemToArray(of_cron, cJSON_CreateString(walk.text));
+            is_whole = cJSON_AddItemToArray(of_cron, cJSON_CreateString(walk.hashes.text));
         else if (json_get(known, walk.line->key) == NULL)
             is_whole = add_line(known, &walk);
+    }
+
+    /* The successor of a line that has gone must remain a new line. */
+    if (lacks_a_line(known, lines)) {
+        cJSON_Delete(of_cron);
+    } else {
+        cJSON_DeleteItemFromObjectCaseSensitive(baseline, "of_cron");
+        is_whole &= cJSON_AddItemToObject(baseline, "of_cron", of_cron);
     }
     return is_whole && !walk.lacks_memory;
 }
@@ -149,13 +192,31 @@ void baseline_delete_line(cJSON *baseline, const char *key)
     cJSON_DeleteItemFromObjectCaseSensitive(json_get(baseline, "lines"), key);
 }
 
+bool baseline_restore_keys(const cJSON *baseline, struct moved_lines *lines)
+{
+    const cJSON *imported, *known = json_get(baseline, "lines");
+    auto_walk struct walk walk = walk_begin(lines);
+    while (walk_next(&walk)) {
+        struct moved_line *line = &lines->all[walk.next - 1];
+        if (line->is_marked || !line->is_entry || json_get(known, line->key) != NULL)
+            continue;
+
+        cJSON_ArrayForEach(imported, known)
+            if (json_has_string(imported, "text", walk.hashes.text) && !has_key(lines, imported->string)) {
+                (void)snprintf(line->key, sizeof line->key, "%s", imported->string);
+                break;
+            }
+    }
+    return !walk.lacks_memory;
+}
+
 /* --- the comparison --- */
 
 /* A line that cron runs now. */
 struct active_line {
-    char text[HASH_TEXT_SIZE];
+    struct line_hashes hashes;
     uint64_t variables_hash;
-    bool is_matched; /* it is the copy of an imported line */
+    bool is_matched; /* it is the copy or the successor of an imported line */
 };
 
 struct comparison {
@@ -171,7 +232,7 @@ struct comparison {
 static cJSON *add_edit(struct comparison *comparison, enum edit_kind kind, const char *key, const char *state)
 {
     char id[HASH_TEXT_SIZE];
-    format_hash(hash_text(hash_text(0, key), state), id);
+    format_hash(hash_text(hash_text(0, kind == EDIT_VARIABLE ? "" : key), state), id);
 
     cJSON *edit = cJSON_CreateObject();
     bool is_whole = cJSON_AddItemToArray(comparison->edits, edit);
@@ -198,8 +259,8 @@ static void compare_marked_line(struct comparison *comparison, const struct walk
     char variables_hash[HASH_TEXT_SIZE];
     format_hash(walk->variables_hash, variables_hash);
     comparison->lacks_memory |= cJSON_AddStringToObject(comparison->marked, key, variables_hash) == NULL;
-    if (!json_has_string(imported, "text", walk->text))
-        add_edit(comparison, EDIT_MARKED_LINE, key, walk->text);
+    if (!json_has_string(imported, "text", walk->hashes.text))
+        add_edit(comparison, EDIT_MARKED_LINE, key, walk->hashes.text);
 
     const cJSON *variable, *before = json_get(imported, "variables");
     cJSON_ArrayForEach(variable, walk->variables)
@@ -215,7 +276,7 @@ static bool match_active_copy(struct comparison *comparison, const cJSON *import
 {
     const char *variables_of_marked = json_get_string(comparison->marked, imported->string);
     for (struct active_line *line = comparison->active; line < comparison->active + comparison->active_count; line++) {
-        if (line->is_matched || !json_has_string(imported, "text", line->text))
+        if (line->is_matched || !json_has_string(imported, "text", line->hashes.text))
             continue;
 
         char variables_hash[HASH_TEXT_SIZE];
@@ -231,17 +292,47 @@ static bool was_of_cron(const struct comparison *comparison, const struct active
 {
     const cJSON *text;
     cJSON_ArrayForEach(text, json_get(comparison->baseline, "of_cron"))
-        if (cJSON_IsString(text) && strcmp(text->valuestring, line->text) == 0)
+        if (cJSON_IsString(text) && strcmp(text->valuestring, line->hashes.text) == 0)
             return true;
     return false;
 }
 
-static bool has_new_line(const struct comparison *comparison)
+/* What a new line shares with the line that it succeeds; from the surest sign. */
+enum likeness { SAME_COMMAND, SAME_SCHEDULE, ANY_LINE, LIKENESS_COUNT };
+
+static bool match_successor(struct comparison *comparison, const cJSON *imported, enum likeness likeness)
 {
-    for (size_t i = 0; i < comparison->active_count; i++)
-        if (!comparison->active[i].is_matched && !was_of_cron(comparison, &comparison->active[i]))
-            return true;
+    for (struct active_line *line = comparison->active; line < comparison->active + comparison->active_count; line++) {
+        if (likeness == SAME_COMMAND && !json_has_string(imported, "command", line->hashes.command))
+            continue;
+        if (likeness == SAME_SCHEDULE && !json_has_string(imported, "schedule", line->hashes.schedule))
+            continue;
+        if (line->is_matched || was_of_cron(comparison, line))
+            continue;
+
+        line->is_matched = true;
+        return true;
+    }
     return false;
+}
+
+/* `gone` has the keys of the lines. A new line succeeds at most one of them. */
+static void compare_gone_lines(struct comparison *comparison, cJSON *gone)
+{
+    const cJSON *lines = json_get(comparison->baseline, "lines");
+    for (enum likeness likeness = 0; likeness < LIKENESS_COUNT; likeness++)
+        for (cJSON *key = cJSON_GetArrayItem(gone, 0), *next = NULL; key != NULL; key = next) {
+            next = key->next;
+            if (!match_successor(comparison, json_get(lines, key->string), likeness))
+                continue;
+
+            add_edit(comparison, EDIT_LINE_REPLACED, key->string, "gone");
+            cJSON_Delete(cJSON_DetachItemViaPointer(gone, key));
+        }
+
+    const cJSON *key;
+    cJSON_ArrayForEach(key, gone)
+        add_edit(comparison, EDIT_LINE_DELETED, key->string, "gone");
 }
 
 /* Of several equal lines, those that have lost their marker are the first to be back. */
@@ -262,9 +353,7 @@ static void compare_active_lines(struct comparison *comparison)
         if (json_get(comparison->marked, imported->string) != NULL && match_active_copy(comparison, imported))
             add_edit(comparison, EDIT_LINE_IS_BACK, imported->string, "back");
 
-    const enum edit_kind kind = has_new_line(comparison) ? EDIT_LINE_REPLACED : EDIT_LINE_DELETED;
-    cJSON_ArrayForEach(imported, gone)
-        add_edit(comparison, kind, imported->string, "gone");
+    compare_gone_lines(comparison, gone);
 }
 
 cJSON *baseline_find_edits(const cJSON *baseline, const struct moved_lines *lines)
@@ -284,7 +373,7 @@ cJSON *baseline_find_edits(const cJSON *baseline, const struct moved_lines *line
         }
 
         struct active_line *line = &active[comparison.active_count++];
-        memcpy(line->text, walk.text, sizeof line->text);
+        line->hashes = walk.hashes;
         line->variables_hash = walk.variables_hash;
     }
     compare_active_lines(&comparison);

@@ -388,6 +388,8 @@ static int run_steps(struct import *import)
     struct machine *machine = import->machine;
     int code = watch_begin(machine, false); /* for lines that version 0.8.0 has moved */
     if (code == EXIT_CODE_OK)
+        code = watch_check_reported(machine);
+    if (code == EXIT_CODE_OK)
         code = prepare(import);
     if (code != EXIT_CODE_OK)
         return code;

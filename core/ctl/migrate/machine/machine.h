@@ -124,6 +124,8 @@ bool list_has(const cJSON *texts, const char *text);
 void say_groups(struct invocation *invocation, const char *heading, const cJSON *groups);
 /* The same with "a, b: NAME", for groups that are named by a reason. */
 void say_reasons(struct invocation *invocation, const char *heading, const cJSON *groups);
+/* Whether this is an imported job of this machine whose line has left the crontabs. */
+bool job_has_lost_its_line(const struct machine *machine, const cJSON *job);
 /* Names the imported jobs of this machine whose lines have left the crontabs. */
 void say_jobs_without_line(const struct machine *machine);
 /* Names the enabled jobs of this machine that belong to no line: clones, and jobs that have lost their LINE_TAG. */
@@ -141,6 +143,9 @@ int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool cre
 int notifiers_create_planned(const struct machine *machine, const cJSON *planned, const cJSON *jobs);
 /* Counts the imported jobs of this machine whose failure would reach nobody, and says how to change that. */
 void say_jobs_that_alert_nobody(const struct machine *machine);
+
+/* Whether one of the `notifiers` has tags that select this job, and reports the problem of a crontab. */
+bool notifiers_select_job(const cJSON *notifiers, const cJSON *job);
 
 /* --- pam.c --- */
 
@@ -162,6 +167,8 @@ void edits_advise(const cJSON *edits, enum edit_kind kind, char out[EDIT_COMMAND
 /* Records the lines that have a job, also those that are about to get one, and starts the timer. Lines that it has
  * recorded before stay as they were. Sets `wants_notice` for the crontabs. */
 int watch_begin(struct machine *machine, bool with_new_jobs);
+/* Checks the crontabs that have a problem, and so learns of dismissals. It may replace the list of jobs. */
+int watch_check_reported(struct machine *machine);
 /* Names the edits that have no effect. */
 int watch_show_edits(const struct machine *machine);
 /* Opens, changes and ends the problems of the crontabs. `machine` needs only its invocation, as for watch_end. */

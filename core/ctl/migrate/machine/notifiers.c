@@ -435,6 +435,27 @@ int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool cre
     return code;
 }
 
+static bool has_tags(const cJSON *job, const cJSON *tags)
+{
+    const cJSON *tag;
+    cJSON_ArrayForEach(tag, tags)
+        if (!cJSON_IsString(tag) || !json_has_string(json_get(job, "tags"), tag->string, tag->valuestring))
+            return false;
+    return true;
+}
+
+bool notifiers_select_job(const cJSON *notifiers, const cJSON *job)
+{
+    const cJSON *notifier;
+    cJSON_ArrayForEach(notifier, notifiers) {
+        const cJSON *tags = json_get(notifier, "tags"), *events = json_get(notifier, "on");
+        const bool reports = list_has(events, "failed") || list_has(events, "held");
+        if (reports && cJSON_GetArraySize(tags) > 0 && has_tags(job, tags))
+            return true;
+    }
+    return false;
+}
+
 void say_jobs_that_alert_nobody(const struct machine *machine)
 {
     char tag[sizeof "--tag=" MACHINE_TAG "=" + HOST_NAME_MAX];

@@ -96,15 +96,20 @@ static bool has_line(const struct machine *machine, const char *key)
     return false;
 }
 
+bool job_has_lost_its_line(const struct machine *machine, const cJSON *job)
+{
+    const cJSON *tags = json_get(job, "tags");
+    const char *key = json_get_text(tags, LINE_TAG);
+    const bool is_imported = key[0] != '\0' && json_has_string(tags, MACHINE_TAG, machine->host_name);
+    return is_imported && !has_line(machine, key);
+}
+
 void say_jobs_without_line(const struct machine *machine)
 {
     auto_buffer struct buffer names = {.limit = OUT_BYTES_MAX};
     const cJSON *job;
     cJSON_ArrayForEach(job, json_get(machine->job_list, "jobs")) {
-        const cJSON *tags = json_get(job, "tags");
-        const char *key = json_get_text(tags, LINE_TAG);
-        const bool is_imported = key[0] != '\0' && json_has_string(tags, MACHINE_TAG, machine->host_name);
-        if (is_imported && !has_line(machine, key))
+        if (job_has_lost_its_line(machine, job))
             buffer_appendf(&names, "%s%s", names.size > 0 ? ", " : "", json_get_text(job, "name"));
     }
     if (names.size == 0)

@@ -6,10 +6,12 @@
  *   label       the name of the crontab in its problem
  *   has_notice  the import has written its two comments into this crontab
  *   reported    the ids of the edits that the open problem covers
+ *   job         the key of the job whose notifiers report that problem
  *   dismissed   the ids of those that somebody has dismissed. They are kept here, so that a further edit opens the
  *               problem again, and does not name them
  *
  * While no crontab has an edit, the check makes no request. The caller holds the lock of the import. */
+#include <glob.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -101,15 +103,15 @@ static int switch_timer(const char *verb)
 
 /* --- baselines --- */
 
-static cJSON *add_baseline(cJSON *state, const struct machine_crontab *crontab)
+static cJSON *add_baseline(cJSON *state, const char *path, const char *name)
 {
     char label[LABEL_MAX + 1];
-    (void)snprintf(label, sizeof label, "%.*s", LABEL_MAX, crontab->label);
+    (void)snprintf(label, sizeof label, "%.*s", LABEL_MAX, name);
     for (char *at = label; *at != '\0'; at++)
         if ((unsigned char)*at < ' ' || (unsigned char)*at > '~')
             *at = '?';
 
-    cJSON *baseline = cJSON_AddObjectToObject(state, crontab->path);
+    cJSON *baseline = cJSON_AddObjectToObject(state, path);
     return cJSON_AddStringToObject(baseline, "label", label) != NULL ? baseline : NULL;
 }
 
@@ -123,6 +125,9 @@ static bool record_crontab(const struct machine *machine, struct machine_crontab
         return false;
 
     cJSON *baseline = json_get(state, crontab->path);
+    if (!baseline_restore_keys(baseline, &crontab->lines))
+        return false;
+
     bool has_job = false, has_new_job = false;
     for (size_t i = 0; i < count; i++) {
         const bool is_new = with_new_jobs && crontab->plans[i].new_job != NULL;
@@ -138,39 +143,11 @@ static bool record_crontab(const struct machine *machine, struct machine_crontab
         return true;
 
     if (baseline == NULL)
-        baseline = add_baseline(state, crontab);
+        baseline = add_baseline(state, crontab->path, crontab->label);
     if (has_new_job && json_get(baseline, "has_notice") == NULL)
         (void)cJSON_AddTrueToObject(baseline, "has_notice"); /* the next call fails without memory, too */
     crontab->lines.wants_notice |= json_has_true(baseline, "has_notice");
     return baseline_add_lines(baseline, &(struct moved_lines){.all = chosen, .count = count});
-}
-
-int watch_begin(struct machine *machine, bool with_new_jobs)
-{
-    auto_json cJSON *state = NULL;
-    int code = load_state(&state);
-    if (code != EXIT_CODE_OK)
-        return code;
-
-    for (size_t i = 0; i < machine->crontab_count; i++) {
-        struct machine_crontab *crontab = &machine->crontabs[i];
-        if (crontab->obstacle != CRON_OBSTACLE_FILE_NAME && !record_crontab(machine, crontab, with_new_jobs, state))
-            return complain_no_memory();
-    }
-    if (cJSON_GetArraySize(state) == 0)
-        return EXIT_CODE_OK;
-
-    code = save_client_variables();
-    if (code == EXIT_CODE_OK)
-        code = save_state(state);
-    if (code != EXIT_CODE_OK)
-        return code;
-
-    /* A machine without systemd, or with units of its own, can still move its lines. */
-    if (!has_systemd() || switch_timer("start") != EXIT_CODE_OK)
-        warn_user(NULL, TIMER " does not run, so nothing reports later edits of the crontabs; let root run this each "
-                              "minute: chronos-setup import-cron --check");
-    return EXIT_CODE_OK;
 }
 
 /* --- edits --- */
@@ -230,13 +207,137 @@ static int find_edits(const cJSON *baseline, struct findings *ret)
     return EXIT_CODE_OK;
 }
 
+static bool has_kind(const cJSON *edits, enum edit_kind kind)
+{
+    const cJSON *edit;
+    cJSON_ArrayForEach(edit, edits)
+        if (json_get_int(edit, "kind", -1) == kind)
+            return true;
+    return false;
+}
+
+/* --- lines that have moved to another file --- */
+
+/* A file that is new inherits what is known about the old one. False: out of memory. */
+static bool move_line(cJSON *state, cJSON *from, const char *path, const char *key)
+{
+    static const char *const inherited[] = {"has_notice", "of_cron", "dismissed"};
+    cJSON *to = json_get(state, path);
+    if (to == NULL) {
+        to = add_baseline(state, path, path);
+        if (cJSON_AddObjectToObject(to, "lines") == NULL)
+            return false;
+        for (size_t i = 0; i < sizeof inherited / sizeof *inherited; i++) /* each may be absent */
+            (void)cJSON_AddItemToObject(to, inherited[i], cJSON_Duplicate(json_get(from, inherited[i]), true));
+    }
+
+    cJSON *line = cJSON_DetachItemFromObjectCaseSensitive(json_get(from, "lines"), key);
+    baseline_delete_line(to, key);
+    return cJSON_AddItemToObject(json_get(to, "lines"), key, line);
+}
+
+static bool is_deleted(const cJSON *edits, const char *key)
+{
+    const cJSON *edit;
+    cJSON_ArrayForEach(edit, edits)
+        if (json_get_int(edit, "kind", -1) == EDIT_LINE_DELETED && json_has_string(edit, "key", key))
+            return true;
+    return false;
+}
+
+/* A marker in a file that cron ignores, such as "shop.disabled", does not count. False: out of memory. */
+static bool follow_to_file(cJSON *state, cJSON *from, const cJSON *edits, const char *path)
+{
+    struct error ignored; /* the line then counts as deleted */
+    __attribute__((cleanup(cron_file_deinit))) struct cron_file file = {.is_linked = false};
+    if (crontab_read_file(path, &file, &ignored) != STATUS_OK)
+        return true;
+
+    struct moved_lines lines;
+    bool is_whole = moved_lines_read(buffer_bytes(&file.text), &lines);
+    for (size_t i = 0; i < lines.count && is_whole; i++) {
+        const char *key = lines.all[i].key;
+        if (!is_deleted(edits, key) || json_get(json_get(from, "lines"), key) == NULL)
+            continue;
+
+        struct cron_system cron;
+        uint32_t number = 0;
+        cron_system_read("", &cron);
+        if (cron_obstacle_is_ignored(cron_file_obstacle(&cron, path, &file, &number)))
+            break;
+        is_whole = move_line(state, from, path, key);
+    }
+    free(lines.all);
+    return is_whole;
+}
+
+/* Looks for deleted lines in /etc/cron.d. Any user could copy a marker into a crontab of the spool. */
+static int follow_moved_lines(cJSON *state)
+{
+    __attribute__((cleanup(globfree))) glob_t found = {.gl_pathc = 0};
+    if (glob("/etc/cron.d/*", 0, NULL, &found) == GLOB_NOSPACE)
+        return complain_no_memory();
+
+    int worst = EXIT_CODE_OK;
+    for (cJSON *baseline = state->child; baseline != NULL; baseline = baseline->next) {
+        __attribute__((cleanup(findings_deinit))) struct findings findings = {NULL, NULL};
+        const int code = find_edits(baseline, &findings);
+        if (code != EXIT_CODE_OK)
+            worst = code;
+
+        for (size_t i = 0; i < found.gl_pathc && has_kind(findings.open, EDIT_LINE_DELETED); i++)
+            if (!follow_to_file(state, baseline, findings.open, found.gl_pathv[i]))
+                return complain_no_memory();
+    }
+    return worst;
+}
+
+/* --- the begin --- */
+
+int watch_begin(struct machine *machine, bool with_new_jobs)
+{
+    auto_json cJSON *state = NULL;
+    int code = load_state(&state);
+    if (code == EXIT_CODE_OK)
+        code = follow_moved_lines(state);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    for (size_t i = 0; i < machine->crontab_count; i++) {
+        struct machine_crontab *crontab = &machine->crontabs[i];
+        if (crontab->obstacle != CRON_OBSTACLE_FILE_NAME && !record_crontab(machine, crontab, with_new_jobs, state))
+            return complain_no_memory();
+    }
+    if (cJSON_GetArraySize(state) == 0)
+        return EXIT_CODE_OK;
+
+    code = save_client_variables();
+    if (code == EXIT_CODE_OK)
+        code = save_state(state);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    /* A machine without systemd, or with units of its own, can still move its lines. */
+    if (!has_systemd() || switch_timer("start") != EXIT_CODE_OK)
+        warn_user(NULL, TIMER " does not run, so nothing reports later edits of the crontabs; let root run this each "
+                              "minute: chronos-setup import-cron --check");
+    return EXIT_CODE_OK;
+}
+
+/* --- the jobs of edits --- */
+
+static const cJSON *job_of_key(const struct machine *machine, const char *key)
+{
+    return map_get(&machine->jobs_by_key, key, strlen(key));
+}
+
 /* Adds the name of its job to each edit. An edit does no harm if that job is deleted or disabled, so it is dropped. */
 static int add_jobs(const struct machine *machine, cJSON *baseline, cJSON *edits)
 {
     for (cJSON *edit = edits->child, *next = NULL; edit != NULL; edit = next) {
         next = edit->next;
         const char *key = json_get_text(edit, "key");
-        const cJSON *job = map_get(&machine->jobs_by_key, key, strlen(key));
+        const cJSON *job = job_of_key(machine, key);
         if (job == NULL)
             baseline_delete_line(baseline, key);
 
@@ -282,7 +383,37 @@ int watch_show_edits(const struct machine *machine)
 
 /* --- problems --- */
 
-static void write_cause(const struct machine *machine, const cJSON *edits, struct json_writer *w)
+static bool is_unreported(const cJSON *baseline, const cJSON *edit)
+{
+    return json_get(json_get(baseline, "reported"), json_get_text(edit, "id")) == NULL;
+}
+
+/* Returns the key of a job that has a notifier: that of a further edit, the previous choice, that of any edit, or any
+ * job of the crontab. */
+static const char *choose_job(const struct machine *machine, const cJSON *notifiers, const cJSON *baseline,
+                              const cJSON *edits)
+{
+    const cJSON *edit, *line;
+    const char *affected = NULL, *previous = json_get_text(baseline, "job");
+    cJSON_ArrayForEach(edit, edits) {
+        const char *key = json_get_text(edit, "key");
+        if (!notifiers_select_job(notifiers, job_of_key(machine, key)))
+            continue;
+        if (is_unreported(baseline, edit))
+            return key;
+        if (affected == NULL || strcmp(key, previous) == 0)
+            affected = key;
+    }
+    if (affected != NULL)
+        return affected;
+
+    cJSON_ArrayForEach(line, json_get(baseline, "lines"))
+        if (notifiers_select_job(notifiers, job_of_key(machine, line->string)))
+            return line->string;
+    return json_get_text(edits->child, "key");
+}
+
+static void write_cause(const struct machine *machine, const cJSON *baseline, const cJSON *edits, struct json_writer *w)
 {
     static const char more[] = "; and more";
     auto_buffer struct buffer cause = {.limit = OUT_BYTES_MAX};
@@ -304,7 +435,13 @@ static void write_cause(const struct machine *machine, const cJSON *edits, struc
 
     json_member_string(w, "cause", cause.data);
     json_member_string(w, "command", command);
-    json_member_string(w, "job", json_get_text(edits->child, "job"));
+    json_member_string(w, "job", json_get_text(job_of_key(machine, json_get_text(baseline, "job")), "name"));
+
+    bool has_grown = false;
+    const cJSON *edit;
+    cJSON_ArrayForEach(edit, edits)
+        has_grown |= is_unreported(baseline, edit);
+    json_member_bool(w, "has_grown", has_grown);
 }
 
 /* Opens or changes the problem of the crontab, or ends it if there are no edits. */
@@ -316,7 +453,7 @@ static int send_report(const struct machine *machine, const cJSON *baseline, con
     json_object_begin(&w);
     json_member_string(&w, "crontab", json_get_text(baseline, "label"));
     if (cJSON_GetArraySize(edits) > 0)
-        write_cause(machine, edits, &w);
+        write_cause(machine, baseline, edits, &w);
     json_object_end(&w);
     api_path(&path, "cluster/nodes", machine->node, "/crontabs");
     if (body.failed != STATUS_OK || path.failed != STATUS_OK)
@@ -332,7 +469,8 @@ static int send_report(const struct machine *machine, const cJSON *baseline, con
 struct check {
     struct machine *machine;
     cJSON *state;
-    bool has_jobs; /* those of `machine` are current */
+    bool has_jobs;    /* those of `machine` are current */
+    cJSON *notifiers; /* in its field "notifiers"; read with the jobs */
 };
 
 static int read_cluster(struct check *check)
@@ -345,8 +483,20 @@ static int read_cluster(struct check *check)
         code = machine_find_node(check->machine);
     if (code == EXIT_CODE_OK)
         code = machine_read_jobs(check->machine);
+    if (code == EXIT_CODE_OK)
+        code = rest_list(check->machine->invocation, "/api/v1/notifiers", "notifiers", 0, &check->notifiers);
     check->has_jobs = code == EXIT_CODE_OK;
     return code;
+}
+
+static int report_edits(const struct check *check, cJSON *baseline, const cJSON *edits, bool *ret_is_dismissed)
+{
+    cJSON *key =
+        cJSON_CreateString(choose_job(check->machine, json_get(check->notifiers, "notifiers"), baseline, edits));
+    cJSON_DeleteItemFromObjectCaseSensitive(baseline, "job");
+    if (!cJSON_AddItemToObject(baseline, "job", key))
+        return complain_no_memory();
+    return send_report(check->machine, baseline, edits, ret_is_dismissed);
 }
 
 /* The dismissal becomes durable here before the cluster forgets it. Newer edits then open the problem again. */
@@ -361,7 +511,7 @@ static int take_dismissal(const struct check *check, cJSON *baseline, struct fin
     if (code == EXIT_CODE_OK)
         code = send_report(check->machine, baseline, NULL, &ignored);
     if (code == EXIT_CODE_OK)
-        code = send_report(check->machine, baseline, findings->open, &ignored);
+        code = report_edits(check, baseline, findings->open, &ignored);
     return code;
 }
 
@@ -371,7 +521,9 @@ static int check_crontab(struct check *check, cJSON *baseline)
     int code = find_edits(baseline, &findings);
     if (code != EXIT_CODE_OK)
         return code;
-    if (!store_ids(baseline, "dismissed", findings.dismissed))
+
+    /* While a line is back, the edits of its variables are out of sight. They return with its marker. */
+    if (!has_kind(findings.open, EDIT_LINE_IS_BACK) && !store_ids(baseline, "dismissed", findings.dismissed))
         return complain_no_memory();
 
     const bool has_problem = json_get(baseline, "reported") != NULL;
@@ -385,7 +537,7 @@ static int check_crontab(struct check *check, cJSON *baseline)
         return code;
 
     bool is_dismissed = false;
-    code = send_report(check->machine, baseline, findings.open, &is_dismissed);
+    code = report_edits(check, baseline, findings.open, &is_dismissed);
     if (code == EXIT_CODE_OK && is_dismissed)
         code = take_dismissal(check, baseline, &findings);
     if (code != EXIT_CODE_OK)
@@ -393,7 +545,7 @@ static int check_crontab(struct check *check, cJSON *baseline)
     return store_ids(baseline, "reported", findings.open) ? EXIT_CODE_OK : complain_no_memory();
 }
 
-int watch_check(struct machine *machine)
+static int check_crontabs(struct machine *machine, bool only_reported)
 {
     auto_json cJSON *state = NULL;
     int worst = load_state(&state);
@@ -403,15 +555,30 @@ int watch_check(struct machine *machine)
     /* One crontab that cannot be read must not hide the edits of the others. */
     auto_json cJSON *before = cJSON_Duplicate(state, true);
     struct check check = {.machine = machine, .state = state};
+    worst = follow_moved_lines(state);
     for (cJSON *baseline = state->child; baseline != NULL && worst != EXIT_CODE_UNREACHABLE;
          baseline = baseline->next) {
+        if (only_reported && json_get(baseline, "reported") == NULL)
+            continue;
+
         const int code = check_crontab(&check, baseline);
         if (code != EXIT_CODE_OK)
             worst = code;
     }
 
+    cJSON_Delete(check.notifiers);
     const int code = cJSON_Compare(before, state, true) ? EXIT_CODE_OK : save_state(state);
     return worst != EXIT_CODE_OK ? worst : code;
+}
+
+int watch_check(struct machine *machine)
+{
+    return check_crontabs(machine, false);
+}
+
+int watch_check_reported(struct machine *machine)
+{
+    return check_crontabs(machine, true);
 }
 
 int watch_end(struct machine *machine)

@@ -72,6 +72,15 @@ static void test_kinds_of_edits(void **state)
     assert_edits(A "@daily a\n" B "@daily a\n", A "@daily a\n@daily a\n", "b:back");
 }
 
+static void test_a_new_line_succeeds_one_line(void **state)
+{
+    (void)state;
+    assert_edits(IMPORTED, "TARGET=old\n5 0 * * * a\n@reboot c\n", "a:replaced b:deleted");
+    assert_edits(IMPORTED, "TARGET=old\n5 0 * * * b\n@reboot c\n", "b:replaced a:deleted");
+    assert_edits(A "1 0 * * * a\n" B "2 0 * * * b\n", "2 0 * * * other\n", "b:replaced a:deleted");
+    assert_edits(IMPORTED, "@weekly x\n@weekly y\n", "a:replaced b:replaced");
+}
+
 static void test_what_is_no_edit(void **state)
 {
     (void)state;
@@ -177,12 +186,10 @@ static void test_the_command_for_mail(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_kinds_of_edits),
-                                       cmocka_unit_test(test_what_is_no_edit),
-                                       cmocka_unit_test(test_a_further_edit_has_another_id),
-                                       cmocka_unit_test(test_random_crontabs),
-                                       cmocka_unit_test(test_tools),
-                                       cmocka_unit_test(test_the_limit_of_cronie),
-                                       cmocka_unit_test(test_the_command_for_mail)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_kinds_of_edits),      cmocka_unit_test(test_a_new_line_succeeds_one_line),
+        cmocka_unit_test(test_what_is_no_edit),     cmocka_unit_test(test_a_further_edit_has_another_id),
+        cmocka_unit_test(test_random_crontabs),     cmocka_unit_test(test_tools),
+        cmocka_unit_test(test_the_limit_of_cronie), cmocka_unit_test(test_the_command_for_mail)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
