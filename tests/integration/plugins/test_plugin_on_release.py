@@ -7,19 +7,21 @@ import unittest
 
 from support.documents import ctl
 from support.harness import ROOT, Node, TestCase, wait_for
-from support.releases import NEWEST_RELEASE, programs_of
+from support.releases import NEWEST_RELEASE, RELEASE_0_7, programs_of
 
 SOURCES = {"hello": "sdk/templates/executor/executor_hello.c", "blocking": "tests/integration/plugins/blocking_executor.c"}
 
 
 class OnTheNewestRelease(TestCase):
+    release, result_of_check = NEWEST_RELEASE, "the server refused"
+
     def test_runs_and_checks(self):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-test-"))
         for name, source in SOURCES.items():
             subprocess.run(["cc", "-shared", "-fPIC", "-pthread", f"-I{ROOT}/sdk/include", "-o", f"{folder}/{name}.so", ROOT / source], check=True)
         config = f"plugins: {{load: [{{path: {folder}/hello.so}}, {{path: {folder}/blocking.so}}]}}\nexecutors: {{hello: {{}}, blocking: {{}}}}\nscheduler: {{grace: 1h}}\n"
 
-        with Node(config, program=programs_of(NEWEST_RELEASE)[0]) as node:
+        with Node(config, program=programs_of(self.release)[0]) as node:
             node.create(name="greet", schedule="@manually", executor="hello", config={"name": "reader"}, outputs=["greeting"])
             run = node.ended(node.trigger("greet")["id"])
             self.assertEqual((run["status"], run["outputs"]), ("success", {"greeting": f"Hello, reader! This is run {run['id']}."}))
@@ -30,7 +32,11 @@ class OnTheNewestRelease(TestCase):
             self.assertEqual(node.ended(slow)["status"], "cancelled")
 
             job = {"name": "a", "schedule": "@manually", "executor": "blocking"}
-            self.assertIn("does not check its target", ctl("job", "check", "-f", "-", "--server", node.address(), stdin=json.dumps(job)).stdout)
+            self.assertIn(self.result_of_check, ctl("job", "check", "-f", "-", "--server", node.address(), stdin=json.dumps(job)).stdout)
+
+
+class OnAReleaseWithoutChecks(OnTheNewestRelease):
+    release, result_of_check = RELEASE_0_7, "does not check its target"
 
 
 if __name__ == "__main__":
