@@ -120,12 +120,11 @@ run root-memory 'cat /proc/self/cgroup; tail /dev/zero | cat' '  user: root
   limits: {memory: 32MiB}'
 says "/chronos-commands@" /tmp/root-memory
 says "limits.memory: 32MiB" /tmp/root-memory
-guardian=$(systemctl show -P MainPID 'chronos-commands@*')
 # systemd must be able to run ExecStopPost= in a cgroup whose children have controllers.
-run orphan 'exec 9>/tmp/alive; flock 9; echo >/tmp/started; sleep 1000' '  user: root
+run orphan 'exec 9>/tmp/alive; flock 9; grep -om1 "chronos-commands@[^/]*" /proc/self/cgroup >/tmp/started; sleep 1000' '  user: root
 on_node_loss: fail' &
-read -r _ </tmp/started
-kill -9 "$guardian"
+read -r unit </tmp/started # the check at each save starts a further instance
+kill -9 "$(systemctl show -P MainPID "$unit")"
 wait
 flock -n /tmp/alive true
 
