@@ -21,7 +21,7 @@ echo s3cret-value >hook.token
 for user in postgres www-data; do id $user || useradd --system $user; done
 cp -r /usr/share/chronos/templates/executor hello-advice
 make -s -C hello-advice
-cp hello-advice/executor_hello.so .
+cp hello-advice/executor_hello.so /usr/share/chronos/templates/executor_python/hello.* .
 echo '{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}], "users": [{"name": "u", "user": {"token": "t"}}],
   "clusters": [{"name": "c", "cluster": {"server": "https://127.0.0.1:6443"}}]}' >kubeconfig
 """
