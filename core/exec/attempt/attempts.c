@@ -61,6 +61,7 @@ static void free_attempt(struct attempt *attempt)
     buffer_deinit(&attempt->values);
     buffer_deinit(&attempt->outputs);
     buffer_deinit(&attempt->found);
+    buffer_wipe(&attempt->kept_script);
     config_files_deinit(&attempt->files);
     buffer_deinit(&attempt->team_users);
     buffer_wipe(&attempt->order);

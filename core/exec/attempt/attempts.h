@@ -132,10 +132,10 @@ struct attempt {
     /* The dispatcher sets them before start(); the verdict reads them after the completion. */
     bool is_of_shell;
     bool observes_guards;       /* the script has got notices (guard_notice.h) */
-    bool has_guards;            /* it could get notices; known only until the first success of the job */
     bool has_default_directory; /* neither cwd nor the command chooses one */
     bool runs_ssh;              /* the work continues on the other machine if the command is stopped */
     enum script_errors script_errors;
+    struct buffer kept_script; /* see guard_keep_script; only until the first success of the job */
 
     /* For the dispatcher, under its lock. */
     struct attempt *queue_next, *queue_previous;

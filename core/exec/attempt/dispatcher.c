@@ -158,7 +158,8 @@ static void note_arguments(struct attempt *attempt, const struct chronos_run *ru
 static void note_command(struct attempt *attempt, const struct chronos_run *run)
 {
     attempt->is_of_shell = true;
-    attempt->has_guards = attempt->facts.last_success_ms == 0 && run_has_observable_guard(run);
+    if (attempt->facts.last_success_ms == 0)
+        guard_keep_script(run, &attempt->kept_script);
     note_arguments(attempt, run);
 
     bool chooses_directory = false;

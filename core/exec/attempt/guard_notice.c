@@ -36,11 +36,27 @@ static const struct chronos_param *find_script(const struct chronos_run *run, co
     return script;
 }
 
-bool run_has_observable_guard(const struct chronos_run *run)
+void guard_keep_script(const struct chronos_run *run, struct buffer *ret)
 {
     const char *shell;
     const struct chronos_param *script = find_script(run, &shell);
-    return script != NULL && guard_script_has_notices(script->value.data, shell);
+    buffer_wipe(ret);
+    if (script == NULL)
+        return;
+
+    const size_t shell_size = strlen(shell) + 1, script_size = strlen(script->value.data) + 1;
+    buffer_init(ret, shell_size + script_size);
+    buffer_append(ret, shell, shell_size);
+    buffer_append(ret, script->value.data, script_size);
+}
+
+bool guard_is_in_script(const struct buffer *kept)
+{
+    if (kept->size == 0 || kept->failed)
+        return false;
+
+    const char *shell = kept->data;
+    return guard_script_has_notices(shell + strlen(shell) + 1, shell);
 }
 
 bool observed_run_init(struct observed_run *ret, const struct chronos_run *run)

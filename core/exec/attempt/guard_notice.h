@@ -13,8 +13,10 @@ struct observed_run {
     struct buffer script;
 };
 
-/* Whether a run of the shell executor has a guard that observe_guards would see. */
-bool run_has_observable_guard(const struct chronos_run *run);
+/* Copies the shell and the script of a run, so that only a failure pays for parsing them. The copy may have secrets. */
+void guard_keep_script(const struct chronos_run *run, struct buffer *ret);
+/* Whether that copy has a guard that observe_guards would see. */
+bool guard_is_in_script(const struct buffer *kept);
 /* Copies a run of the shell executor into the zeroed *ret. False: it has no guard to observe, or memory is short. */
 bool observed_run_init(struct observed_run *ret, const struct chronos_run *run);
 void observed_run_deinit(struct observed_run *observed); /* accepts a zeroed one */

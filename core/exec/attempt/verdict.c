@@ -124,6 +124,8 @@ void verdict_hint_at_guarded(struct attempt *attempt)
     const bool is_silent = report->output_bytes == 0 && !report->is_output_lost && !attempt->has_dropped_output;
     if (!is_exit_1 || !shows_errors || !is_silent)
         return;
+    if (report->outputs.size > 0)
+        return; /* It has begun its work. */
 
     /* The job of `chronos --jobs` may be a crontab line, which has no fields. A call does not know the last success. */
     const bool has_fields = attempt->check == 0 && attempt->trigger != TRIGGER_NOTIFICATION && !attempt->logs_output;
@@ -135,7 +137,7 @@ void verdict_hint_at_guarded(struct attempt *attempt)
     if (attempt->values.size > 0 && run_values_of(buffer_bytes(&attempt->values)).observes_guards)
         return;
 
-    if (attempt->has_guards)
+    if (guard_is_in_script(&attempt->kept_script))
         append_error(attempt, "it printed nothing and has never succeeded; if 1 only means that a test, flock -n or "
                               "grep in the command found nothing to do, set --observe-guards");
     else
