@@ -94,9 +94,11 @@ class Repair(RetryCase):
         inbox = self.enterContext(Inbox())
         self.node.request("PUT", "/api/v1/notifiers/chat", inbox.notifier("chat", on=["deadline_at_risk", "deadline_missed", "recovered"]))
         self.node.create(name="export", schedule="36-38 * * * *", deadline="4m", command="true")
-        self.node.create(name="load", depends_on=["export"], command="true")
-        self.node.post("/api/v1/pauses", {"jobs": ["load"]})
+        self.node.create(name="load", depends_on=["export"], command="true", approval={"role": "operator"})
         self.until(480)
+        for run in self.node.executions("load"):
+            self.assertEqual(self.node.post(f"/api/v1/executions/{run['id']}/approve").status // 100, 2)
+        self.until(600)
         self.assertRegex(" ".join(notice.event for notice in inbox.accepted), r"^deadline_at_risk (deadline_missed )+recovered$")
 
     def test_a_failed_host_does_not_wait_for_a_slow_one(self):
