@@ -1,9 +1,8 @@
 """The jobs that run on hosts during the faults. Their command is trace.c."""
 from support.harness import wait_for
 from jobs import NO_SLOT_MISSED
-from nodes import HERE
 from support.network import run
-from nodes import JOBS, PATIENCE_S, WITH_SECRET, certain
+from nodes import HERE, JOBS, PATIENCE_S, WITH_SECRET, certain
 
 NAMES = [f"{kind}-{number:02}" for kind, count in (("web", 10), ("db", 4), ("worker", 6)) for number in range(1, count + 1)]
 ALL_KINDS = ("web-*", "db-*", "worker-*")
