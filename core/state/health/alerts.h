@@ -37,6 +37,7 @@ struct alert_given_up {
     int64_t is_alone; /* 1: the receiver refused its content, so the job gets a message of its own */
     int64_t is_early; /* level 7: 1: another success has cut its wait short, so it waits in full if it fails again */
     int64_t dropped;  /* level 9: troubles whose news a pause or mute has dropped */
+    int64_t dropped_problem; /* a hash of its id, if all that news was about one problem; otherwise 0 */
 };
 
 struct alert_row {

@@ -100,6 +100,7 @@ static const struct member_field alert_fields[] = {
     INT(13, alert_row, told_ms),
     INT(14, alert_row, given_up.is_early),
     INT(15, alert_row, given_up.dropped),
+    INT(16, alert_row, given_up.dropped_problem),
 };
 
 static bool is_below(int64_t value, int64_t count)

@@ -74,6 +74,20 @@ enum status alert_threshold(struct apply *a, uint64_t notifier, uint64_t serial,
     return STATUS_OK;
 }
 
+/* Returns a positive number, or 0 for no problem. */
+static int64_t hash_of_problem(const struct id *problem)
+{
+    return id_is_zero(problem) ? 0 : (int64_t)(hash64(0, problem->bytes, sizeof problem->bytes) >> 1 | 1);
+}
+
+static void add_dropped(struct alert_given_up *given_up, const struct event_row *event)
+{
+    const int64_t problem = hash_of_problem(&event->problem);
+    const bool has_one_problem = given_up->dropped == 0 || given_up->dropped_problem == problem;
+    given_up->dropped_problem = has_one_problem ? problem : 0;
+    given_up->dropped |= INT64_C(1) << event->kind;
+}
+
 /* The leader would not find what is owed if the notifier has delivered the trouble that the problem has by then. */
 static enum status note_dropped(struct apply *a, uint64_t notifier, const struct event_row *event,
                                 struct alert_row *alert)
@@ -96,7 +110,7 @@ static enum status note_dropped(struct apply *a, uint64_t notifier, const struct
         return STATUS_OK;
 
     if (has_rule(a, RULE_DROPPED_EVENTS))
-        alert->given_up.dropped |= INT64_C(1) << event->kind;
+        add_dropped(&alert->given_up, event);
     else
         alert->given_up.event = event->kind;
     return save_alert(a, notifier, (uint64_t)event->serial, alert);
@@ -192,7 +206,8 @@ static enum status end_alert(struct apply *a, const struct open_run *message, co
         return delete_alert(a, message->serial, serial);
     if (is_delivered(a, message, end)) {
         alert.delivered = alert.sending;
-        alert.given_up = (struct alert_given_up){.dropped = alert.given_up.dropped};
+        alert.given_up = (struct alert_given_up){.dropped = alert.given_up.dropped,
+                                                 .dropped_problem = alert.given_up.dropped_problem};
     } else {
         give_up(a, message, end, &alert);
     }
@@ -271,6 +286,32 @@ static enum status owe_hosts(struct apply *a, const struct owed *owed)
     return status == STATUS_STALE ? STATUS_OK : status;
 }
 
+/* Sets the hash to 0 at its problem. */
+static bool find_by_hash(void *arg, const struct problem *problem)
+{
+    int64_t *hash = arg;
+    if (hash_of_problem(&problem->id) == *hash)
+        *hash = 0;
+    return *hash != 0;
+}
+
+/* Deletes the dropped news if its only problem has ended, because the message would repeat an older problem instead. */
+static enum status drop_outdated_news(struct apply *a, const struct owed *owed, struct alert_row *alert,
+                                      bool *ret_is_dropped)
+{
+    int64_t missing = alert->given_up.dropped != 0 ? alert->given_up.dropped_problem : 0;
+    if (missing != 0)
+        TRY(state_walk_problems(&a->view, owed->serial, find_by_hash, &missing, a->err));
+
+    *ret_is_dropped = missing != 0;
+    if (!*ret_is_dropped)
+        return STATUS_OK;
+
+    alert->given_up.dropped = 0;
+    alert->given_up.dropped_problem = 0;
+    return save_alert(a, owed->notifier, owed->serial, alert);
+}
+
 /* The job may have changed since the leader compared it. */
 static enum status owe_one(struct apply *a, const struct owed *owed)
 {
@@ -292,6 +333,14 @@ static enum status owe_one(struct apply *a, const struct owed *owed)
     int64_t events = owed->events & (can_close ? 1 << EVENT_RECOVERED | 1 << EVENT_DELETED : health.troubles);
     if (!id_is_zero(&alert.message) || (events == 0 && (owed->events != 0 || !can_close))) {
         apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+
+    bool is_dropped = false;
+    if (!can_close)
+        TRY(drop_outdated_news(a, owed, &alert, &is_dropped));
+    if (is_dropped) {
+        apply_void_item(a, STATUS_STALE); /* The leader looks again at the changed row. */
         return STATUS_OK;
     }
     return events != 0 ? add_owed(a, owed, &health, &alert, events) : delete_alert(a, owed->notifier, owed->serial);
