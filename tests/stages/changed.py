@@ -10,6 +10,8 @@ from pathlib import Path
 from catalog import ROOT, Test, read_tests
 from selection import Change, folders_of, tests_started_by_scripts
 
+NAMED_MAX = 30  # more tests are only counted
+
 
 def git(*arguments: str) -> list[str]:
     done = subprocess.run(["git", "-c", f"safe.directory={ROOT}", "-C", str(ROOT), *arguments], capture_output=True, text=True, check=False)
@@ -59,8 +61,14 @@ def main(base: str, folder: str, *builds: str) -> None:
     print(f"{len(paths)} files differ from {base}. They select {len(gate)} of the gate's {len(gate) + sum(left_out.values())} tests.")
     if change.reasons_for_all:
         print(f"{change.reasons_for_all[0]} selects everything; see tests/stages/subjects.txt.")
-    print_list("Left out", [f"{count}\u00a0of\u00a0{group}" for group, count in sorted(left_out.items())])
-    print_list("The change can also affect these parts of `tests/run.sh long`", parts)
+
+    totals = left_out + Counter(map(group_of, gate))
+    names = sorted(test.name for test in gate if not test.name.startswith("lint."))
+    if len(names) <= NAMED_MAX:
+        print_list("Selected beside the linters", names)
+    print_list("Left out", [f"{group}\u00a0({count}\u00a0of\u00a0{totals[group]})" for group, count in sorted(left_out.items())])
+    if parts:
+        print_list("The change can also affect these parts of `tests/run.sh long`", parts)
 
     Path(folder, "chosen").write_text("".join(f"{name}\n" for name in [*(test.name for test in gate), *steps_for(change, gate)]))
     Path(folder, "files").write_text("".join(f"{path}\n" for path in sorted(change.paths)))

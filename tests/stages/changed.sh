@@ -13,6 +13,10 @@ configure_only() {
 run_changed() { # [BASE]
     [ $# -le 1 ] || usage
     base=${1:-$(git -c "safe.directory=$PWD" rev-parse --abbrev-ref '@{upstream}' 2>/dev/null || echo HEAD)}
+    if ! git -c "safe.directory=$PWD" rev-parse --quiet --verify "$base^{commit}" >/dev/null; then
+        echo "tests/run.sh changed: \"$base\" is no commit or branch of this checkout" >&2
+        usage
+    fi
     start
 
     builds=build

@@ -46,7 +46,7 @@ run_long() {
     [ $# -gt 0 ] || set -- $(list_parts | cut -d' ' -f1)
     for part; do
         if ! list_parts | cut -d' ' -f1 | grep -qxF -- "$part"; then
-            printf 'tests/run.sh long has no part "%s". The parts:\n%s\n' "$part" "$(list_parts)" >&2
+            printf '%s\ntests/run.sh long has no part "%s"; its parts are above\n' "$(list_parts)" "$part" >&2
             exit 2
         fi
     done

@@ -77,21 +77,23 @@ def count_test(test: Test, result: ElementTree.Element) -> Counter[str]:
     return counts
 
 
-def chosen_numbers(arguments: list[str], chosen: set[str]) -> list[str]:
-    """ctest's numbers of the tests that the arguments select and that are chosen."""
+def chosen_positions(arguments: list[str], chosen: set[str]) -> dict[str, int]:
+    """The chosen tests among those that the arguments select. `ctest -I` counts only the selected tests."""
     listing = subprocess.check_output(["ctest", "-N", "--test-dir", *arguments], text=True)
-    return [number for number, name in re.findall(r"Test +#(\d+): (\S+)", listing) if name in chosen]
+    names = re.findall(r"Test +#\d+: (\S+)", listing)
+    return {name: position for position, name in enumerate(names, 1) if name in chosen}
 
 
 def main() -> None:
     arguments = sys.argv[2:]
     # The tests do not inherit the variable, because some run this script themselves.
     chosen_file = os.environ.pop("TESTS_CHOSEN", "")
+    awaited: dict[str, int] = {}
     if chosen_file:
-        numbers = chosen_numbers(arguments, set(Path(chosen_file).read_text().split()))
-        if not numbers:
+        awaited = chosen_positions(arguments, set(Path(chosen_file).read_text().split()))
+        if not awaited:
             return
-        arguments += ["-I", ",".join(["0", "0", "0", *numbers])]
+        arguments += ["-I", ",".join(map(str, [0, 0, 0, *awaited.values()]))]
 
     tests = {test.name: test for test in read_tests(Path(arguments[0]))}
     counts: Counter[str] = Counter()
@@ -101,6 +103,11 @@ def main() -> None:
         if report.exists():
             for result in ElementTree.parse(report).iter("testcase"):
                 counts += count_test(tests[result.attrib["name"]], result)
+                awaited.pop(result.attrib["name"], None)
+
+    for name in awaited:
+        print(f"FAILED: {name} was chosen, but has not run")
+        counts["failed"] += 1
 
     if code != 0 or not counts:
         counts["failed"] = max(counts["failed"], 1)

@@ -14,14 +14,14 @@ unittest.main()
 """
 
 
-def counts(tests: str, strict: str = "0", chosen: str = "") -> str:
+def counts(tests: str, strict: str = "0", chosen: str = "", *arguments: str) -> str:
     with tempfile.TemporaryDirectory() as name:
         build = Path(name)
         (build / "cases.py").write_text(CASES)
         (build / "CTestTestfile.cmake").write_text(tests.replace("CASES", f"{sys.executable} cases.py") + "\n")
         (build / "chosen").write_text(chosen)
         (build / "counts").touch()
-        subprocess.run([sys.executable, Path(__file__).with_name("suite.py"), build / "counts", build],
+        subprocess.run([sys.executable, Path(__file__).with_name("suite.py"), build / "counts", build, *arguments],
                        env={**os.environ, "TESTS_STRICT": strict, "TESTS_CHOSEN": chosen and str(build / "chosen")}, capture_output=True, check=True)
         return (build / "counts").read_text().strip()
 
@@ -47,6 +47,11 @@ class Counts(unittest.TestCase):
         self.assertEqual(counts(tests, chosen="b\nd\n"), "2 0 0")
         self.assertEqual(counts(tests, chosen="c\n"), "0 1 0")
         self.assertEqual(counts(tests, chosen="e\n"), "")
+
+    def test_chosen_tests_among_those_with_a_label(self) -> None:
+        tests = "add_test(a false)\nadd_test(b true)\nadd_test(c false)\nadd_test(d true)\nset_tests_properties(b c d PROPERTIES LABELS x)"
+        self.assertEqual(counts(tests, "0", "a\nb\nd\n", "-L", "x"), "2 0 0")
+        self.assertEqual(counts(tests, "0", "c\n", "-L", "x"), "0 1 0")
 
 
 if __name__ == "__main__":
