@@ -31,7 +31,8 @@ class DescriptorsTest(TestCase):
         pid = self.node.process.pid
         before = resource.prlimit(pid, resource.RLIMIT_NOFILE)
         folder = f"/proc/{pid}/fd"
-        limit = max(int(name) for name in os.listdir(folder)) + 1
+        # One descriptor stays free, because the node notices the lack only when it has accepted a connection.
+        limit = max(int(name) for name in os.listdir(folder)) + 2
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (limit, before[1]))
         idle = {}
         self.addCleanup(lambda: [connection.close() for connection in idle.values()])
