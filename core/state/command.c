@@ -252,19 +252,29 @@ static void put_range(struct buffer *out, const struct decided_range *range)
 }
 
 /* `placed`: the command has a list of nodes, to which the due times' indexes refer. */
+static void put_moves(struct buffer *out, const struct decision *decision)
+{
+    for (uint32_t i = 0; i < MOVE_BOUNDS_MAX; i++)
+        put_i64(out, decision->moves.bounds_ms[i]);
+    for (uint32_t i = 0; i < decision->due_time_count; i++)
+        put_i64(out, decision->due_times[i].moved_from_ms);
+}
+
 static void put_decision(struct buffer *out, const struct decision *decision, bool placed)
 {
     put_u64(out, decision->serial);
     put_u32(out, decision->job_version);
     put_i64(out, decision->from_mark_ms);
     put_i64(out, decision->to_mark_ms);
-    put_u8(out, decision->disable_after);
+    put_u8(out, (decision->disable_after ? DECISION_DISABLES : 0) | (decision->has_moves ? DECISION_HAS_MOVES : 0));
     put_u32(out, decision->due_time_count);
     put_u32(out, decision->range_count);
     for (uint32_t i = 0; i < decision->due_time_count; i++)
         put_due_time(out, &decision->due_times[i], placed);
     for (uint32_t i = 0; i < decision->range_count; i++)
         put_range(out, &decision->ranges[i]);
+    if (decision->has_moves)
+        put_moves(out, decision);
 }
 
 static void put_due(struct buffer *out, const struct decision *due)

@@ -145,6 +145,7 @@ struct decided_due_time {
     uint8_t node;             /* index into the command's nodes; NODE_NONE: no node yet */
     enum reason reason;       /* why it has no node: CAPACITY, NO_NODE */
     uint8_t home;             /* placement `all`: 1 + index of the run's node; 0: none */
+    int64_t moved_from_ms;    /* as in struct run_extras; stored only with `has_moves` */
 };
 enum { NODE_NONE = 0xff };
 struct decided_range {
@@ -153,11 +154,14 @@ struct decided_range {
     bool at_least;
     enum reason reason;
 };
+enum { DECISION_DISABLES = 1, DECISION_HAS_MOVES = 2, DECISION_FLAGS_END = 4 }; /* stored */
 struct decision {
     uint64_t serial;
     uint32_t job_version;
     int64_t from_mark_ms, to_mark_ms;
-    bool disable_after; /* the schedule has no further time (@at) */
+    bool disable_after;      /* the schedule has no further time (@at) */
+    bool has_moves;          /* level 9: the job has `on_excluded` */
+    struct move_marks moves; /* then: at `to_mark_ms` */
     uint32_t due_time_count, range_count;
     const struct decided_due_time *due_times;
     const struct decided_range *ranges;

@@ -120,11 +120,20 @@ void take_decision(struct reader *r, struct decision_reader *ret)
     ret->decision.job_version = take_u32(r);
     ret->decision.from_mark_ms = take_i64(r);
     ret->decision.to_mark_ms = take_i64(r);
-    ret->decision.disable_after = take_bool(r);
+    const uint8_t flags = take_enum(r, DECISION_FLAGS_END);
+    ret->decision.disable_after = (flags & DECISION_DISABLES) != 0;
+    ret->decision.has_moves = (flags & DECISION_HAS_MOVES) != 0;
     ret->decision.due_time_count = take_u32(r);
     ret->decision.range_count = take_u32(r);
     ret->due_times = take_span(r, ret->decision.due_time_count, DUE_TIME_SIZE);
     ret->ranges = take_span(r, ret->decision.range_count, RANGE_SIZE);
+    if (!ret->decision.has_moves)
+        return;
+
+    ret->decision.moves.at_ms = ret->decision.to_mark_ms;
+    for (uint32_t i = 0; i < MOVE_BOUNDS_MAX; i++)
+        ret->decision.moves.bounds_ms[i] = take_i64(r);
+    ret->moved_from = take_span(r, ret->decision.due_time_count, sizeof(int64_t));
 }
 
 struct decided_due_time take_due_time(struct reader *due_times, uint32_t node_count)

@@ -12,7 +12,8 @@
 struct decision_reader {
     struct decision decision; /* `due_times` and `ranges` are NULL */
     struct reader due_times, ranges;
-    uint32_t node_count; /* for a `due` */
+    struct reader moved_from; /* with `has_moves`: an i64 for each due time */
+    uint32_t node_count;      /* for a `due` */
     struct placement_node nodes[COMMAND_NODES_MAX];
 };
 void take_decision(struct reader *r, struct decision_reader *ret);

@@ -85,7 +85,8 @@
     X(SANDBOX_ALLOW,   70, apply_sandbox_allow,   7,  0, ANY_NODE, JOBS) \
     X(NODE_ABSENCE,    71, apply_node_absence,    7,  0, LEADER,   INTERNAL) \
     X(AWAIT_NODE,      72, apply_await_node,      7,  0, LEADER,   INTERNAL) \
-    X(OUTAGE,          73, apply_outage,          7,  0, LEADER,   INTERNAL)
+    X(OUTAGE,          73, apply_outage,          7,  0, LEADER,   INTERNAL) \
+    X(EXCLUDED_HOURS,  74, apply_excluded_hours,  9,  0, LEADER,   INTERNAL)
 /* clang-format on */
 
 #define X(name, number, ...) COMMAND_##name = number,

@@ -53,10 +53,14 @@ static bool in_periods(const struct period *periods, uint32_t count, int64_t at_
     return inside;
 }
 
+static int64_t weekday_of(int64_t day)
+{
+    return (day % 7 + 11) % 7; /* 1970-01-01 was a Thursday */
+}
+
 static bool in_weekly(const struct calendar *calendar, int64_t day, int64_t second, int64_t *left_s)
 {
-    const int64_t weekday = (day % 7 + 11) % 7; /* 1970-01-01 was a Thursday */
-    const int64_t of_week = weekday * DAY_SECONDS + second;
+    const int64_t of_week = weekday_of(day) * DAY_SECONDS + second;
     int64_t until_ms;
     bool inside = in_periods(calendar->weekly, calendar->weekly_count, of_week * 1000, &until_ms);
     at_most(left_s, until_ms / 1000 - of_week);
@@ -108,6 +112,7 @@ void calendar_free(struct calendar *calendar)
         return;
     free(calendar->days);
     free(calendar->weekly);
+    free(calendar->hours);
     free(calendar->periods);
     free(calendar);
 }
@@ -130,6 +135,79 @@ int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone 
     *ret_until_ms = allowed && earliest_ms < only_ms ? earliest_ms : only_ms;
     return allowed ? -1 : (int)rules->exclude_count;
 }
+
+/* --- hours that hold back a start --- */
+
+static bool have_hours(const struct calendar *const *calendars, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (calendars[i]->hours_count + calendars[i]->period_count > 0)
+            return true;
+    return false;
+}
+
+bool calendar_rules_have_hours(const struct calendar_rules *rules)
+{
+    return have_hours(rules->exclude, rules->exclude_count) || have_hours(rules->only, rules->only_count);
+}
+
+static bool in_whole_day(const struct calendar *calendar, const struct zone *job_zone, int64_t at_ms)
+{
+    const struct zone *zone = calendar->zone != NULL ? calendar->zone : job_zone;
+    const int64_t second = floor_div(at_ms, 1000), day = floor_div(second + zone_offset(zone, second), DAY_SECONDS);
+    int64_t ignored;
+    return (calendar->whole_weekdays >> weekday_of(day) & 1) != 0 || in_year(calendar, day) ||
+           in_days(calendar, day, 0, &ignored);
+}
+
+static bool only_holds(const struct calendar_rules *rules, const struct zone *job_zone, int64_t due_time_ms)
+{
+    for (uint32_t i = 0; i < rules->only_count; i++)
+        if (in_whole_day(rules->only[i], job_zone, due_time_ms))
+            return false;
+    return have_hours(rules->only, rules->only_count);
+}
+
+/* Returns a calendar that borrows only the entries with hours. */
+static struct calendar hours_of(const struct calendar *calendar)
+{
+    return (struct calendar){.zone = calendar->zone,
+                             .periods = calendar->periods,
+                             .period_count = calendar->period_count,
+                             .weekly = calendar->hours,
+                             .weekly_count = calendar->hours_count};
+}
+
+bool calendar_rules_hold(const struct calendar_rules *rules, const struct zone *job_zone, int64_t due_time_ms,
+                         int64_t at_ms, int64_t *ret_until_ms)
+{
+    *ret_until_ms = INT64_MAX;
+    if (!calendar_rules_have_hours(rules))
+        return false;
+
+    struct calendar hours[JOB_CALENDARS_MAX];
+    const struct calendar *exclude[JOB_CALENDARS_MAX];
+    assert(rules->exclude_count <= JOB_CALENDARS_MAX);
+    for (uint32_t i = 0; i < rules->exclude_count; i++) {
+        hours[i] = hours_of(rules->exclude[i]);
+        exclude[i] = &hours[i];
+    }
+    const uint32_t only_count = only_holds(rules, job_zone, due_time_ms) ? rules->only_count : 0;
+    const struct calendar_rules holding = {exclude, rules->only, rules->exclude_count, only_count};
+    if (calendar_rules_refuse(&holding, job_zone, at_ms, ret_until_ms) < 0)
+        return false;
+
+    for (uint32_t steps = 0; steps < DUE_TIME_SEARCH_STEPS_MAX && *ret_until_ms <= at_ms + SEARCH_MS; steps++) {
+        int64_t next_ms;
+        if (calendar_rules_refuse(&holding, job_zone, *ret_until_ms, &next_ms) < 0)
+            return true;
+        *ret_until_ms = next_ms;
+    }
+    *ret_until_ms = INT64_MAX;
+    return true;
+}
+
+/* --- searches --- */
 
 void schedule_count_from(struct schedule *schedule, int64_t from_ms, int64_t start_ms,
                          const struct calendar_rules *rules)

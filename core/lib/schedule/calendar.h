@@ -37,6 +37,16 @@ struct calendar_rules {
 int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone *job_zone, int64_t at_ms,
                           int64_t *ret_until_ms);
 
+/* Whether an entry with hours can hold back a start: a weekly one that is no whole day, or a period. */
+bool calendar_rules_have_hours(const struct calendar_rules *rules);
+/* Whether such entries hold back, at at_ms, the start of a run for this due time. Entries of whole days judge only the
+ * due time: those of `exclude` hold nothing, and a due time in one of `only` may start outside the hours of `only`.
+ *
+ * True: *ret_until_ms is the first allowed instant, or INT64_MAX if none is found within SCHEDULE_YEARS_MAX years or
+ * DUE_TIME_SEARCH_STEPS_MAX steps. False: no hold begins before *ret_until_ms. */
+bool calendar_rules_hold(const struct calendar_rules *rules, const struct zone *job_zone, int64_t due_time_ms,
+                         int64_t at_ms, int64_t *ret_until_ms);
+
 /* Sets the first time of @after: its duration after from_ms, or start_ms if that is after from_ms. If the rules refuse
  * that time, it is the next instant that they allow, because fixed steps could miss the allowed hours for ever. No
  * other thread may read the schedule during the call. */

@@ -16,7 +16,9 @@ struct calendar {
     struct day_range *days; /* ascending, without overlap */
     struct period *periods; /* likewise */
     struct period *weekly;  /* likewise; from the beginning of Sunday on the local clock */
-    uint32_t day_count, weekly_count, period_count;
+    struct period *hours;   /* like `weekly`, but without the entries of whole days */
+    uint32_t day_count, weekly_count, period_count, hours_count;
+    uint8_t whole_weekdays; /* of those entries; bit 0 is Sunday */
     uint32_t each_year[13]; /* bits 1 to 31 of months 1 to 12 */
     bool has_yearly_range;
 };

@@ -222,15 +222,15 @@ static enum status parse_window(const cJSON *item, int index, struct weekly_wind
     return STATUS_OK;
 }
 
-static void add_window(struct calendar *calendar, const struct weekly_window *window)
+static void add_window(struct period *periods, uint32_t *count, const struct weekly_window *window)
 {
     for (int64_t day = 0; day < 7; day++) {
         const int64_t from_s = day * DAY_SECONDS + window->from_s, to_s = day * DAY_SECONDS + window->to_s;
         if ((window->weekdays >> day & 1) == 0)
             continue;
-        calendar->weekly[calendar->weekly_count++] = (struct period){from_s * 1000, to_s * 1000};
+        periods[(*count)++] = (struct period){from_s * 1000, to_s * 1000};
         if (to_s > WEEK_SECONDS)
-            calendar->weekly[calendar->weekly_count++] = (struct period){0, (to_s - WEEK_SECONDS) * 1000};
+            periods[(*count)++] = (struct period){0, (to_s - WEEK_SECONDS) * 1000};
     }
 }
 
@@ -241,6 +241,8 @@ static enum status parse_weekly(const cJSON *document, struct calendar *calendar
     enum status s = list_size(document, "weekly", CALENDAR_WEEKLY_MAX, &count, err);
     if (s == STATUS_OK)
         s = reserve((void **)&calendar->weekly, count * WINDOW_PERIODS_MAX, sizeof *calendar->weekly, err);
+    if (s == STATUS_OK)
+        s = reserve((void **)&calendar->hours, count * WINDOW_PERIODS_MAX, sizeof *calendar->hours, err);
     if (s != STATUS_OK || count == 0)
         return s;
     cJSON_ArrayForEach(item, json_get(document, "weekly")) {
@@ -248,10 +250,15 @@ static enum status parse_weekly(const cJSON *document, struct calendar *calendar
         s = parse_window(item, i, &window, err);
         if (s != STATUS_OK)
             return s;
-        add_window(calendar, &window);
+        add_window(calendar->weekly, &calendar->weekly_count, &window);
+        if (window.from_s == 0 && window.to_s == DAY_SECONDS)
+            calendar->whole_weekdays |= window.weekdays;
+        else
+            add_window(calendar->hours, &calendar->hours_count, &window);
         i++;
     }
     merge_periods(calendar->weekly, &calendar->weekly_count);
+    merge_periods(calendar->hours, &calendar->hours_count);
     return STATUS_OK;
 }
 

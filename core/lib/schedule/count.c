@@ -41,7 +41,7 @@ static uint64_t count_cron(const struct zone *zone, const struct cron *cron, int
 static uint64_t count_part(const struct schedule *schedule, int64_t first_ms, int64_t *until_ms)
 {
     const union member *member = &schedule->members[0];
-    if (schedule->count != 1)
+    if (schedule->count != 1 || schedule->has_moves)
         return 0;
     if (member->kind == MEMBER_CRON)
         return count_cron(schedule->zone, &member->cron, first_ms, until_ms);

@@ -157,7 +157,7 @@ static bool member_next(const struct schedule *schedule, const union member *mem
     return true;
 }
 
-bool schedule_next(const struct schedule *schedule, int64_t from_ms, int64_t *ret_ms)
+bool schedule_next_original(const struct schedule *schedule, int64_t from_ms, int64_t *ret_ms)
 {
     bool any = false;
     int64_t earliest = 0, next;
@@ -177,6 +177,15 @@ bool schedule_next(const struct schedule *schedule, int64_t from_ms, int64_t *re
     return any;
 }
 
+bool schedule_next(const struct schedule *schedule, int64_t from_ms, int64_t *ret_ms)
+{
+    if (!schedule->has_moves)
+        return schedule_next_original(schedule, from_ms, ret_ms);
+
+    struct schedule_cursor cursor = schedule_cursor_of(schedule);
+    return schedule_cursor_next(&cursor, from_ms, ret_ms);
+}
+
 struct schedule_cursor schedule_cursor_of(const struct schedule *schedule)
 {
     struct schedule_cursor cursor = {.schedule = schedule};
@@ -194,6 +203,8 @@ bool schedule_cursor_next(struct schedule_cursor *cursor, int64_t from_ms, int64
         return false;
     if (from_ms < INSTANT_MS_MIN)
         from_ms = INSTANT_MS_MIN - 1;
+    if (schedule->has_moves)
+        return schedule_next_moved(schedule, from_ms, ret_ms, &cursor->steps);
     for (uint8_t i = 0; i < schedule->count; i++) {
         int64_t *next = &cursor->next_ms[i];
         cursor->steps += *next <= from_ms;

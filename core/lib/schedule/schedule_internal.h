@@ -79,6 +79,7 @@ struct schedule {
     const struct zone *zone;
     uint8_t count;
     uint8_t dst_gap, dst_overlap; /* enums of the same name */
+    bool has_moves;               /* moves.c keeps its data behind the members */
     uint32_t references;          /* by schedule_pool_keep; 0: it is in no pool */
     union member members[];
 };
@@ -119,6 +120,11 @@ static inline bool cron_is_interval(const struct cron *cron)
 {
     return (cron->flags & (CRON_MINUTE_INTERVAL | CRON_HOUR_INTERVAL)) != 0;
 }
+
+/* schedule.c: schedule_next without the moves of moves.h. */
+bool schedule_next_original(const struct schedule *schedule, int64_t from_ms, int64_t *ret_ms);
+/* moves.c: schedule_next with them. Adds its work to *steps, as in struct schedule_cursor. */
+bool schedule_next_moved(const struct schedule *schedule, int64_t from_ms, int64_t *ret_ms, uint64_t *steps);
 
 /* schedule.c: the same second, eight calendar years later. */
 int64_t schedule_horizon(int64_t local_s);

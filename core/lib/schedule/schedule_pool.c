@@ -102,6 +102,8 @@ static struct schedule *without_slack(struct schedule *schedule)
 
 struct schedule *schedule_pool_keep(struct schedule_pool *pool, struct schedule *schedule)
 {
+    if (schedule->has_moves)
+        return schedule;
     if (!is_shareable(schedule))
         return without_slack(schedule);
     if (pool->count + 1 > pool->capacity / 8 * 7 && !grow(pool))

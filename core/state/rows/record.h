@@ -118,7 +118,9 @@ enum {
       "Cron ignores the watched line or its file. A problem of the host names the error.")                             \
     X(DECLINED, "declined", "A guard of the watched line kept its command from starting.")                             \
     X(NODE_ABSENT, "node_absent", "The node that is to run the job is restarting, is stopped or does not respond.")    \
-    X(BOOTING, "booting", "The run is late, and waits until its machine has finished booting, for at most two minutes.")
+    X(BOOTING, "booting",                                                                                              \
+      "The run is late, and waits until its machine has finished booting, for at most two minutes.")                   \
+    X(EXCLUDED_HOURS, "excluded_hours", "The calendars of the job exclude this hour, so the run starts later.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")

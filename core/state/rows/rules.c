@@ -86,6 +86,7 @@ static const struct member_field rule_fields[] = {
     INT(170, job_rules, failover_after.is_set),
     INT(171, job_rules, failover_after.ms),
     INT(172, job_rules, stays_by_default),
+    INT(180, job_rules, on_excluded),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),
@@ -148,6 +149,10 @@ static const struct member_field extra_fields[] = {
     INT(112, run_extras, wait.frequency),
     INT(113, run_extras, wait.takes_turns),
     INT(114, run_extras, on_full_disk),
+    INT(180, run_extras, moved_from_ms),
+    INT(181, run_extras, hours.waits),
+    INT(182, run_extras, hours.until_ms),
+    INT(183, run_extras, hours.is_lifted),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),
@@ -173,6 +178,16 @@ static const struct member_field tally_fields[] = {
     INT(90, job_tally, judged_due_ms),
     ID(100, job_tally, turn_round),
     INT(101, job_tally, last_round_ms),
+    INT(180, job_tally, moves.at_ms),
+    INT(181, job_tally, moves.bounds_ms[0]),
+    INT(182, job_tally, moves.bounds_ms[1]),
+    INT(183, job_tally, moves.bounds_ms[2]),
+    INT(184, job_tally, moves.bounds_ms[3]),
+    INT(185, job_tally, moves.bounds_ms[4]),
+    INT(186, job_tally, moves.bounds_ms[5]),
+    INT(187, job_tally, moves.bounds_ms[6]),
+    INT(188, job_tally, moves.bounds_ms[7]),
+    INT(189, job_tally, moves.bounds_ms[8]),
 };
 static const struct member_field resource_fields[] = {
     INT(1, resource_row, version),      INT(2, resource_row, created_ms), INT(3, resource_row, updated_ms),
@@ -274,7 +289,7 @@ void take_job_rules(struct reader *fields, struct job_rules *ret)
 {
     take_members(fields, ret, rule_fields, COUNT(rule_fields));
     if (ret->start_ms < 0 || ret->end_ms < 0 || ret->max_runs < 0 || ret->disable_on_failure < 0 ||
-        ret->jitter_ms < 0 || ret->depends_count < 0)
+        ret->jitter_ms < 0 || ret->depends_count < 0 || (uint64_t)ret->on_excluded > ON_EXCLUDED_PREVIOUS)
         fields->failed = true;
 }
 

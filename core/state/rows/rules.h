@@ -7,6 +7,7 @@
 #include "lib/base/error.h"
 #include "lib/base/id.h"
 #include "lib/base/limits.h"
+#include "lib/schedule/move_marks.h"
 #include "state/rows/events.h"
 
 /* Notifiers are jobs, whose names users can't give: runs, retries and history come with that. */
@@ -103,12 +104,17 @@ struct job_rules {
 
     struct failover_after failover_after; /* level 7 */
     int64_t stays_by_default; /* level 8: 1: the command or its user is from that level on (state/homes/staying.h) */
+    int64_t on_excluded;      /* level 9: enum on_excluded */
 };
 bool job_rules_are_used(const struct job_rules *rules);
 /* Whether the job's runs need locks or the turn of their round. The leader gives both to the oldest run first. */
 static inline bool job_rules_have_gate(const struct job_rules *rules)
 {
     return rules->locks.size > 0 || rules->one_round_at_a_time != 0;
+}
+static inline bool job_rules_have_calendars(const struct job_rules *rules)
+{
+    return rules->exclude.size + rules->only.size > 0;
 }
 /* `tells`, completed for level 3: `recovered` brings `deleted`. A notifier of level 2, which lacks the bit of
  * `deleted`, gets `held` if it has all events of that level. */
@@ -172,6 +178,13 @@ struct run_lease {
     int64_t standing;        /* enum lease_standing */
 };
 
+/* Level 9: a run whose start the hours of a calendar hold back (state/runs/excluded_hours.h). */
+struct run_hours {
+    int64_t waits;     /* run_pending_starts when the leader last wrote this; 0: the run is not held */
+    int64_t until_ms;  /* wall clock: the end of the newest hold; INT64_MAX: it has none */
+    int64_t is_lifted; /* 1: a person has asked for the next attempt, so no hours hold the run */
+};
+
 /* Part of struct open_run. */
 struct run_extras {
     int64_t no_dependents; /* 1: its end starts no dependent run */
@@ -215,6 +228,8 @@ struct run_extras {
     struct bytes triggered_by; /* one text: who asked for this very run; empty: nobody, or not known */
     struct run_attachment attachment;
     struct run_lease lease;
+    int64_t moved_from_ms; /* level 9: the time from which `on_excluded` has moved its due time; 0: none */
+    struct run_hours hours;
     struct bytes causes; /* only inside the codec: `cause` and `is_output_lost` of the run's history */
     struct bytes usages; /* likewise: `output_bytes` and `usage` */
 };
@@ -248,8 +263,9 @@ struct job_tally {
     struct id broken_round;
     int64_t judged_due_ms; /* level 4: the newest due time of sets that has counted for `failures` */
     /* Level 5, of a job with `one_round_at_a_time`: */
-    struct id turn_round;  /* the round that has the turn; zero: none */
-    int64_t last_round_ms; /* how long the newest successful round took; 0: unknown */
+    struct id turn_round;    /* the round that has the turn; zero: none */
+    int64_t last_round_ms;   /* how long the newest successful round took; 0: unknown */
+    struct move_marks moves; /* level 9, of a job with `on_excluded` */
 };
 void tally_empty_collection(struct job_tally *tally);
 

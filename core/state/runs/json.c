@@ -10,6 +10,7 @@
 #include "state/rounds/values.h"
 #include "state/rows/record_internal.h"
 #include "state/runs/approval.h"
+#include "state/runs/excluded_hours.h"
 #include "state/runs/usage.h"
 #include "state/runs/warning.h"
 
@@ -121,6 +122,8 @@ static void write_identity(struct json_writer *w, const struct open_run *run, en
     json_member_string(w, "job_name", run->job_name);
     json_member_int(w, "job_version", run->job_version);
     json_member_time(w, "scheduled_time", run->scheduled_ms);
+    if (run->extras.moved_from_ms != 0)
+        json_member_time(w, "moved_from", run->extras.moved_from_ms);
     json_member_string(w, "trigger", run_trigger_name(run->trigger));
     json_member_string(w, "status", run_status_name(status));
     member_text(w, "reason", reason_name(reason));
@@ -242,10 +245,13 @@ void open_run_json(const struct open_run *run, int64_t clock_behind_ms, struct b
 {
     struct json_writer w = json_writer_on(out);
     json_object_begin(&w);
-    write_identity(&w, run, run->phase == PHASE_RUNNING ? RUN_RUNNING : RUN_PENDING, run->reason);
+    const enum reason reason = run_shown_reason(run);
+    write_identity(&w, run, run->phase == PHASE_RUNNING ? RUN_RUNNING : RUN_PENDING, reason);
     json_member_null(&w, "completed_at");
     json_member_null(&w, "duration_ms");
-    if (run->phase == PHASE_BACKOFF || (run->extras.on_hosts != 0 && run->reason == REASON_RETRY))
+    if (reason == REASON_EXCLUDED_HOURS && run->extras.hours.until_ms != INT64_MAX)
+        json_member_time(&w, "next_attempt_at", run->extras.hours.until_ms);
+    else if (run->phase == PHASE_BACKOFF || (run->extras.on_hosts != 0 && run->reason == REASON_RETRY))
         json_member_time(&w, "next_attempt_at",
                          run->next_attempt_ms - clock_behind_ms); /* the state has stamps; users see wall-clock time */
     if (run->extras.attachment.detached_ms != 0)

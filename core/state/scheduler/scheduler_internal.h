@@ -7,6 +7,7 @@
 #include "lib/base/heap.h"
 #include "lib/base/map.h"
 #include "lib/schedule/calendar.h"
+#include "lib/schedule/moves.h"
 #include "lib/schedule/walk.h"
 #include "state/health/alerts.h"
 #include "state/level.h"
@@ -191,6 +192,7 @@ struct rules {
         int64_t from_ms, until_ms; /* a search that begins in between has the same result */
         bool is_found;             /* until_ms is the due time */
     } searched;
+    struct move_marks moves;  /* as in job_tally */
     struct heap_node silence; /* key: when `silent` is due */
     int64_t since_ms;         /* as in job_tally */
     bool is_silent, note_in_flight;
@@ -239,19 +241,20 @@ struct run {
     bool home_gone; /* `pinned`, but the node is unknown */
     bool in_flight;
     uint8_t reason;
-    bool is_warned;           /* as in open_run */
-    bool keeps_turn;          /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
-    bool is_in_turn;          /* `list` is that of a run_queue */
-    bool has_approval : 1;    /* it waits for one or has got it, so catchup_window does not end it */
-    bool is_of_set : 1;       /* ROUND_OF_SET */
-    bool fills_set_queue : 1; /* RUN_FILLS_SET_QUEUE */
-    bool is_queued_step : 1;  /* it counts for the job's limit of waiting steps (holds.c) */
-    bool is_ruled : 1;        /* has a struct ruled_run */
-    bool lacks_place : 1;     /* in the last pass of the gate its locks were free, but no place was */
-    bool is_step : 1;         /* another run has begun its round */
-    bool is_bound : 1;        /* state/runs/binding.h */
-    bool on_full_disk : 1;    /* nodes/full_disk.h */
-    bool is_guest : 1;        /* a job outside of its team has, so it uses no share */
+    bool is_warned;                /* as in open_run */
+    bool keeps_turn;               /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
+    bool is_in_turn;               /* `list` is that of a run_queue */
+    bool has_approval : 1;         /* it waits for one or has got it, so catchup_window does not end it */
+    bool is_of_set : 1;            /* ROUND_OF_SET */
+    bool fills_set_queue : 1;      /* RUN_FILLS_SET_QUEUE */
+    bool is_queued_step : 1;       /* it counts for the job's limit of waiting steps (holds.c) */
+    bool is_ruled : 1;             /* has a struct ruled_run */
+    bool lacks_place : 1;          /* in the last pass of the gate its locks were free, but no place was */
+    bool is_step : 1;              /* another run has begun its round */
+    bool is_bound : 1;             /* state/runs/binding.h */
+    bool on_full_disk : 1;         /* nodes/full_disk.h */
+    bool is_in_excluded_hours : 1; /* calendars/hours.c holds it */
+    bool is_guest : 1;             /* a job outside of its team has, so it uses no share */
     /* nodes/waits.c */
     bool takes_turns : 1; /* as in struct run_wait */
     bool is_to_review : 1, is_being_told : 1;
@@ -276,6 +279,12 @@ struct ruled_run {
     size_t locks_size;
     /* While it waits for a ping, by stamps: since when; and until when it is to wait after an outage. 0: not. */
     int64_t awaited_ms, extended_ms;
+    /* calendars/hours.c */
+    struct heap_node review; /* key: when the hours must be compared with the run again, by the wall clock */
+    struct run_hours told;   /* as in its row */
+    uint32_t pending_starts; /* run_pending_starts */
+    bool is_old;             /* run_is_old */
+    bool is_being_told, is_ending;
 };
 
 /* Why a job is held. */
@@ -483,8 +492,9 @@ struct scheduler {
     struct pending_event *first_event, *last_event; /* those that are no messages, by key */
     int64_t events_ms;                              /* when the oldest message is due; INT64_MAX: none waits */
     struct heap warnings, silences;
-    struct offers *offers; /* offers.c; NULL: there were none yet */
-    int64_t led_since_ms;  /* a stamp: its first turn as leader; 0: that is still to come */
+    struct heap hour_reviews; /* calendars/hours.c */
+    struct offers *offers;    /* offers.c; NULL: there were none yet */
+    int64_t led_since_ms;     /* a stamp: its first turn as leader; 0: that is still to come */
     /* outage.c */
     uint32_t awaited; /* runs that wait for a ping */
     bool must_extend; /* some may wait for less than their extended_ms */
@@ -602,11 +612,32 @@ struct lock {
     char name[];
 };
 
+/* The job's calendars as they are now; borrowed until one of them changes. */
+const struct calendar_rules *job_calendars(const struct scheduler *s, struct rules *rules);
+
+/* calendars/moves.c: `on_excluded` */
+static inline bool job_moves_due_times(const struct job *job)
+{
+    return job->rules != NULL && job->rules->given.on_excluded != ON_EXCLUDED_SKIP && job->schedule != NULL;
+}
+/* Gives the job's schedule the present calendars and move marks. Call job_aim afterwards. */
+void job_follow_moves(struct scheduler *s, struct job *job);
+/* Adds the move marks and the origins of its due times, which are in scheduler.due_times. */
+void decision_add_moves(struct scheduler *s, const struct job *job, struct decision *decision);
+
+/* calendars/hours.c: starts that excluded hours hold */
+bool job_hours_hold(struct scheduler *s, struct job *job, int64_t due_time_ms); /* a new run, at this moment */
+void hours_follow_row(struct scheduler *s, struct ruled_run *ruled, const struct open_run *row);
+void hours_watch(struct scheduler *s, struct ruled_run *ruled); /* it gets a review before the next assignment */
+void hours_watch_all(struct scheduler *s);                      /* calendars, pauses or the clock have changed */
+void hours_propose(struct scheduler *s);
+void hours_clear_in_flight(struct scheduler *s, const struct id *execution);
+
 /* gate.c */
 bool gate_holds(struct scheduler *s, struct run *run); /* a run that needs a node has to wait here */
 void gate_push(struct scheduler *s, struct run *run);
 void gate_choose_node(struct scheduler *s, struct run *run, int *ret_node); /* -1: it keeps waiting */
-bool run_is_paused(struct scheduler *s, const struct run *run);
+bool run_is_paused(struct scheduler *s, const struct run *run);             /* also by excluded hours */
 bool job_needs_locks(const struct job *job);
 bool job_has_gate(const struct job *job); /* job_rules_have_gate; accepts NULL */
 /* From `at` on, the next of the runs that wait for locks and can begin, and its node. */

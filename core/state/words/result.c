@@ -105,6 +105,8 @@ static const struct reason_words {
     [REASON_VALUES_DIFFER] = {.clause = "its parents have different values"},
     [REASON_REBOOTING] = {.clause = "the host is not back from its reboot yet"},
     [REASON_BOOTING] = {.clause = "its machine is still booting", .awaited = "for its machine to finish booting"},
+    [REASON_EXCLUDED_HOURS] = {.clause = "a calendar excludes this hour",
+                               .awaited = "for the end of the excluded hours"},
     [REASON_NO_LINE] = {.clause = "no host has the line"},
     [REASON_CLOCK_AHEAD] = {.clause = "a clock was ahead"},
     [REASON_WITH_CRON] = {.clause = "cron was responsible for this time"},

@@ -377,11 +377,10 @@ static enum status store_new_version(struct apply *a, struct job *job, const str
     return status ? status : prune_versions(a, spec->serial, spec->version);
 }
 
-static bool has_same_due_times(const struct job_spec *x, const struct job_spec *y)
+static bool has_same_schedule(const struct job_spec *x, const struct job_spec *y)
 {
     if (x->schedule_count != y->schedule_count || strcmp(x->timezone, y->timezone) != 0 || x->dst_gap != y->dst_gap ||
-        x->dst_overlap != y->dst_overlap || x->day_match != y->day_match || x->rules.start_ms != y->rules.start_ms ||
-        x->rules.end_ms != y->rules.end_ms)
+        x->dst_overlap != y->dst_overlap || x->day_match != y->day_match || x->rules.start_ms != y->rules.start_ms)
         return false;
     for (uint32_t i = 0; i < x->schedule_count; i++)
         if (strcmp(x->schedules[i], y->schedules[i]) != 0)
@@ -389,12 +388,30 @@ static bool has_same_due_times(const struct job_spec *x, const struct job_spec *
     return true;
 }
 
+static bool has_same_due_times(const struct job_spec *x, const struct job_spec *y)
+{
+    return x->rules.end_ms == y->rules.end_ms && has_same_schedule(x, y);
+}
+
+/* They are about the times of the old schedule. */
+static enum status forget_move_marks(struct apply *a, uint64_t serial)
+{
+    struct job_tally tally;
+    TRY(load_tally(a, serial, &tally));
+    tally.moves = (struct move_marks){.at_ms = 0};
+    return save_tally(a, serial, &tally);
+}
+
 /* The rules of the new version, before its rows are written. */
 static enum status settle_new_version(struct apply *a, struct job *job, struct job_spec *spec)
 {
     enum status status = settle_edit(a, &job->spec, spec, &job->marks);
-    if (!status && has_rule(a, RULE_JOB_RULES) && !has_same_due_times(&job->spec, spec))
+    const bool has_new_times = !has_same_due_times(&job->spec, spec);
+    const bool moves_otherwise = job->spec.rules.on_excluded != spec->rules.on_excluded;
+    if (!status && has_rule(a, RULE_JOB_RULES) && (has_new_times || moves_otherwise))
         status = backfills_follow_schedule(a, &job->spec);
+    if (!status && job->spec.rules.on_excluded != ON_EXCLUDED_SKIP && !has_same_schedule(&job->spec, spec))
+        status = forget_move_marks(a, spec->serial);
     return status;
 }
 

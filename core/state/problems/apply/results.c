@@ -204,6 +204,23 @@ static enum status count_not_wanted(struct job_problems *p, const struct work *w
     return work->has_hosts ? follow_hosts(p, work->values, false) : STATUS_OK;
 }
 
+/* The failure is known if it was reported when excluded hours held the run's retry. */
+static enum status follow_held_retry(struct job_problems *p, const struct work *work, struct gap *gap)
+{
+    if ((p->health.troubles & TROUBLE_FAILED) == 0 || !has_rule(p->a, RULE_BUSINESS_CALENDAR))
+        return STATUS_OK;
+
+    struct problem problem = {.key = {.serial = p->serial, .values = work->values}};
+    for (bool is_first = true; !gap->is_known;) {
+        const enum status status = problem_next(p, true, &is_first, &problem);
+        if (status)
+            return or_absent(status);
+        gap->is_known = problem.failed.reason == REASON_EXCLUDED_HOURS &&
+                        id_compare(&problem.failed.execution, &gap->part.execution) == 0;
+    }
+    return STATUS_OK;
+}
+
 /* The run may have had a problem while some of its hosts were pending. *ret_is_over: that problem has closed, and no
  * further host lacks the work. */
 static enum status follow_early_failure(struct job_problems *p, const struct work *work, struct gap *gap,
@@ -260,8 +277,10 @@ static enum status count_work(struct job_problems *p, const struct work *work, c
     }
     struct gap gap = gap_of_result(events[end], work, result);
     bool is_over = false;
-    if (end == WORK_FAILED)
+    if (end == WORK_FAILED) {
+        TRY(follow_held_retry(p, work, &gap));
         TRY(follow_early_failure(p, work, &gap, &is_over));
+    }
     if (is_over) /* the last hosts may have made up for an earlier time */
         return work->has_hosts ? follow_hosts(p, work->values, false) : STATUS_OK;
     if (work->is_corrected && end != WORK_BLOCKED && (status = correction_name_in(p->a, work, &gap.part)))

@@ -67,13 +67,33 @@ static enum status is_busy(struct rollout *r, const struct host_row *host, bool 
     return status || *ret ? status : lane_is_busy(r, host->serial, ret);
 }
 
+/* The agent holds a late start in excluded hours, and reports nothing until then. Sets *ret_ms to a stamp. */
+static enum status find_end_of_hold(struct rollout *r, const struct host_row *host, int64_t *ret_ms)
+{
+    if (!host->is_up || !job_rules_have_calendars(&r->plan.rules))
+        return STATUS_OK;
+
+    struct open_run run;
+    const enum status status = load_open(r->a, &r->id, &run);
+    if (status)
+        return or_absent(status);
+
+    const int64_t until_ms = run.extras.hours.until_ms;
+    if (until_ms != 0 && until_ms < INT64_MAX / 2)
+        *ret_ms = until_ms + (r->a->now_ms - r->a->wall_ms) + patience_ms(&r->row);
+    return STATUS_OK;
+}
+
 /* If the end of the wait is noticed late, the cluster was away, and the host gets time to return. */
 static enum status wait_for_report(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
     bool is_withdrawn = false;
     TRY(find_if_withdrawn(r, run, &is_withdrawn));
 
-    const int64_t now_ms = r->a->now_ms, until_ms = awaited_until(r, run, host, is_withdrawn);
+    int64_t held_until_ms = 0;
+    TRY(find_end_of_hold(r, host, &held_until_ms));
+
+    const int64_t now_ms = r->a->now_ms, until_ms = later(awaited_until(r, run, host, is_withdrawn), held_until_ms);
     bool waits_on = now_ms - until_ms > LATE_MS;
     enum status status = now_ms < until_ms || waits_on ? STATUS_OK : is_busy(r, host, &waits_on);
     if (!host->is_up && !r->row.knows_next_time && !run->is_overdue) {

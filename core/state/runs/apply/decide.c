@@ -68,6 +68,7 @@ static enum status begin_due_time(struct apply *a, const struct job_spec *spec, 
         .scheduled_ms = due_time->scheduled_ms,
         .pinned = spec->placement == PLACEMENT_ALL,
         .extras.absent_nodes = b->left_out,
+        .extras.moved_from_ms = due_time->moved_from_ms,
     };
     bool is_done = false;
     enum status status = is_reported_early(a, spec, due_time->scheduled_ms, &is_done);
@@ -304,6 +305,17 @@ static enum status find_left_out_nodes(struct apply *a, const struct job_spec *s
     return left_out_find(a, spec, nodes, &b->left_out);
 }
 
+static enum status save_move_marks(struct apply *a, uint64_t serial, const struct move_marks *moves)
+{
+    if (!has_rule(a, RULE_BUSINESS_CALENDAR))
+        return apply_malformed(a);
+
+    struct job_tally tally;
+    TRY(load_tally(a, serial, &tally));
+    tally.moves = *moves;
+    return save_tally(a, serial, &tally);
+}
+
 enum status run_decision(struct apply *a, struct decision_reader *decision, const struct job_spec *spec,
                          struct job_marks *marks, const struct placement_node *nodes, uint32_t node_count)
 {
@@ -325,10 +337,14 @@ enum status run_decision(struct apply *a, struct decision_reader *decision, cons
     while (!status && b.left > 0) {
         struct decided_due_time due_time = take_due_time(&b.due_times, node_count);
         b.left--;
+        if (decision->decision.has_moves)
+            due_time.moved_from_ms = take_i64(&decision->moved_from);
         status = b.due_times.failed ? apply_malformed(a) : begin_or_leave_out(&left, &due_time, &b);
     }
     if (!status)
         status = end_range(&left);
+    if (!status && decision->decision.has_moves)
+        status = save_move_marks(a, spec->serial, &decision->decision.moves);
     marks->mark_ms = decision->decision.to_mark_ms;
     return status;
 }

@@ -769,6 +769,16 @@ static enum status enter_lane(struct apply *a, struct new_run *n)
     return STATUS_OK;
 }
 
+/* A person's run does not wait behind runs that excluded hours hold. The leader starts those after its end. */
+static enum status pass_held_runs(struct apply *a, struct new_run *n)
+{
+    const bool is_by_hand = n->run->trigger == TRIGGER_MANUAL || n->run->trigger == TRIGGER_REPLAY;
+    const bool may_be_behind = is_by_hand && n->marks->active > 0 && !n->is_forced;
+    if (!may_be_behind || !job_rules_have_calendars(&n->spec->rules))
+        return STATUS_OK;
+    return runs_are_all_held(a, n->spec->serial, &n->is_forced);
+}
+
 enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
                       bool force, const struct placement_node *node)
 {
@@ -776,6 +786,7 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     struct new_run n = {.spec = spec, .marks = marks, .run = run, .is_forced = force, .lane = &whole};
 
     TRY(prepare(a, &n));
+    TRY(pass_held_runs(a, &n));
     if (needs_approval(a, spec, run, force))
         return begin_asking(a, spec, marks, run, n.is_forced, n.is_on_hosts);
 

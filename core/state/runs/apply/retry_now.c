@@ -85,15 +85,17 @@ static enum status start_attempt(struct apply *a, const struct job_spec *spec, s
 {
     if (takes_version)
         TRY(run_take_version(a, spec, run));
+    const bool lifts_hours = has_rule(a, RULE_BUSINESS_CALENDAR) && job_rules_have_calendars(&spec->rules);
+    run->extras.hours.is_lifted = lifts_hours;
     if (!run->extras.on_hosts) {
         run->next_attempt_ms = a->now_ms;
         return save_open(a, run);
     }
 
-    if (takes_version) {
+    if (takes_version)
         TRY(rollout_put_plan(a, spec, run));
+    if (takes_version || lifts_hours)
         TRY(save_open(a, run));
-    }
     return wake_hosts(a, &run->execution, with_failed_hosts);
 }
 

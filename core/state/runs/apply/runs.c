@@ -36,8 +36,7 @@ struct run_end plain_end(const struct apply *a, enum run_status status, enum rea
     return (struct run_end){.status = status, .reason = reason, .completed_ms = a->wall_ms, .duration_ms = -1};
 }
 
-/* Of a run that goes on after its newest attempt; PENDING: it had none. A node that stops cancels its attempts. */
-static enum run_status last_outcome(const struct open_run *run)
+enum run_status run_last_outcome(const struct open_run *run)
 {
     if (run->history_count == 0)
         return RUN_PENDING;
@@ -47,7 +46,7 @@ static enum run_status last_outcome(const struct open_run *run)
 
 struct run_end cancelled_end(const struct apply *a, const struct open_run *run, enum reason reason)
 {
-    const struct run_result result = level_cancel(a->level, last_outcome(run), reason);
+    const struct run_result result = level_cancel(a->level, run_last_outcome(run), reason);
     return plain_end(a, result.status, result.reason);
 }
 
@@ -452,7 +451,9 @@ static enum status assign(struct apply *a, struct open_run *run, struct job_mark
         run->created_ms = a->now_ms; /* its turn starts here: the overlap policy uses this time */
     run->attempt_started_ms = 0;
     run->next_attempt_ms = 0;
+    run->extras.hours.waits = 0;
     if (!run->extras.on_hosts) {
+        run->extras.hours.is_lifted = 0;
         bool is_away;
         TRY(home_note_assignment(a, run, node->name, &is_away));
         TRY(left_out_note_assignment(a, run, node->name));
@@ -670,7 +671,7 @@ static enum status close_under_way(struct apply *a, const struct close_attempt *
 /* Without any attempt the run is skipped; otherwise it ends as its newest attempt did. */
 static enum status expire(struct apply *a, const struct open_run *run, struct job_marks *marks)
 {
-    const struct run_result given_up = policy_give_up(last_outcome(run), REASON_CATCHUP_WINDOW);
+    const struct run_result given_up = policy_give_up(run_last_outcome(run), REASON_CATCHUP_WINDOW);
     struct run_end end = plain_end(a, given_up.status, given_up.reason);
     enum status result = finish_run(a, run, true, marks, &end);
     return result ? result : save_marks(a, run->serial, marks);

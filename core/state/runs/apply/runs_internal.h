@@ -44,6 +44,8 @@ must_use enum status finish_run(struct apply *a, const struct open_run *run, boo
 /* Gives an ended run another end; changes nothing else. NOT_FOUND: retention has deleted it. */
 must_use enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_end *end,
                                        bool *ret_had_failed);
+/* Of a run that goes on after its newest attempt; PENDING: it had none. A node that stops cancels its attempts. */
+enum run_status run_last_outcome(const struct open_run *run);
 /* The end of a run without a result of its own. */
 struct run_end plain_end(const struct apply *a, enum run_status status, enum reason reason);
 /* The end of a run that is cancelled while no attempt is under way. */
@@ -69,6 +71,11 @@ must_use enum status run_stop_waiting(struct apply *a, struct open_run *run, str
 must_use enum status run_reopen(struct apply *a, struct open_run *run, struct job_marks *marks,
                                 enum run_status *ret_before);
 must_use enum status run_end_again(struct apply *a, struct open_run *run, struct run_end *end, enum run_status before);
+
+/* --- excluded_hours.c --- */
+
+/* Whether excluded hours hold each open run of the job. */
+must_use enum status runs_are_all_held(struct apply *a, uint64_t serial, bool *ret);
 
 /* --- locks.c --- */
 

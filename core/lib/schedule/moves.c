@@ -1,0 +1,297 @@
+/* Moves the due times that calendars refuse (moves.h).
+ *
+ * Moves can change the order of due times: Saturday 10:00 comes after Monday 08:00 once it has moved to Monday. So each
+ * search compares all original times that can reach its result. */
+#include "lib/schedule/moves.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/time_order.h"
+#include "lib/schedule/local_time.h"
+#include "lib/schedule/schedule_internal.h"
+#include "lib/schedule/zone_internal.h"
+
+#define DAY_MS (DAY_SECONDS * INT64_C(1000))
+#define REACH_MS ((MOVE_DAYS_MAX + 2) * DAY_MS) /* no move is longer, even across a change of the clock */
+#define NO_TIME INT64_MIN
+
+/* Follows the members of a schedule with `has_moves`. */
+struct moves {
+    int step; /* +1 or -1 days */
+    const struct calendar *exclude[JOB_CALENDARS_MAX], *only[JOB_CALENDARS_MAX];
+    struct calendar_rules rules;
+    struct move_marks marks;
+};
+
+static const struct moves *moves_of(const struct schedule *schedule)
+{
+    return (const struct moves *)(const void *)(schedule->members + schedule->count);
+}
+
+static struct moves *writable_moves_of(struct schedule *schedule)
+{
+    return (struct moves *)(void *)(schedule->members + schedule->count);
+}
+
+/* --- setting up --- */
+
+static int64_t times_per_day(int64_t interval_ms)
+{
+    return (DAY_MS + interval_ms - 1) / interval_ms;
+}
+
+static int64_t member_times_per_day(const union member *member)
+{
+    switch ((enum member_kind)member->kind) {
+    case MEMBER_CRON:
+        return (int64_t)__builtin_popcount(member->cron.hours) * __builtin_popcountll(member->cron.minutes) *
+               __builtin_popcountll(member->cron.seconds);
+    case MEMBER_EVERY:
+        return times_per_day(member->every.interval_ms);
+    case MEMBER_REPEAT:
+        if (member->repeat.months > 0 || member->repeat.days > 0)
+            return 1;
+        return times_per_day(later(member->repeat.elapsed_ms, 1));
+    case MEMBER_AT:
+        return 1;
+    case MEMBER_AFTER:
+        return MOVED_TIMES_PER_DAY_MAX + 1;
+    case MEMBER_MANUAL:
+        break;
+    }
+    return 0;
+}
+
+bool schedule_can_move(const struct schedule *schedule)
+{
+    int64_t count = 0;
+    for (uint8_t i = 0; i < schedule->count; i++)
+        count += member_times_per_day(&schedule->members[i]);
+    return count <= MOVED_TIMES_PER_DAY_MAX;
+}
+
+bool schedule_set_moves(struct schedule **schedule, enum on_excluded direction, const struct calendar_rules *rules)
+{
+    if (direction == ON_EXCLUDED_SKIP || !schedule_can_move(*schedule))
+        return true;
+
+    if (!(*schedule)->has_moves) {
+        struct schedule *larger = realloc(*schedule, schedule_memory(*schedule) + sizeof(struct moves));
+        if (larger == NULL)
+            return false;
+        *schedule = larger;
+        larger->has_moves = true;
+        *writable_moves_of(larger) = (struct moves){.step = 0};
+    }
+
+    struct moves *moves = writable_moves_of(*schedule);
+    assert(rules->exclude_count <= JOB_CALENDARS_MAX && rules->only_count <= JOB_CALENDARS_MAX);
+    moves->step = direction == ON_EXCLUDED_NEXT ? 1 : -1;
+    for (uint32_t i = 0; i < rules->exclude_count; i++)
+        moves->exclude[i] = rules->exclude[i];
+    for (uint32_t i = 0; i < rules->only_count; i++)
+        moves->only[i] = rules->only[i];
+    moves->rules = (struct calendar_rules){moves->exclude, moves->only, rules->exclude_count, rules->only_count};
+    return true;
+}
+
+bool schedule_has_moves(const struct schedule *schedule)
+{
+    return schedule->has_moves;
+}
+
+void schedule_set_move_marks(struct schedule *schedule, const struct move_marks *marks)
+{
+    if (!schedule->has_moves)
+        return;
+
+    /* Stored marks may be damaged, and sums with them must not overflow. */
+    const bool is_sane = marks->at_ms > 0 && marks->at_ms <= INSTANT_MS_MAX && marks->bounds_ms[0] > 0 &&
+                         marks->bounds_ms[0] <= INSTANT_MS_MAX;
+    writable_moves_of(schedule)->marks = is_sane ? *marks : (struct move_marks){.at_ms = 0};
+}
+
+/* --- one original time --- */
+
+/* The answer holds until *ret_until_ms. */
+static bool is_allowed(const struct schedule *schedule, int64_t at_ms, int64_t *ret_until_ms)
+{
+    return calendar_rules_refuse(&moves_of(schedule)->rules, schedule->zone, at_ms, ret_until_ms) < 0;
+}
+
+/* Returns the same local time so many days away, or NO_TIME. A clock change there has its usual effect, except that a
+ * time which the clock shows twice is due once. */
+static int64_t add_days(const struct schedule *schedule, int64_t at_ms, int days)
+{
+    if (days == 0)
+        return at_ms;
+
+    const int64_t fraction_ms = (at_ms % 1000 + 1000) % 1000, second = (at_ms - fraction_ms) / 1000;
+    const int64_t local_s = second + zone_offset(schedule->zone, second) + (int64_t)days * DAY_SECONDS;
+    int64_t found_s[2], gap_end_s = 0;
+    const int count = local_time_find(schedule->zone, local_s, found_s, &gap_end_s);
+    if (count == 0)
+        return schedule->dst_gap == DST_GAP_FIRE ? gap_end_s * 1000 : NO_TIME;
+
+    const int64_t moved_ms = found_s[schedule->dst_overlap == DST_OVERLAP_SECOND ? count - 1 : 0] * 1000 + fraction_ms;
+    return moved_ms >= INSTANT_MS_MIN && moved_ms <= INSTANT_MS_MAX ? moved_ms : NO_TIME;
+}
+
+/* Walks from the original time by `step` days, and returns the first allowed time after after_ms. If there is none,
+ * it returns the first refused one, and otherwise NO_TIME. */
+static int64_t find_allowed(const struct schedule *schedule, int64_t original_ms, int step, int64_t after_ms)
+{
+    int64_t first_ms = NO_TIME, refused_from_ms = 0, refused_until_ms = 0;
+    for (int days = 0; days <= MOVE_DAYS_MAX; days++) {
+        const int64_t at_ms = add_days(schedule, original_ms, days * step);
+        const bool is_known = at_ms >= refused_from_ms && at_ms < refused_until_ms;
+        if (at_ms <= after_ms || is_known)
+            continue;
+        if (is_allowed(schedule, at_ms, &refused_until_ms))
+            return at_ms;
+        refused_from_ms = at_ms;
+        if (first_ms == NO_TIME)
+            first_ms = at_ms;
+    }
+    return first_ms;
+}
+
+static bool is_decided(const struct move_marks *marks, int64_t original_ms)
+{
+    for (int i = 0; i < MOVE_BOUNDS_MAX && marks->bounds_ms[i] != 0; i++)
+        if (original_ms <= marks->bounds_ms[i])
+            return i % 2 == 0;
+    return false;
+}
+
+/* Returns when the original time is due. NO_TIME: it was decided on an earlier day than the calendars now give it. */
+static int64_t due_time_of(const struct schedule *schedule, const struct move_marks *marks, int64_t original_ms)
+{
+    const int64_t target_ms = find_allowed(schedule, original_ms, moves_of(schedule)->step, NO_TIME);
+    if (marks->bounds_ms[0] == 0)
+        return target_ms;
+    if (is_decided(marks, original_ms))
+        return target_ms <= marks->at_ms ? target_ms : NO_TIME;
+    return target_ms > marks->at_ms ? target_ms : find_allowed(schedule, original_ms, +1, marks->at_ms);
+}
+
+/* --- which original times matter --- */
+
+/* Whether the calendars allow two days from there on. These have each time of day, even if a clock change skips one. */
+static bool are_allowed_days(const struct schedule *schedule, int64_t from_ms)
+{
+    enum { LOOKS_MAX = 4 };
+    int64_t at_ms = from_ms;
+    for (int i = 0; i < LOOKS_MAX && is_allowed(schedule, at_ms, &at_ms); i++)
+        if (at_ms >= from_ms + 2 * DAY_MS)
+            return true;
+    return false;
+}
+
+/* No time moves across such days. So no original time before the result is due after at_ms. */
+static int64_t reach_before(const struct schedule *schedule, const struct move_marks *marks, int64_t at_ms)
+{
+    int64_t from_ms = at_ms - 2 * DAY_MS;
+    while (from_ms > at_ms - REACH_MS && !are_allowed_days(schedule, from_ms))
+        from_ms -= DAY_MS;
+
+    const bool has_late_times = marks->bounds_ms[0] != 0 && marks->at_ms >= from_ms;
+    return later(has_late_times ? earlier(from_ms, marks->bounds_ms[0]) : from_ms, at_ms - REACH_MS);
+}
+
+/* Likewise, no original time after the result is due by at_ms. */
+static int64_t reach_after(const struct schedule *schedule, int64_t at_ms)
+{
+    if (moves_of(schedule)->step > 0)
+        return at_ms;
+
+    int64_t from_ms = at_ms;
+    while (from_ms < at_ms + REACH_MS && !are_allowed_days(schedule, from_ms))
+        from_ms += DAY_MS;
+    return from_ms + 2 * DAY_MS;
+}
+
+/* --- searches --- */
+
+bool schedule_next_moved(const struct schedule *schedule, int64_t from_ms, int64_t *ret_ms, uint64_t *steps)
+{
+    const struct move_marks *marks = &moves_of(schedule)->marks;
+    int64_t best_ms = INT64_MAX, last_ms = INT64_MAX;
+    int64_t original_ms = reach_before(schedule, marks, from_ms);
+    while (schedule_next_original(schedule, original_ms, &original_ms) && original_ms <= last_ms) {
+        const int64_t due_time_ms = due_time_of(schedule, marks, original_ms);
+        *steps += schedule->count;
+        if (due_time_ms <= from_ms || due_time_ms >= best_ms)
+            continue;
+        best_ms = due_time_ms;
+        last_ms = reach_after(schedule, best_ms);
+    }
+
+    if (best_ms != INT64_MAX)
+        *ret_ms = best_ms;
+    return best_ms != INT64_MAX;
+}
+
+struct move_marks schedule_move_marks_at(const struct schedule *schedule, int64_t mark_ms)
+{
+    static const struct move_marks unknown = {.at_ms = 0};
+    const struct move_marks *before = &moves_of(schedule)->marks;
+    if (mark_ms < before->at_ms)
+        before = &unknown; /* the clock was set back */
+    struct move_marks marks = {.at_ms = mark_ms};
+    if (mark_ms <= REACH_MS || mark_ms > INSTANT_MS_MAX)
+        return marks;
+
+    /* Times that have moved back may be decided far ahead, even if the calendars no longer move them. */
+    const int64_t last_ms = mark_ms + REACH_MS;
+    int64_t original_ms = reach_before(schedule, before, mark_ms);
+    int bound = 0;
+    marks.bounds_ms[0] = original_ms;
+    while (schedule_next_original(schedule, original_ms, &original_ms) && original_ms <= last_ms) {
+        const bool is_done = due_time_of(schedule, before, original_ms) <= mark_ms;
+        bound += is_done != (bound % 2 == 0);
+        if (bound < MOVE_BOUNDS_MAX)
+            marks.bounds_ms[bound] = original_ms;
+        else if (is_done)
+            return (struct move_marks){.at_ms = mark_ms};
+    }
+
+    if (bound % 2 == 1 && bound < MOVE_BOUNDS_MAX)
+        marks.bounds_ms[bound] = 0; /* the undecided times have no end */
+    return marks;
+}
+
+int64_t schedule_moved_from(const struct schedule *schedule, int64_t due_time_ms)
+{
+    if (!schedule->has_moves)
+        return 0;
+
+    const struct move_marks *marks = &moves_of(schedule)->marks;
+    const int64_t last_ms = reach_after(schedule, due_time_ms);
+    int64_t original_ms = reach_before(schedule, marks, due_time_ms - 1), nearest_ms = 0;
+    while (schedule_next_original(schedule, original_ms, &original_ms) && original_ms <= last_ms) {
+        const bool is_nearer = nearest_ms == 0 || llabs(original_ms - due_time_ms) < llabs(nearest_ms - due_time_ms);
+        if (is_nearer && due_time_of(schedule, marks, original_ms) == due_time_ms)
+            nearest_ms = original_ms;
+    }
+    return nearest_ms != due_time_ms ? nearest_ms : 0;
+}
+
+bool schedule_find_move(const struct schedule *schedule, int64_t from_ms, int64_t until_ms, int64_t *ret_original_ms,
+                        int64_t *ret_due_time_ms)
+{
+    if (!schedule->has_moves)
+        return false;
+
+    int64_t original_ms = from_ms - 1;
+    while (schedule_next_original(schedule, original_ms, &original_ms) && original_ms < until_ms) {
+        const int64_t due_time_ms = due_time_of(schedule, &moves_of(schedule)->marks, original_ms);
+        if (due_time_ms == original_ms)
+            continue;
+        *ret_original_ms = original_ms;
+        *ret_due_time_ms = due_time_ms != NO_TIME ? due_time_ms : 0;
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,171 @@
+/* EXCLUDED_HOURS (state/runs/excluded_hours.h): notes that a run is held, reports its failed attempt, or ends it. */
+#include "state/runs/excluded_hours.h"
+
+#include <stdio.h>
+
+#include "state/health/apply/health_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/match.h"
+#include "state/hosts/read.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/runs_internal.h"
+
+#define RETRY_IS_HELD "its retry waits for the end of the excluded hours"
+
+static bool is_under_way(const struct open_run *run)
+{
+    return run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING;
+}
+
+/* --- a failed attempt whose retry must wait --- */
+
+struct failure {
+    enum run_status status; /* PENDING: there is none */
+    char error[ERROR_TEXT_SIZE];
+    char host[HOST_NAME_TEXT_SIZE];
+};
+
+static bool find_failed_host(void *arg, const struct host_run *run)
+{
+    struct failure *failure = arg;
+    if (run->phase == HOST_ENDED || run->phase == HOST_RUNNING || !run_status_is_failure(run->outcome))
+        return true;
+
+    failure->status = run->outcome;
+    (void)snprintf(failure->error, sizeof failure->error, "%s", run->error);
+    memcpy(failure->host, run->name, sizeof failure->host);
+    return false;
+}
+
+static enum status find_failure(struct apply *a, const struct open_run *run, struct failure *ret)
+{
+    *ret = (struct failure){.status = RUN_PENDING};
+    if (run->extras.on_hosts)
+        return or_absent(state_walk_host_runs(&a->view, &run->execution, 0, find_failed_host, ret, a->err));
+
+    ret->status = run_last_outcome(run);
+    if (run->history_count > 0)
+        memcpy(ret->error, run->history[run->history_count - 1].error, sizeof ret->error);
+    return STATUS_OK;
+}
+
+/* The problems of a job that tracks its hosts list only final results. So there, the run counts as one that is stuck.
+ */
+static enum status report_stuck_host(struct apply *a, struct open_run *run, const struct failure *failure)
+{
+    if (run->extras.is_warned)
+        return STATUS_OK;
+
+    char text[ERROR_TEXT_SIZE];
+    (void)snprintf(text, sizeof text, "an attempt has failed on %.128s, and " RETRY_IS_HELD, failure->host);
+    return note_slow_run(a, run, &(struct slow_cause){a->wall_ms, REASON_RETRY, text});
+}
+
+static enum status report_failure(struct apply *a, struct open_run *run)
+{
+    struct failure failure;
+    TRY(find_failure(a, run, &failure));
+    if (failure.status == RUN_PENDING)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    const enum status status = load_spec(a, run->serial, &spec);
+    if (status)
+        return or_absent(status);
+    if (job_tracks_hosts(&spec.rules))
+        return report_stuck_host(a, run, &failure);
+
+    char error[ERROR_TEXT_SIZE];
+    (void)snprintf(error, sizeof error, "%.160s%s" RETRY_IS_HELD, failure.error, failure.error[0] != '\0' ? "; " : "");
+    const struct job_result result = {.end = {.status = failure.status, .reason = REASON_EXCLUDED_HOURS},
+                                      .flags = run->extras.round_flags,
+                                      .scheduled_ms = run->scheduled_ms,
+                                      .completed_ms = a->wall_ms,
+                                      .attempts = run->attempt,
+                                      .execution = run->execution,
+                                      .error = error,
+                                      .nodes = run->pinned ? run->node : ""};
+    return problems_count_early_failure(a, run->serial, &result);
+}
+
+/* --- the items --- */
+
+static enum status note_hold(struct apply *a, struct open_run *run, const struct held_run *item)
+{
+    struct run_hours *hours = &run->extras.hours;
+    const bool is_news = item->until_ms != 0 && item->waits > hours->waits;
+    hours->waits = item->until_ms != 0 ? item->waits : 0;
+    if (item->until_ms != 0)
+        hours->until_ms = item->until_ms;
+    TRY(save_open(a, run));
+    return is_news ? report_failure(a, run) : STATUS_OK;
+}
+
+/* Hosts that have begun finish their attempts. The step that takes the stop to the others ends the run. */
+static enum status end_run(struct apply *a, struct open_run *run, enum reason reason)
+{
+    if (is_under_way(run))
+        return rollout_halt(a, &run->execution, reason, false);
+
+    const struct run_result result = policy_give_up(run_last_outcome(run), reason);
+    struct run_end end = plain_end(a, result.status, result.reason);
+    if (result.status == RUN_SKIPPED)
+        end.error = reason == REASON_MISSED ? "its calendars allow no later start"
+                                            : "it was waiting for the end of the excluded hours";
+
+    struct job_marks marks;
+    TRY(need_marks(a, run->serial, &marks));
+    TRY(finish_run(a, run, true, &marks, &end));
+    return save_marks(a, run->serial, &marks);
+}
+
+static enum status follow_item(struct apply *a, const struct held_run *item)
+{
+    struct open_run run;
+    const enum status status = load_open(a, &item->execution, &run);
+    TRY(or_absent(status));
+
+    const bool is_release = item->until_ms == 0 && item->end == REASON_NONE;
+    const bool fits = !status && run.attempt == item->attempt && (is_release || run_pending_starts(&run) > 0);
+    if (!fits) {
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+    return item->end != REASON_NONE ? end_run(a, &run, item->end) : note_hold(a, &run, item);
+}
+
+enum status apply_excluded_hours(struct apply *a)
+{
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
+        struct held_run item = {.execution = take_id(&a->body)};
+        item.attempt = take_u32(&a->body);
+        item.until_ms = take_i64(&a->body);
+        item.waits = take_u32(&a->body);
+        item.end = (enum reason)take_enum(&a->body, REASON_COUNT);
+
+        const bool is_known_end = item.end == REASON_NONE || item.end == REASON_SUPERSEDED ||
+                                  item.end == REASON_CATCHUP_WINDOW || item.end == REASON_MISSED;
+        a->body.failed |= !is_known_end || item.until_ms < 0;
+        if (!a->body.failed)
+            TRY(follow_item(a, &item));
+    }
+    return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+}
+
+/* --- triggers --- */
+
+enum status runs_are_all_held(struct apply *a, uint64_t serial, bool *ret)
+{
+    struct rows rows = apply_rows(a, KEY(&open_by_job_table, serial));
+    enum status status = STATUS_OK;
+    *ret = true;
+    while (!status && *ret && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        struct open_run run;
+        status = need_open(a, &execution, &run);
+        *ret = !status && run.phase != PHASE_RUNNING && run_shown_reason(&run) == REASON_EXCLUDED_HOURS;
+    }
+    return rows_end(&rows, status);
+}

@@ -1,0 +1,32 @@
+/* Level 9: runs whose start the hours of their job's calendars hold back.
+ *
+ * Only the leader can read calendars, because nodes may differ in their time zone data. It holds the run as a pause
+ * does (state/scheduler/calendars/hours.c), and writes what it does with the command EXCLUDED_HOURS. The run keeps its
+ * phase and its own reason meanwhile. */
+#ifndef CHRONOS_STATE_RUNS_EXCLUDED_HOURS_H
+#define CHRONOS_STATE_RUNS_EXCLUDED_HOURS_H
+
+#include "state/rows/record.h"
+
+/* An item of the command. */
+struct held_run {
+    struct id execution;
+    uint32_t attempt; /* STALE if the run has another one */
+    int64_t until_ms; /* as in struct run_hours; 0: the run is not held any more */
+    uint32_t waits;   /* likewise */
+    /* NONE: the run stays open. SUPERSEDED: it gives way to a newer due time. CATCHUP_WINDOW. MISSED: no allowed time
+     * follows. */
+    enum reason end;
+};
+void excluded_hours_encode(const struct held_run *items, uint32_t count, struct buffer *out);
+
+/* Returns how many attempts the run has still to start: 0 or 1, or on all hosts one for each pending host. */
+uint32_t run_pending_starts(const struct open_run *run);
+
+/* The reason that users see. */
+static inline enum reason run_shown_reason(const struct open_run *run)
+{
+    return run->extras.hours.waits > 0 && run_pending_starts(run) > 0 ? REASON_EXCLUDED_HOURS : run->reason;
+}
+
+#endif
