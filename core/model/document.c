@@ -19,6 +19,7 @@
 #include "model/each/sets.h"
 #include "model/effects/conditions.h"
 #include "model/effects/unused.h"
+#include "model/executor_levels.h"
 #include "model/expect.h"
 #include "model/deadline.h"
 #include "model/describe/defaults.h"
@@ -421,6 +422,7 @@ static void check_config(struct parsing *p, const struct plugin_component *compo
     /* The number of reported errors counts, not the result. */
     (void)plugin_schema_check(component->schema, PLUGIN_SCOPE_JOB, config, report_config, p);
     plugin_schema_check_level(component->schema, config, p->defaults->feature_level, report_config, p);
+    executor_check_level(component->id, config, p->defaults->feature_level, report_config, p);
     if (p->defaults->feature_level < 4 && strcmp(component->id, "kubernetes") == 0 &&
         json_get(config, "labels") != NULL)
         report_config(p, "/labels", JOB_NEEDS_LEVEL_4);

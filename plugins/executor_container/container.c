@@ -5,6 +5,7 @@
 
 #include <curl/curl.h>
 
+#include <chronos/ext/check.h>
 #include <chronos/ext/draft/reattach.h>
 #include <chronos/plugin_error.h>
 
@@ -110,6 +111,9 @@ static const void *container_get_extension(void *self, const char *id)
     (void)self; /* all instances have the same ones */
     if (strcmp(id, CHRONOS_REATTACH) == 0) {
         return &reattach;
+    }
+    if (strcmp(id, CHRONOS_CHECK) == 0) {
+        return CHRONOS_CHECK; /* it needs no table */
     }
     return strcmp(id, CHRONOS_QUICK_VALIDATE) == 0 ? &quick : NULL;
 }

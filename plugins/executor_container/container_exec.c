@@ -2,7 +2,9 @@
  *
  * An engine cannot signal such a command, and lets it continue if its client leaves. So a shell in the container
  * supervises it, and reads this run's connection as its input: a line means SIGTERM, and the end of the input means
- * SIGKILL. The kernel ends that input also if the node crashes. */
+ * SIGKILL. The kernel ends that input also if the node crashes.
+ *
+ * If that shell does not start because the container has none, the command runs directly, and nothing can stop it. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,16 +13,61 @@
 
 #include <cjson/cJSON.h>
 
-#include "work.h"
+#include "../run_params.h"
+#include "target.h"
 
-enum { LOOK_MS = 50 };
+enum { LOOK_MS = 50, EARLY_OUTPUT_MAX = 1024 };
 
-/* `connection` is a descriptor of its own, so it stays valid if libcurl closes the socket. */
 struct command {
+    struct work *work;
+    const struct target *target;
+    bool is_direct; /* no shell supervises it */
     struct engine_call output;
-    int connection;
+    int connection; /* a descriptor of its own, so it stays valid if libcurl closes the socket */
     enum run_wish told;
+
+    /* An engine reports a missing shell as output. So the output waits here until the shell has greeted. */
+    bool awaits_greeting;
+    char early[EARLY_OUTPUT_MAX];
+    size_t early_size;
 };
+
+/* ---- Output ---- */
+
+static void pass_early_output(struct command *command)
+{
+    if (command->early_size > 0) {
+        run_output(command->work->thread, CHRONOS_STREAM_STDERR, command->early, command->early_size);
+    }
+    command->early_size = 0;
+}
+
+static void on_text(void *arg, int stream, const char *data, size_t size)
+{
+    struct command *command = arg;
+    const bool is_error = stream == 2;
+
+    if (command->awaits_greeting && size > 0) {
+        const bool is_greeting = !is_error && data[0] == '\n';
+        if (!is_greeting && size <= sizeof(command->early) - command->early_size) {
+            memcpy(command->early + command->early_size, data, size);
+            command->early_size += size;
+            return;
+        }
+        command->awaits_greeting = false;
+        pass_early_output(command);
+        if (is_greeting) {
+            data++;
+            size--;
+        }
+    }
+
+    if (size > 0) {
+        run_output(command->work->thread, is_error ? CHRONOS_STREAM_STDERR : CHRONOS_STREAM_STDOUT, data, size);
+    }
+}
+
+/* ---- Requests ---- */
 
 static int on_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
 {
@@ -34,13 +81,13 @@ static int on_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
     return command->connection >= 0 ? CURL_SOCKOPT_OK : CURL_SOCKOPT_ERROR;
 }
 
-static bool create(struct work *w)
+static bool create(struct work *w, const struct command *command)
 {
     struct engine_call call = {.easy = NULL};
     char path[ENGINE_PATH_SIZE];
 
-    (void)snprintf(path, sizeof(path), "/containers/%s/exec", w->job->running);
-    bool is_good = work_begin(w, &call, "POST", path, w->job->request);
+    (void)snprintf(path, sizeof(path), "/containers/%s/exec", command->target->id);
+    bool is_good = work_begin(w, &call, "POST", path, command->is_direct ? w->job->direct_request : w->job->request);
     if (is_good) {
         is_good = work_finish_call(w, &call, true);
     }
@@ -80,6 +127,10 @@ static void pass_wish(struct work *w, struct command *command)
     }
 
     command->told = wish;
+    if (command->is_direct) { /* it has the grace period to end by itself */
+        w->give_up_ns = wish == RUN_FORCE ? run_now_ns(w->thread) : 0;
+        return;
+    }
     if (wish == RUN_CANCEL) {
         (void)send(command->connection, "\n", 1, MSG_NOSIGNAL); /* if it fails, the next step still ends the command */
         return;
@@ -123,8 +174,55 @@ static bool read_exit_code(struct work *w, bool *ret_is_unknown)
     return has_ended;
 }
 
+/* ---- The end ---- */
+
+static int32_t outcome_of_failure(const struct command *command)
+{
+    return command->told != RUN_GO_ON ? CHRONOS_OUTCOME_CANCELLED : CHRONOS_OUTCOME_FAILED;
+}
+
+static void end_as_stopped(struct work *w, const struct command *command)
+{
+    (void)run_ends(w->end, outcome_of_failure(command),
+                   "the container %.100s was stopped or restarted while the command ran", command->target->name);
+}
+
+/* Ends a run whose command has not been seen to end. */
+static void end_unconfirmed(struct work *w, const struct command *command)
+{
+    const int32_t outcome = command->told != RUN_GO_ON ? CHRONOS_OUTCOME_CANCELLED : CHRONOS_OUTCOME_LOST;
+
+    if (!command->is_direct) {
+        (void)run_ends(w->end, outcome, "%s did not confirm the end of the command", w->engine.socket);
+        return;
+    }
+
+    w->end->retry = CHRONOS_RETRY_NO; /* a second copy would run beside the first */
+    w->end->cause = CAUSE_STILL_RUNNING;
+    (void)run_ends(w->end, outcome, "the command may still run, because the container %.100s has no /bin/sh to stop it",
+                   command->target->name);
+}
+
+/* True if the end of the container has killed the command. The engine learns of that end a moment later. */
+static bool was_killed_with_container(struct work *w, const struct command *command)
+{
+    const int64_t until_ns = run_now_ns(w->thread) + (int64_t)CONFIRM_MS * NS_PER_MS;
+
+    if (w->end->exit_code != EXIT_KILLED || command->target->state == TARGET_UNKNOWN) {
+        return false;
+    }
+    while (!target_has_stopped(w, command->target)) {
+        const int64_t now_ns = run_now_ns(w->thread);
+        if (now_ns >= until_ns || run_wish(w->thread) != RUN_GO_ON) {
+            return false;
+        }
+        run_wait(w->thread, -1, 0, now_ns + (int64_t)LOOK_MS * NS_PER_MS);
+    }
+    return true;
+}
+
 /* The output may end a moment before the engine has recorded the exit code. */
-static void conclude(struct work *w, bool is_cancelled)
+static void conclude(struct work *w, const struct command *command)
 {
     const int64_t until_ns = run_now_ns(w->thread) + (int64_t)CONFIRM_MS * NS_PER_MS;
 
@@ -133,14 +231,12 @@ static void conclude(struct work *w, bool is_cancelled)
         /* Podman forgets the commands of a container that stops. A lost run would be repeated, although this one has
          * only failed, as it does with Docker. */
         if (is_unknown) {
-            (void)run_ends(w->end, is_cancelled ? CHRONOS_OUTCOME_CANCELLED : CHRONOS_OUTCOME_FAILED,
-                           "the container %.100s was stopped or restarted while the command ran", w->job->running);
+            end_as_stopped(w, command);
             return;
         }
         const int64_t now_ns = run_now_ns(w->thread);
         if (now_ns >= (w->give_up_ns != 0 ? w->give_up_ns : until_ns)) {
-            (void)run_ends(w->end, is_cancelled ? CHRONOS_OUTCOME_CANCELLED : CHRONOS_OUTCOME_LOST,
-                           "%s did not confirm the end of the command", w->engine.socket);
+            end_unconfirmed(w, command);
             return;
         }
         run_wait(w->thread, -1, 0, now_ns + (int64_t)LOOK_MS * NS_PER_MS);
@@ -148,40 +244,82 @@ static void conclude(struct work *w, bool is_cancelled)
 
     if (w->end->exit_code == 0) {
         (void)run_ends(w->end, CHRONOS_OUTCOME_SUCCESS, "%s", "");
-    } else if (is_cancelled) {
+    } else if (command->told != RUN_GO_ON) {
         (void)run_ends(w->end, CHRONOS_OUTCOME_CANCELLED, "%s", "");
+    } else if (was_killed_with_container(w, command)) {
+        end_as_stopped(w, command);
     } else {
         (void)run_ends(w->end, CHRONOS_OUTCOME_FAILED, "exit code %d", w->end->exit_code);
     }
 }
 
-void container_exec(struct work *w)
+/* True if the shell has never greeted, and the reason is that it does not exist. Then the command has not begun. */
+static bool has_found_no_shell(struct work *w, const struct command *command)
 {
-    struct command command = {.output = {.on_data = work_on_frames, .arg = &w->frames}, .connection = -1};
+    if (!command->awaits_greeting || command->told != RUN_GO_ON) {
+        return false;
+    }
+    if (!target_lacks_shell(w, command->target)) {
+        return false;
+    }
+    return !target_has_stopped(w, command->target); /* a removed container lacks each file */
+}
 
-    if (run_outputs_of(w->thread)->count > 0) {
-        (void)run_ends(w->end, CHRONOS_OUTCOME_FAILED, "exec: such a command has no outputs; use image");
-        return;
-    }
-    if (!work_agree_on_version(w)) {
-        return;
-    }
-    if (!create(w)) {
-        return;
+/* Runs the command once. False: the container has no shell, and the run has no end yet. */
+static bool execute(struct work *w, const struct target *target, bool is_direct)
+{
+    struct command command = {.work = w,
+                              .target = target,
+                              .is_direct = is_direct,
+                              .output = {.on_data = work_on_frames, .arg = &w->frames},
+                              .connection = -1,
+                              .awaits_greeting = !is_direct};
+
+    if (!create(w, &command)) {
+        return true;
     }
 
+    w->frames = (struct frames){.text = on_text, .arg = &command};
     if (start(w, &command)) {
         follow(w, &command);
     }
-    if (command.output.is_over && command.output.status != 200) {
+    const bool lacks_shell = has_found_no_shell(w, &command);
+    const bool is_refused = command.output.is_over && command.output.status != 200;
+    if (is_refused && !lacks_shell) {
         (void)work_fails(w, &command.output, "the command cannot start");
     }
     w->end->is_output_lost = w->frames.left > 0 || w->frames.head_size > 0;
+    w->frames.arg = NULL;
     engine_end(&w->engine, &command.output);
     if (command.connection >= 0) {
         (void)close(command.connection);
     }
+    if (lacks_shell) {
+        return false;
+    }
+
+    pass_early_output(&command);
     if (w->end->outcome == 0) {
-        conclude(w, command.told != RUN_GO_ON);
+        conclude(w, &command);
+    }
+    return true;
+}
+
+void container_exec(struct work *w)
+{
+    struct target target;
+
+    if (!work_agree_on_version(w)) {
+        return;
+    }
+    if (!target_await(w, &target)) {
+        return;
+    }
+    if (!target_is_usable(w, &target)) {
+        return;
+    }
+
+    if (!execute(w, &target, false)) {
+        (void)execute(w, &target, true);
     }
 }

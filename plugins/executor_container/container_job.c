@@ -6,6 +6,7 @@
 
 #include <cjson/cJSON.h>
 
+#include <chronos/ext/check.h>
 #include <chronos/plugin_error.h>
 #include <chronos/plugin_time.h>
 #include <chronos/plugin_values.h>
@@ -15,7 +16,7 @@
 #include "archive.h"
 #include "owner.h"
 
-enum { VARIABLE_EXTRA = 2, TIME_SIZE = 48, ATTEMPT_SIZE = 16 };
+enum { VARIABLE_EXTRA = 2, TIME_SIZE = 48, ATTEMPT_SIZE = 16, VOLUME_NAME_MAX = 255 };
 
 /* ---- Checks ---- */
 
@@ -24,6 +25,36 @@ static bool is_image(const char *text)
     static const char signs[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/:@";
 
     return text[0] != '-' && text[strspn(text, signs)] == '\0';
+}
+
+/* Returns the size of the name of a container, project, service or volume with which the text begins, or 0. */
+static size_t name_size(const char *text)
+{
+    static const char signs[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+
+    return text[0] == '-' || text[0] == '.' ? 0 : strspn(text, signs);
+}
+
+static bool is_volume(const char *text)
+{
+    if (text[0] == '/') {
+        return strstr(text, ":/") != NULL;
+    }
+
+    const size_t size = name_size(text);
+    return size > 0 && size <= VOLUME_NAME_MAX && strncmp(text + size, ":/", strlen(":/")) == 0;
+}
+
+/* True for NAME and for PROJECT/SERVICE. */
+static bool names_container(const char *text)
+{
+    size_t size = name_size(text);
+
+    if (size > 0 && text[size] == '/') {
+        text += size + 1;
+        size = name_size(text);
+    }
+    return size > 0 && text[size] == '\0';
 }
 
 static int32_t check_param(const struct chronos_param *param, bool saving, struct chronos_error *err)
@@ -39,10 +70,15 @@ static int32_t check_param(const struct chronos_param *param, bool saving, struc
     if (param_is(param, "image") && !is_image(text)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "image: write a name such as docker.io/library/alpine:3");
     }
-    if (param_is(param, "volumes") && (text[0] != '/' || strstr(text, ":/") == NULL)) {
-        return plugin_error(
-            err, CHRONOS_INVALID, 0,
-            "volumes: write the folder of the node and that of the container, such as /srv/data:/data:ro");
+    if (param_is(param, "volumes") && !is_volume(text)) {
+        return plugin_error(err, CHRONOS_INVALID, 0,
+                            "volumes: write an absolute path or the name of a volume, and then the path in the "
+                            "container, such as /srv/data:/data:ro or data:/data");
+    }
+    const bool is_of_existing = param_is(param, "exec") || param_is(param, "start");
+    if (is_of_existing && !names_container(text)) {
+        return plugin_error(err, CHRONOS_INVALID, 0,
+                            "%s: write the name or id of a container, or PROJECT/SERVICE of Compose", param->name);
     }
     if (param_is(param, "environment") && (param->key[0] == '\0' || strchr(param->key, '=') != NULL)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "environment: a name must not be empty or contain =");
@@ -50,25 +86,34 @@ static int32_t check_param(const struct chronos_param *param, bool saving, struc
     return CHRONOS_OK;
 }
 
-static int32_t check_exec(const struct chronos_run *run, bool saving, struct chronos_error *err)
+static enum container_mode mode_of(const struct chronos_run *run)
 {
-    static const char *const of_new[] = {"image", "entrypoint", "network", "memory", "cpus", "volumes"};
-    const char *name = run_param_text(run, "exec");
+    if (run_param(run, "start") != NULL) {
+        return MODE_START;
+    }
+    return run_param(run, "exec") != NULL ? MODE_EXEC : MODE_IMAGE;
+}
 
-    for (size_t i = 0; i < sizeof(of_new) / sizeof(of_new[0]); i++) {
-        if (run_param(run, of_new[i]) != NULL) {
-            return plugin_error(err, CHRONOS_INVALID, 0, "%s: cannot be combined with exec, whose container exists",
-                                of_new[i]);
+/* Refuses the options that an existing container cannot take. */
+static int32_t check_existing(const struct chronos_run *run, struct chronos_error *err)
+{
+    static const struct {
+        const char *name;
+        bool fits_exec;
+    } options[] = {{"image", false},      {"entrypoint", false}, {"network", false}, {"memory", false},
+                   {"cpus", false},       {"volumes", false},    {"exec", true},     {"args", true},
+                   {"environment", true}, {"user", true},        {"directory", true}};
+    const bool is_exec = mode_of(run) == MODE_EXEC;
+
+    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+        const bool fits = is_exec && options[i].fits_exec;
+        if (!fits && run_param(run, options[i].name) != NULL) {
+            return plugin_error(err, CHRONOS_INVALID, 0, "%s: cannot be combined with %s, whose container exists",
+                                options[i].name, is_exec ? "exec" : "start");
         }
     }
-    if (run_param(run, "args") == NULL) {
+    if (is_exec && run_param(run, "args") == NULL) {
         return plugin_error(err, CHRONOS_INVALID, 0, "args: exec needs a command, such as [sh, -c, date]");
-    }
-
-    const bool is_name = is_image(name) && name[0] != '.' && strpbrk(name, "/:@") == NULL;
-    const bool is_unresolved = saving && text_has_secret(name);
-    if (!is_name && !is_unresolved) {
-        return plugin_error(err, CHRONOS_INVALID, 0, "exec: write the name or id of a running container");
     }
     return CHRONOS_OK;
 }
@@ -80,11 +125,11 @@ static int32_t check(const struct chronos_run *run, bool saving, struct chronos_
     for (uint32_t i = 0; i < run->n_params && status == CHRONOS_OK; i++) {
         status = check_param(&run->params[i], saving, err);
     }
-    if (status == CHRONOS_OK && run_param(run, "exec") != NULL) {
-        return check_exec(run, saving, err);
+    if (status == CHRONOS_OK && mode_of(run) != MODE_IMAGE) {
+        return check_existing(run, err);
     }
     if (status == CHRONOS_OK && run_param_text(run, "image") == NULL) {
-        status = plugin_error(err, CHRONOS_INVALID, 0, "image: is required, unless exec names a running container");
+        status = plugin_error(err, CHRONOS_INVALID, 0, "image: is required, unless exec or start names a container");
     }
     return status;
 }
@@ -215,8 +260,9 @@ static char *write_request(const struct chronos_run *run)
 
 /* See container_exec.c. Not every runtime makes this shell the leader of a process group, and setsid leaves the group.
  * So a variable also marks the command's processes. The shell may kill its watcher in the middle of kill_all, so the
- * watcher first tells it to do the same. */
+ * watcher first tells it to do the same. The empty line tells the node that the shell has started. */
 static const char supervisor[] =
+    "echo\n"
     "exec 3<&0 </dev/null\n"
     "_mark=_CHRONOS_RUN=$CHRONOS_EXECUTION_ID-$$- _cancelled=\n"
     "signal_marked() {\n"
@@ -237,15 +283,18 @@ static const char supervisor[] =
     "[ -z \"$_cancelled\" ] || kill_all\n"
     "exit $_code\n";
 
-static char *write_exec_request(const struct chronos_run *run)
+static char *write_exec_request(const struct chronos_run *run, bool has_shell)
 {
     const char *const shell[] = {"/bin/sh", "-c", supervisor, "chronos"};
-    cJSON *request = cJSON_Parse("{\"AttachStdin\":true,\"AttachStdout\":true,\"AttachStderr\":true}");
+    cJSON *request = cJSON_Parse("{\"AttachStdout\":true,\"AttachStderr\":true}");
 
     if (request == NULL) {
         return NULL;
     }
-    bool fits = cJSON_AddItemToObjectCS(request, "Cmd", cJSON_CreateStringArray(shell, sizeof(shell) / sizeof(*shell)));
+    bool fits = cJSON_AddBoolToObject(request, "AttachStdin", has_shell) != NULL;
+    if (has_shell) {
+        fits &= cJSON_AddItemToObjectCS(request, "Cmd", cJSON_CreateStringArray(shell, sizeof(shell) / sizeof(*shell)));
+    }
     fits &= add_list(request, "Cmd", run, "args");
     fits &= add_text(request, "User", run_param_text(run, "user"));
     fits &= add_text(request, "WorkingDir", run_param_text(run, "directory"));
@@ -258,6 +307,43 @@ static char *write_exec_request(const struct chronos_run *run)
 
 /* ---- Life ---- */
 
+static bool copy_sources(struct container_job *job, const struct chronos_run *run)
+{
+    for (uint32_t i = 0; i < run->n_params && job->source_count < VOLUMES_MAX; i++) {
+        if (!param_is(&run->params[i], "volumes")) {
+            continue;
+        }
+        const char *text = param_text(&run->params[i]);
+        char *source = strndup(text, strcspn(text, ":"));
+        if (source == NULL) {
+            return false;
+        }
+        job->sources[job->source_count++] = source;
+    }
+    return true;
+}
+
+/* Copies what the job's mode needs. False: out of memory. */
+static bool copy_options(struct container_job *job, const struct chronos_run *run)
+{
+    if (job->mode == MODE_START) {
+        return text_copy(&job->existing, run_param_text(run, "start"));
+    }
+    if (job->mode == MODE_EXEC) {
+        job->request = write_exec_request(run, true);
+        job->direct_request = write_exec_request(run, false);
+        job->existing = strdup(run_param_text(run, "exec"));
+        return job->request != NULL && job->direct_request != NULL && job->existing != NULL;
+    }
+
+    job->request = write_request(run);
+    job->image = strdup(run_param_text(run, "image"));
+    if (job->request == NULL || job->image == NULL) {
+        return false;
+    }
+    return copy_sources(job, run);
+}
+
 int32_t container_job_new(const struct chronos_run *run, void **ret, struct chronos_error *err)
 {
     const char *pull = run_param_text(run, "pull");
@@ -267,15 +353,13 @@ int32_t container_job_new(const struct chronos_run *run, void **ret, struct chro
         return status;
     }
     struct container_job *job = calloc(1, sizeof(*job));
-    const char *running = run_param_text(run, "exec");
-    if (job != NULL && running != NULL) {
-        job->running = strdup(running);
-        job->request = write_exec_request(run);
-    } else if (job != NULL) {
-        job->image = strdup(run_param_text(run, "image"));
-        job->request = write_request(run);
+    if (job == NULL) {
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a run");
     }
-    if (job == NULL || (job->image == NULL && job->running == NULL) || job->request == NULL) {
+
+    job->mode = mode_of(run);
+    job->is_check = run->trigger != NULL && strcmp(run->trigger, CHRONOS_CHECK_TRIGGER) == 0;
+    if (!copy_options(job, run)) {
         container_job_free(job);
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a run");
     }
@@ -294,7 +378,11 @@ void container_job_free(void *given)
         return;
     }
     text_free_secret(job->request); /* its environment may have secrets */
+    text_free_secret(job->direct_request);
     free(job->image);
-    free(job->running);
+    free(job->existing);
+    for (size_t i = 0; i < job->source_count; i++) {
+        free(job->sources[i]);
+    }
     free(job);
 }

@@ -10,9 +10,18 @@
 
 enum container_pull { PULL_MISSING, PULL_ALWAYS, PULL_NEVER };
 
+enum container_mode { MODE_IMAGE, MODE_EXEC, MODE_START };
+
+enum { VOLUMES_MAX = 100 }; /* the limit of the option */
+
 struct container_job {
-    char *image, *running; /* one of them; the second is the container of `exec` */
-    char *request;         /* JSON */
+    enum container_mode mode;
+    bool is_check;              /* for `chronosctl job check` */
+    char *image, *existing;     /* one of them; the second is the value of `exec` or `start` */
+    char *request;              /* JSON; NULL with `start` */
+    char *direct_request;       /* of `exec`, for a container without a shell */
+    char *sources[VOLUMES_MAX]; /* of `volumes`: an absolute path, or the name of a volume */
+    size_t source_count;
     enum container_pull pull;
 };
 
@@ -22,8 +31,7 @@ int32_t container_job_check(const struct chronos_run *run, struct chronos_error 
 int32_t container_job_new(const struct chronos_run *run, void **ret, struct chronos_error *err);
 void container_job_free(void *given); /* accepts NULL */
 
-/* container_run.c: gets the image, starts a container, passes its output on, and removes it. For run_kind.work; `job`
- * is a struct container_job. */
+/* container_run.c: performs a run or a check. For run_kind.work; `job` is a struct container_job. */
 void container_run(void *job, struct run_thread *thread, struct run_end *ret);
 
 #endif

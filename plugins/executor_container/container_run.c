@@ -15,9 +15,11 @@
 #include "node_login.h"
 #include "owner.h"
 #include "pull_stream.h"
+#include "target.h"
+#include "volumes.h"
 #include "work.h"
 
-enum { PATH_SIZE = ENGINE_PATH_SIZE, REASON_SIZE = 16 * 1024, KILLED = 137 };
+enum { PATH_SIZE = ENGINE_PATH_SIZE, REASON_SIZE = 16 * 1024 };
 
 /* ---- Requests ---- */
 
@@ -77,6 +79,27 @@ bool work_agree_on_version(struct work *w)
 
     engine_end(&w->engine, &call);
     return is_good;
+}
+
+enum lookup work_look_up(struct work *w, const char *path, const char *what, cJSON **ret)
+{
+    struct engine_call call = {.easy = NULL};
+
+    if (engine_begin(&w->engine, &call, "GET", path, NULL)) {
+        (void)work_finish_call(w, &call, what != NULL); /* without a response, there is no status */
+    }
+    *ret = call.status == 200 && call.body != NULL ? cJSON_Parse(call.body) : NULL;
+
+    enum lookup result = LOOKUP_FOUND;
+    if (*ret == NULL) {
+        result = call.status == 404 ? LOOKUP_MISSING : LOOKUP_FAILED;
+    }
+    if (result == LOOKUP_FAILED && what != NULL) {
+        w->is_uncertain = true; /* a proxy may refuse this request, and allow those of a run */
+        (void)work_fails(w, &call, what);
+    }
+    engine_end(&w->engine, &call);
+    return result;
 }
 
 /* ---- Image ---- */
@@ -217,7 +240,13 @@ static void keep_owner(struct work *w)
 static bool prepare(struct work *w)
 {
     keep_owner(w);
-    if (!work_agree_on_version(w) || (w->job->pull == PULL_ALWAYS && !pull(w))) {
+    if (!work_agree_on_version(w)) {
+        return false;
+    }
+    if (!volumes_exist(w)) {
+        return false;
+    }
+    if (w->job->pull == PULL_ALWAYS && !pull(w)) {
         return false;
     }
     if (create(w, w->job->pull == PULL_MISSING)) {
@@ -239,6 +268,11 @@ static void on_text(void *arg, int stream, const char *data, size_t size)
 void work_on_frames(void *arg, const char *data, size_t size)
 {
     frames_add(arg, data, size);
+}
+
+static void on_terminal(void *arg, const char *data, size_t size)
+{
+    run_output(arg, CHRONOS_STREAM_STDOUT, data, size);
 }
 
 /* ---- Outputs: the engine copies the file, so it needs no folder in common with the node ---- */
@@ -305,6 +339,9 @@ static bool attach(struct work *w, struct calls *calls)
     long status = 0;
 
     calls->output = (struct engine_call){.on_data = work_on_frames, .arg = &w->frames};
+    if (w->has_terminal) {
+        calls->output = (struct engine_call){.on_data = on_terminal, .arg = w->thread};
+    }
     path_of(w, "/attach?stream=1&stdout=1&stderr=1", path);
     if (!work_begin(w, &calls->output, "POST", path, NULL)) {
         return false;
@@ -329,7 +366,12 @@ static bool start(struct work *w)
 
     path_of(w, "/start", path);
     bool is_good = work_begin(w, &call, "POST", path, NULL) && work_finish_call(w, &call, false);
-    if (is_good && call.status >= 300) {
+    if (is_good && call.status == 304) {
+        is_good = run_ends(w->end, CHRONOS_OUTCOME_FAILED, "the container is already running, so it was not started");
+    } else if (is_good && call.status == 0) { /* a wait could give the exit code of an earlier start */
+        is_good =
+            run_ends(w->end, CHRONOS_OUTCOME_LOST, "%s did not say whether the container started", w->engine.socket);
+    } else if (is_good && call.status >= 300) {
         is_good = work_fails(w, &call, "the container cannot start");
     }
     engine_end(&w->engine, &call);
@@ -386,7 +428,7 @@ static bool ran_out_of_memory(struct work *w)
 /* Some engines do not report that the kernel killed a container for its memory. */
 static void conclude_killed(struct work *w)
 {
-    cJSON *request = cJSON_Parse(w->job->request);
+    cJSON *request = w->job->request != NULL ? cJSON_Parse(w->job->request) : NULL;
     const cJSON *limit =
         cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(request, "HostConfig"), "Memory");
     const double mib = cJSON_IsNumber(limit) ? limit->valuedouble / (1024 * 1024) : 0;
@@ -420,7 +462,7 @@ static void conclude(struct work *w, const struct calls *calls)
         (void)run_ends(w->end, CHRONOS_OUTCOME_CANCELLED, "%s", "");
     } else if (w->end->exit_code == 0) {
         (void)run_ends(w->end, get_outputs(w) ? CHRONOS_OUTCOME_SUCCESS : CHRONOS_OUTCOME_CANCELLED, "%s", "");
-    } else if (w->end->exit_code == KILLED) {
+    } else if (w->end->exit_code == EXIT_KILLED) {
         conclude_killed(w);
     } else {
         (void)run_ends(w->end, CHRONOS_OUTCOME_FAILED, "exit code %d", w->end->exit_code);
@@ -471,20 +513,64 @@ static void remove_container(struct work *w)
     engine_end(&w->engine, &call);
 }
 
+/* Gets the image, starts a new container, passes its output on, and removes it. */
+static void run_new(struct work *w)
+{
+    struct missing_directories missing;
+
+    volumes_find_missing(w->job, &missing);
+    if (prepare(w) && put_outputs_file(w)) {
+        start_and_follow(w);
+        volumes_warn_of_created(w, &missing);
+    }
+    if (w->id[0] != '\0') {
+        remove_container(w);
+    }
+}
+
+/* Starts the container of `start`, which belongs to the user and so is never removed. */
+static void run_existing(struct work *w)
+{
+    struct target target;
+
+    if (!work_agree_on_version(w)) {
+        return;
+    }
+    if (!target_find(w, &target)) {
+        return;
+    }
+    if (!target_is_usable(w, &target)) {
+        return;
+    }
+
+    (void)snprintf(w->id, sizeof(w->id), "%.*s", ID_SIZE - 1, target.id);
+    w->has_terminal = target.has_terminal;
+    start_and_follow(w);
+}
+
+static void perform(struct work *w)
+{
+    if (w->job->mode != MODE_IMAGE && run_outputs_of(w->thread)->count > 0) {
+        w->end->retry = CHRONOS_RETRY_NO;
+        (void)run_ends(w->end, CHRONOS_OUTCOME_FAILED, "%s has no outputs; use image",
+                       w->job->mode == MODE_EXEC ? "exec: such a command" : "start: such a container");
+    } else if (w->job->is_check) {
+        container_check(w);
+    } else if (w->job->mode == MODE_EXEC) {
+        container_exec(w);
+    } else if (w->job->mode == MODE_START) {
+        run_existing(w);
+    } else {
+        run_new(w);
+    }
+}
+
 void container_run(void *job, struct run_thread *thread, struct run_end *ret)
 {
     struct work w = {.job = job, .thread = thread, .end = ret, .frames = {.text = on_text, .arg = thread}};
 
-    const bool has_engine = engine_init(&w.engine, engine_socket(run_host(thread)));
-    if (has_engine && w.job->running != NULL) {
-        container_exec(&w);
-    } else if (has_engine) {
-        if (prepare(&w) && put_outputs_file(&w)) {
-            start_and_follow(&w);
-        }
-        if (w.id[0] != '\0') {
-            remove_container(&w);
-        }
+    if (engine_init(&w.engine, engine_socket(run_host(thread)))) {
+        perform(&w);
     }
     engine_deinit(&w.engine);
     (void)run_ends(ret, run_wish(thread) != RUN_GO_ON ? CHRONOS_OUTCOME_CANCELLED : CHRONOS_OUTCOME_FAILED,

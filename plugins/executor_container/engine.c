@@ -13,15 +13,21 @@
 /* For an engine that names no version, and the newest that these requests are known to fit (Docker 29.0). */
 enum { VERSION_USUAL = 40, VERSION_NEWEST = 52 };
 
-const char *engine_socket(const struct chronos_host *host)
+const char *engine_default_socket(void)
 {
     static const char podman[] = "/run/podman/podman.sock", docker[] = "/var/run/docker.sock";
+
+    return access(podman, F_OK) != 0 && access(docker, F_OK) == 0 ? docker : podman;
+}
+
+const char *engine_socket(const struct chronos_host *host)
+{
     const char *chosen;
 
     if (host->ops->config_string(host, "socket", &chosen) == CHRONOS_OK) {
         return chosen;
     }
-    return access(podman, F_OK) != 0 && access(docker, F_OK) == 0 ? docker : podman;
+    return engine_default_socket();
 }
 
 bool engine_init(struct engine *engine, const char *path)
@@ -112,6 +118,7 @@ static bool set_up(struct engine *engine, struct engine_call *call, const char *
     SET(CURLOPT_WRITEFUNCTION, on_data);
     SET(CURLOPT_WRITEDATA, call);
     SET(CURLOPT_PRIVATE, call);
+    SET(CURLOPT_NOBODY, (long)(strcmp(method, "HEAD") == 0));
     if (call->archive_size > 0) {
         SET(CURLOPT_POSTFIELDSIZE, (long)call->archive_size);
     }
@@ -170,6 +177,19 @@ void engine_wait(struct engine *engine, int wake_fd, int ms)
     (void)curl_multi_poll(engine->multi, &wake, wake_fd >= 0 ? 1 : 0, ms, NULL);
 }
 
+bool engine_finish(struct engine *engine, struct engine_call *call, int timeout_ms)
+{
+    if (call->easy == NULL) {
+        return false;
+    }
+
+    (void)curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms); /* it needs no memory */
+    for (engine_turn(engine); !call->is_over; engine_turn(engine)) {
+        engine_wait(engine, -1, timeout_ms);
+    }
+    return call->failed == CURLE_OK;
+}
+
 void engine_end(struct engine *engine, struct engine_call *call)
 {
     if (call->easy != NULL) {
@@ -202,4 +222,16 @@ char *engine_reason(const struct engine_call *call)
     char *reason = strdup(message != NULL ? message : own);
     cJSON_Delete(answer);
     return reason;
+}
+
+const cJSON *engine_member(const cJSON *object, const char *member)
+{
+    return cJSON_GetObjectItemCaseSensitive(object, member);
+}
+
+const char *engine_text(const cJSON *object, const char *member)
+{
+    const char *text = cJSON_GetStringValue(engine_member(object, member));
+
+    return text != NULL ? text : "";
 }

@@ -5,9 +5,19 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include <cjson/cJSON.h>
 #include <curl/curl.h>
 
 #include <chronos/plugin.h>
+
+/* A query for the containers or volumes that have a label: a format for its name and value, which need no escapes. */
+#define ENGINE_LABEL_FILTER "filters=%%7B%%22label%%22%%3A%%5B%%22%s%%3D%s%%22%%5D%%7D"
+
+#define COMPOSE_PROJECT "com.docker.compose.project"
+#define COMPOSE_SERVICE "com.docker.compose.service"
+#define COMPOSE_NUMBER "com.docker.compose.container-number"
+#define COMPOSE_ONE_OFF "com.docker.compose.oneoff" /* "True" for a container of `compose run` */
+#define COMPOSE_VOLUME "com.docker.compose.volume"
 
 enum { ENGINE_BODY_MAX = 16 << 20, ENGINE_PATH_SIZE = 2000 };
 
@@ -33,8 +43,8 @@ struct engine_call {
     CURLcode failed; /* CURLE_OK: the answer is complete */
 };
 
-/* The option `socket`, or the first that exists of Podman's and Docker's. */
-const char *engine_socket(const struct chronos_host *host);
+const char *engine_default_socket(void);                    /* Podman's, or Docker's if only that exists */
+const char *engine_socket(const struct chronos_host *host); /* the option `socket`, or the default */
 bool engine_init(struct engine *engine, const char *socket);
 void engine_deinit(struct engine *engine);
 
@@ -46,7 +56,13 @@ bool engine_begin(struct engine *engine, struct engine_call *call, const char *m
 void engine_turn(struct engine *engine);                          /* reads and writes what is possible */
 void engine_wait(struct engine *engine, int wake_fd, int ms);     /* wake_fd -1: none */
 void engine_end(struct engine *engine, struct engine_call *call); /* frees it; also one in flight */
+/* Waits for the end of a request. False: no complete response has arrived within that time. */
+bool engine_finish(struct engine *engine, struct engine_call *call, int timeout_ms);
 /* The engine's whole reason for a failure: `message` of its answer. The caller frees it. NULL: out of memory. */
 char *engine_reason(const struct engine_call *call);
+
+/* These return a member of an object in a response, or NULL and "" if there is none. `object` may be NULL. */
+const cJSON *engine_member(const cJSON *object, const char *member);
+const char *engine_text(const cJSON *object, const char *member);
 
 #endif

@@ -13,7 +13,7 @@
 #include "engine.h"
 #include "owner.h"
 
-enum { ANSWER_MS = 10000, NS_PER_MS = 1000000 };
+enum { ANSWER_MS = 10000 };
 
 struct leftovers {
     struct leftovers *next;
@@ -23,19 +23,6 @@ struct leftovers {
     struct engine engine;
 };
 
-/* True: the engine has answered. */
-static bool finish_call(struct leftovers *l, struct engine_call *call)
-{
-    const struct chronos_host *host = l->host;
-    int64_t until_ns = host->ops->now(host, CHRONOS_CLOCK_MONOTONIC) + (int64_t)ANSWER_MS * NS_PER_MS;
-
-    for (engine_turn(&l->engine); !call->is_over && host->ops->now(host, CHRONOS_CLOCK_MONOTONIC) < until_ns;
-         engine_turn(&l->engine)) {
-        engine_wait(&l->engine, -1, 1000);
-    }
-    return call->is_over && call->failed == CURLE_OK;
-}
-
 /* False: the engine has not answered, or has failed. */
 static bool ask(struct leftovers *l, const char *method, const char *id, const char *action)
 {
@@ -43,7 +30,8 @@ static bool ask(struct leftovers *l, const char *method, const char *id, const c
     char path[256];
 
     (void)snprintf(path, sizeof(path), "/containers/%s%s", id, action);
-    bool is_done = engine_begin(&l->engine, &call, method, path, NULL) && finish_call(l, &call) && call.status < 500;
+    bool is_done = engine_begin(&l->engine, &call, method, path, NULL) && engine_finish(&l->engine, &call, ANSWER_MS) &&
+                   call.status < 500;
     engine_end(&l->engine, &call);
     return is_done;
 }
@@ -57,18 +45,11 @@ static void remove_one(struct leftovers *l, const char *id)
                is_done ? "removed" : "could not remove", id);
 }
 
-static const char *text_of(const cJSON *object, const char *member)
-{
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, member));
-
-    return text != NULL ? text : "";
-}
-
 /* The restart of the machine has stopped it. The host's clocks do not know the time of the boot. */
 static bool is_of_earlier_boot(const cJSON *container, const char *owner)
 {
     const cJSON *created = cJSON_GetObjectItemCaseSensitive(container, "Created");
-    const char *state = text_of(container, "State");
+    const char *state = engine_text(container, "State");
     struct timespec up;
 
     return (strcmp(state, "exited") == 0 || strcmp(state, "created") == 0) && !owner_is_of_this_boot(owner) &&
@@ -91,8 +72,8 @@ static void remove_listed(struct leftovers *l, const char *body)
     const cJSON *container;
 
     cJSON_ArrayForEach(container, list) {
-        const char *id = text_of(container, "Id");
-        const char *owner = text_of(cJSON_GetObjectItemCaseSensitive(container, "Labels"), OWNER_LABEL);
+        const char *id = engine_text(container, "Id");
+        const char *owner = engine_text(cJSON_GetObjectItemCaseSensitive(container, "Labels"), OWNER_LABEL);
         if (id[0] != '\0' && is_left(l, container, owner)) {
             remove_one(l, id);
         } else if (l->owner[0] == '\0' && owner_is_old(owner)) {
@@ -109,12 +90,12 @@ static bool look(struct leftovers *l, struct engine_call *call)
     /* {"label":["chronos.owner"]} */
     static const char path[] = "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22" OWNER_LABEL "%22%5D%7D";
 
-    if (!engine_begin_ping(&l->engine, call) || !finish_call(l, call)) {
+    if (!engine_begin_ping(&l->engine, call) || !engine_finish(&l->engine, call, ANSWER_MS)) {
         return false;
     }
     engine_end(&l->engine, call);
-    if (!engine_begin(&l->engine, call, "GET", path, NULL) || !finish_call(l, call) || call->status != 200 ||
-        call->body == NULL) {
+    if (!engine_begin(&l->engine, call, "GET", path, NULL) || !engine_finish(&l->engine, call, ANSWER_MS) ||
+        call->status != 200 || call->body == NULL) {
         return false;
     }
     remove_listed(l, call->body);

@@ -23,11 +23,13 @@ static const struct chronos_option container_options[] = {
     {"memory", CHRONOS_OPTION_SIZE, PER_JOB, NULL, "6MiB..1TiB", "Memory limit of the container."},
     {"cpus", CHRONOS_OPTION_NUMBER, PER_JOB, NULL, "0.01..1024", "CPU limit of the container, in processors."},
     {"volumes", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_ADMINISTRATOR, NULL, "1..100",
-     "Bind mounts from the node: /srv/data:/data, or /srv/data:/data:ro to read only."},
+     "Directories of the node or named volumes: /srv/data:/data, or data:/data:ro to read only."},
     {"pull", CHRONOS_OPTION_ENUM, PER_JOB, "missing", "missing|always|never",
      "When the engine pulls the image from its registry."},
     {"exec", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_ADMINISTRATOR | CHRONOS_OPTION_VALUES_NEVER, NULL,
-     "1..256", "Instead of an image: the name of a running container, which executes args. It needs /bin/sh."},
+     "1..256", "Instead of an image: a running container or Compose's PROJECT/SERVICE, which executes args."},
+    {"start", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_ADMINISTRATOR | CHRONOS_OPTION_VALUES_NEVER, NULL,
+     "1..256", "Instead of an image: a stopped container or Compose's PROJECT/SERVICE, which the run starts."},
 };
 
 #define CONTAINER_DESCRIPTION                                                                                          \

@@ -11,6 +11,7 @@ enum {
     ID_SIZE = 80,
     NS_PER_MS = 1000000,
     WAIT_MS = 60000,
+    EXIT_KILLED = 137, /* 128 and SIGKILL */
     CONFIRM_MS = 3000, /* after the end of the grace period; the node gives up later */
 };
 
@@ -19,10 +20,14 @@ struct work {
     struct run_thread *thread;
     struct run_end *end;
     struct engine engine;
-    char id[ID_SIZE]; /* of the new container, or of the command in a running one */
+    char id[ID_SIZE]; /* of the container that the run starts, or of the command in a running one */
     struct frames frames;
     int64_t give_up_ns; /* 0: no such time */
+    bool has_terminal;  /* then the output has no frames */
+    bool is_uncertain;  /* of a check: its failure does not show that a run would fail */
 };
+
+enum lookup { LOOKUP_FOUND, LOOKUP_MISSING, LOOKUP_FAILED };
 
 bool work_agree_on_version(struct work *w);
 bool work_begin(struct work *w, struct engine_call *call, const char *method, const char *path, const char *json);
@@ -30,7 +35,12 @@ bool work_finish_call(struct work *w, struct engine_call *call, bool stops);
 bool work_fails(struct work *w, const struct engine_call *call, const char *what);
 bool work_keep_id(struct work *w, const char *body);
 void work_on_frames(void *arg, const char *data, size_t size);
+/* Reads an object of the engine; the caller frees `*ret`. A failure ends the run with `what` and the engine's reason.
+ * With `what` NULL, neither a failure nor a cancel ends the run. */
+enum lookup work_look_up(struct work *w, const char *path, const char *what, cJSON **ret);
 
+/* container_check.c: `chronosctl job check`. */
+void container_check(struct work *w);
 /* container_exec.c: the run of a job with `exec`. */
 void container_exec(struct work *w);
 

@@ -91,7 +91,7 @@ target_sources(fuzz_sql_url PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_sql/s
 target_include_directories(fuzz_sql_url PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 chronos_fuzz_target(fuzz_container CORPUS container USES chronos_sdk PkgConfig::CJSON PkgConfig::CRYPTO)
 target_sources(fuzz_container PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_container/login.c
-  ${PROJECT_SOURCE_DIR}/plugins/executor_container/pull_stream.c)
+  ${PROJECT_SOURCE_DIR}/plugins/executor_container/own_container.c ${PROJECT_SOURCE_DIR}/plugins/executor_container/pull_stream.c)
 target_include_directories(fuzz_container PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 chronos_fuzz_target(fuzz_kubernetes_client CORPUS kubernetes_client USES kubernetes_client)
 target_include_directories(fuzz_kubernetes_client PRIVATE ${PROJECT_SOURCE_DIR}/plugins)

@@ -7,6 +7,7 @@ import socket
 import subprocess
 from pathlib import Path
 
+from support.documents import ctl
 from support.harness import Node, wait_for
 from support.values import NASTY, Steps
 
@@ -44,6 +45,22 @@ class NodeInNamespace(Node):
         self.process.wait()
 
 
+class NodeInContainer(Node):
+    """Has the /etc/hostname that an engine has made for a container, which is how a node finds its own container."""
+
+    def __init__(self, config, hostname_file):
+        self.hostname_file = hostname_file
+        super().__init__(config)
+
+    def command(self):
+        return ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hostname && exec "$@"', self.hostname_file, *super().command()]
+
+
+def compose_labels(project, service, number=1, one_off=False):
+    labels = {"project": project, "service": service, "container-number": number, "oneoff": one_off}
+    return [f"--label=com.docker.compose.{name}={value}" for name, value in labels.items()]
+
+
 class EngineCases:
     """For each engine. CLIENT is its command, SOCKET its socket. It has IMAGE."""
 
@@ -60,6 +77,32 @@ class EngineCases:
 
     def left(self):
         return subprocess.run([*self.CLIENT, "ps", "-aq"], check=True, capture_output=True, text=True).stdout.split()
+
+    def client(self, *words):
+        return subprocess.run([*self.CLIENT, *words], check=True, capture_output=True, text=True).stdout.strip()
+
+    def make_container(self, name, *flags, script="exec sleep 1000", start=True):
+        """Returns the id of a container that lasts until the end of the case."""
+        made = self.client("create", "--name", name, "--network", "none", "--stop-signal", "KILL", "--env", f"OWN={name}", *flags, IMAGE, "sh", "-c", script)
+        self.addCleanup(self.client, "rm", "--force", name)
+        if start:
+            self.client("start", name)
+        return made
+
+    def define(self, name, config, node=None, **fields):
+        (node or self.node).create(**{"name": name, "schedule": "@manually", "container": config, "retry_policy": {"max_attempts": 1}, **fields})
+
+    def perform(self, name, config=None, node=None):
+        node = node or self.node
+        if config is not None:
+            self.define(name, config, node)
+        return node.ended(node.trigger(name)["id"])
+
+    def await_output(self, run, text, node=None):
+        wait_for(lambda: text in (node or self.node).get(f"/api/v1/executions/{run}/output").body, text)
+
+    def check(self, name):
+        return " ".join(ctl("--server", f"127.0.0.1:{self.node.port}", "job", "check", name).stdout.split())
 
     def reason_of_failed_pull(self, image):
         """The engine's own words. Podman 4 and Docker quote the URL; Podman 5 sends only the innermost error."""
@@ -112,8 +155,7 @@ class EngineCases:
         self.assertEqual(self.left(), [])
 
     def test_3_exec_in_a_running_container(self):
-        def client(*words):
-            return subprocess.run([*self.CLIENT, *words], check=True, capture_output=True, text=True).stdout
+        client = self.client
 
         def begin(name, script, container="app", **config):
             node.create(name=name, schedule="@manually", container={"exec": container, "args": ["sh", "-c", script], **config})
@@ -142,6 +184,122 @@ class EngineCases:
         self.assertEqual((run["status"], run["output"][:6], sleepers()), ("timeout", "ready\n", 2), run)
         node.kill9()
         wait_for(lambda: sleepers() == 0, "the command of the crashed node to end")
+
+    def test_3_start_reports_each_start_by_itself(self):
+        count = "echo x >>/tmp/starts; n=$(busybox wc -l </tmp/starts); echo start $n; exit $((n % 2 * 3))"
+        made = self.make_container("shop-backup-1", *compose_labels("shop", "backup"), script=count, start=False)
+        self.define("start", {"start": "shop/backup"})
+        self.assertIn("can start", self.check("start"))
+        runs = [self.perform("start") for _ in range(3)]
+        self.assertEqual([(run["status"], run["exit_code"], run["output"]) for run in runs],
+                         [("failed", 3, "start 1\n"), ("success", 0, "start 2\n"), ("failed", 3, "start 3\n")], runs)
+        self.assertEqual(self.left(), [made[:12]])
+
+        self.make_container("terminal", "--tty", script="echo with a terminal", start=False)
+        run = self.perform("terminal", {"start": "terminal"})
+        self.assertEqual((run["status"], run["output"].strip()), ("success", "with a terminal"), run)
+
+        self.make_container("repeats", "--restart=always", start=False)
+        self.assertIn("has the restart policy always", self.perform("repeats", {"start": "repeats"})["error"])
+
+    def test_3_start_stops_only_its_own_start(self):
+        def is_running():
+            return self.client("inspect", "--format", "{{.State.Running}}", "slow") == "true"
+
+        self.make_container("slow", script="echo ready; exec sleep 1000", start=False)
+        self.define("slow", {"start": "slow"})
+        first = self.node.trigger("slow")["id"]
+        self.await_output(first, b"ready")
+        self.assertEqual(self.perform("second", {"start": "slow"})["error"], "the container slow is already running, so it was not started")
+        self.assertTrue(is_running())
+        self.node.post(f"/api/v1/executions/{first}/cancel")
+        self.assertEqual((self.node.ended(first)["status"], is_running()), ("cancelled", False))
+
+        self.node.patch("/api/v1/jobs/slow", {"timeout": "3s"})
+        self.assertEqual((self.perform("slow")["status"], is_running()), ("timeout", False))
+
+    def test_3_compose_services(self):
+        def where(name, container, node=None):
+            run = self.perform(name, {"exec": container, "args": ["sh", "-c", "echo $OWN"]}, node)
+            return run["output"].strip() if run["status"] == "success" else run["error"]
+
+        other = self.make_container("blog-db-1", *compose_labels("blog", "db"))
+        self.make_container("shop-db-run-1", *compose_labels("shop", "db", number=0, one_off=True))
+        self.assertEqual(where("only-one-off", "shop/db"), "no such container: shop/db; for the Compose service, write blog/db")
+        self.make_container("shop-db-2", *compose_labels("shop", "db", number=2))
+        self.make_container("shop-db-10", *compose_labels("shop", "db", number=10))
+        self.make_container("shop-db-1", *compose_labels("shop", "db"), start=False)
+        self.assertEqual(where("replica", "shop/db"), "shop-db-2")
+        self.assertIn("can start", self.check("replica"))
+        self.assertRegex(where("no-project", "db"), "^no such container: db; for the Compose service, write (blog|shop)/db$")
+        self.assertRegex(self.check("no-project"), "cannot start.*no such container: db")
+        self.assertEqual(where("short-id", other[:8]), "blog-db-1")
+
+        self.make_container("shop-like-id-1", *compose_labels("shop", other[:8]))
+        node = self.enterContext(NodeInContainer(self.config, self.client("inspect", "--format", "{{.HostnamePath}}", "shop-db-10")))
+        self.assertEqual(where("own-project", "db", node), "shop-db-2")
+        self.assertEqual(where("name-first", "blog-db-1", node), "blog-db-1")
+        self.assertEqual(where("service-before-id", other[:8], node), "shop-like-id-1")
+
+    def test_3_exec_while_the_container_changes(self):
+        self.make_container("late", start=False)
+        self.define("late", {"exec": "late", "args": ["sh", "-c", "echo ready; sleep 1000"]})
+        run = self.node.trigger("late")["id"]
+        self.await_output(run, b"waiting for the container to run")
+        self.client("start", "late")
+        self.await_output(run, b"ready")
+        self.client("stop", "late")
+        self.assertEqual(self.node.ended(run)["error"], "the container late was stopped or restarted while the command ran")
+        self.assertEqual(self.perform("late")["error"], "the container late is not running; its status is exited")
+        self.assertRegex(self.check("late"), "cannot start.*is not running")
+
+    def test_3_exec_without_a_shell(self):
+        self.make_container("bare")
+        node = self.enterContext(Node(self.config.replace("20s", "1s")))
+        run = self.perform("no-program", {"exec": "bare", "args": ["nothing"]}, node)
+        self.assertEqual((run["exit_code"], run["output"].count("not found")), (127, 1), run)
+
+        self.client("exec", "bare", "busybox", "rm", "/bin/sh")
+        run = self.perform("direct", {"exec": "bare", "args": ["echo", "-e", r"\n$OWN"]}, node)
+        self.assertEqual((run["status"], run["output"]), ("success", "\n$OWN\n"), run)
+        self.assertEqual(self.perform("direct-fails", {"exec": "bare", "args": ["busybox", "false"]}, node)["error"], "exit code 1")
+
+        self.define("hangs", {"exec": "bare", "args": ["sleep", "777"]}, node, timeout="20s", retry_policy={"max_attempts": 3})
+        run = self.perform("hangs", node=node)
+        self.assertEqual((run["status"], run["attempt"]), ("timeout", 1), run)
+        self.assertIn("the command may still run, because the container bare has no /bin/sh", run["error"])
+
+    def test_3_volumes(self):
+        def mounting(volume, script="cat /data/file"):
+            return {"image": IMAGE, "args": ["sh", "-c", script], "network": "none", "pull": "never", "volumes": [volume]}
+
+        self.client("volume", "create", "--label", "com.docker.compose.volume=data", "shop_data")
+        self.assertEqual(self.perform("write", mounting("shop_data:/data", "echo kept >/data/file"))["status"], "success")
+        self.assertEqual(self.perform("read", mounting("shop_data:/data:ro"))["output"], "kept\n")
+        self.assertIn("can start", self.check("read"))
+        self.assertEqual(self.perform("short", mounting("data:/data"))["error"], "no such volume: data; for the Compose volume, write shop_data")
+        self.assertRegex(self.check("short"), "cannot start.*no such volume: data")
+        self.assertEqual(self.client("volume", "ls", "--quiet"), "shop_data")
+
+        self.define("misspelt", mounting("/run/misspelt:/data", "true"))
+        self.assertRegex(self.check("misspelt"), "unknown.*the node finds no directory /run/misspelt")
+        run = self.perform("misspelt")
+        self.assertEqual(run["status"], "success", run)
+        self.assertIn("the directory /run/misspelt did not exist, so the engine created an empty one", run["warning"])
+        self.assertFalse(self.perform("existing", mounting("/run/misspelt:/data", "true")).get("warning"))
+
+    def test_3_a_node_with_other_files_claims_nothing(self):
+        class NodeWithOtherFiles(NodeInContainer):
+            def command(self):
+                return ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs tmpfs /run/hidden && exec "$@"', "sh", *super().command()]
+
+        os.makedirs("/run/hidden/data")
+        self.make_container("own")
+        self.node = self.enterContext(NodeWithOtherFiles(self.config, self.client("inspect", "--format", "{{.HostnamePath}}", "own")))
+        self.define("hidden", {"image": IMAGE, "args": ["echo"], "network": "none", "volumes": ["/run/hidden/data:/data"]})
+        self.assertIn("can start", self.check("hidden"))
+        run = self.perform("hidden")
+        self.assertEqual((run["status"], run.get("warning")), ("success", None), run)
 
     def test_4_a_killed_node_removes_its_containers_and_no_others(self):
         def start_job(node):

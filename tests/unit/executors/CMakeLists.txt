@@ -46,7 +46,7 @@ set(container ${PROJECT_SOURCE_DIR}/plugins/executor_container)
 chronos_unit_test(executor_container_frames "tier=main part=threads" SOURCES test_container_frames.c ${container}/frames.c)
 target_include_directories(test_executor_container_frames PRIVATE ${container})
 chronos_unit_test(executor_container_pulls "tier=main part=threads" SOURCES test_container_pulls.c ${container}/login.c ${container}/pull_stream.c
-  USES chronos_sdk PkgConfig::CJSON PkgConfig::CRYPTO)
+  ${container}/own_container.c USES chronos_sdk PkgConfig::CJSON PkgConfig::CRYPTO)
 target_include_directories(test_executor_container_pulls PRIVATE ${container})
 if(TARGET kubernetes_client)
   add_subdirectory(kubernetes_client)

@@ -1,10 +1,12 @@
-/* Which login an image gets, and the engine's answer to a pull. */
+/* Which login an image gets, the engine's answer to a pull, and the node's own container. */
 #include "login.h"
+#include "own_container.h"
 #include "pull_stream.h"
 
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -113,11 +115,40 @@ static void test_a_failure_that_is_too_long_counts(void **state)
     free(filler);
 }
 
+static void test_the_own_container_in_random_mounts(void **state)
+{
+    static const char *const places[][2] = {{"/var/lib/docker/containers/", "/hostname"},
+                                            {"/containers/storage/overlay-containers/", "/userdata/hostname"},
+                                            {"/with\\040blank/containers/", "/hostname"}};
+    char id[CONTAINER_ID_SIZE] = "", outer[CONTAINER_ID_SIZE] = "", found[CONTAINER_ID_SIZE], line[512];
+    unsigned seed = 1;
+
+    (void)state;
+    for (int round = 0; round < 300; round++) {
+        for (int i = 0; i < CONTAINER_ID_SIZE - 1; i++) {
+            id[i] = "0123456789abcdef"[rand_r(&seed) % 16];
+            outer[i] = "0123456789abcdef"[rand_r(&seed) % 16];
+        }
+        const char *const *place = places[rand_r(&seed) % 3];
+        const bool is_hostname = rand_r(&seed) % 2 == 0;
+        (void)snprintf(line, sizeof(line), "%d 1 8:1 /volumes/%s%s%s%s %s rw - ext4 /dev/sda1 rw\n", rand_r(&seed),
+                       outer, place[0], id, place[1], is_hostname ? "/etc/hostname" : "/mnt/etc/hostname");
+
+        assert_int_equal(own_container_id_in_line(line, found), is_hostname);
+        if (is_hostname) {
+            assert_string_equal(found, id);
+        }
+        *strstr(line, "hostname rw") = '\0';
+        assert_false(own_container_id_in_line(line, found));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_login_of_an_image), cmocka_unit_test(test_files_without_a_login),
-        cmocka_unit_test(test_an_answer_in_parts), cmocka_unit_test(test_a_failure_that_is_too_long_counts)};
+        cmocka_unit_test(test_an_answer_in_parts), cmocka_unit_test(test_a_failure_that_is_too_long_counts),
+        cmocka_unit_test(test_the_own_container_in_random_mounts)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,39 @@
+# ctest: tier=ci once
+"""The options `start`, `exec` and `volumes` when a job is saved. test_container.py and tests/docker run such jobs."""
+import unittest
+
+from support.harness import Node, TestCase
+
+CONFIG = "executors: {container: {socket: /nonexistent/engine.sock}}\n"
+NEW = [({"start": "backup"}, "start"), ({"exec": "shop/db", "args": ["true"]}, "exec"), ({"image": "alpine", "volumes": ["data:/data:ro"]}, "volumes")]
+
+
+def save(node, config, **fields):
+    return node.post("/api/v1/jobs?dry_run=true", {"name": "job", "schedule": "@manually", "executor": "container", "config": config, **fields})
+
+
+class Options(TestCase):
+    def test_mistakes_are_refused(self):
+        node = self.enterContext(Node(CONFIG))
+        for config, _ in NEW:
+            self.assertLess(save(node, config).status, 300, config)
+
+        for name in ("a/b/c", "/a", "a/", "../a", "a/..", "a?force=1", "a b"):
+            self.problem(save(node, {"start": name}), 422, "INVALID", contains="or PROJECT/SERVICE")
+            self.problem(save(node, {"exec": name, "args": ["true"]}), 422, "INVALID", contains="or PROJECT/SERVICE")
+        for volume in ("./data:/data", "/data", "data", "data:relative", "a/b:/data", "~/data:/data"):
+            self.problem(save(node, {"image": "alpine", "volumes": [volume]}), 422, "INVALID", contains="or the name of a volume")
+        for other in ({"image": "alpine"}, {"exec": "app"}, {"args": ["true"]}, {"environment": {"A": "b"}}, {"user": "root"}, {"memory": "1GiB"}):
+            self.problem(save(node, {"start": "backup", **other}), 422, "INVALID", contains="cannot be combined with start")
+        self.problem(save(node, {"start": "${param:name}"}, params={"name": {"default": "a"}}), 422, "INVALID", field="/config/start")
+
+    def test_feature_level_8_has_only_the_released_forms(self):
+        node = self.enterContext(Node(CONFIG, environment={"CHRONOS_TEST_FEATURE_LEVEL": "8"}))
+        for config, option in NEW:
+            self.problem(save(node, config), 422, "INVALID", contains="feature level 9", field=f"/config/{option}")
+        for config in ({"exec": "db", "args": ["true"]}, {"image": "alpine", "volumes": ["/srv:/srv", "${env:VOLUME}"]}):
+            self.assertLess(save(node, config).status, 300, config)
+
+
+if __name__ == "__main__":
+    unittest.main()
