@@ -208,7 +208,8 @@ static bool was_killed_with_container(struct work *w, const struct command *comm
 {
     const int64_t until_ns = run_now_ns(w->thread) + (int64_t)CONFIRM_MS * NS_PER_MS;
 
-    if (w->end->exit_code != EXIT_KILLED || command->target->state == TARGET_UNKNOWN) {
+    const bool was_killed = w->end->exit_code == EXIT_KILLED || w->end->exit_code < 0; /* the second with Podman */
+    if (!was_killed || command->target->state == TARGET_UNKNOWN) {
         return false;
     }
     while (!target_has_stopped(w, command->target)) {

@@ -102,7 +102,8 @@ class EngineCases:
         wait_for(lambda: text in (node or self.node).get(f"/api/v1/executions/{run}/output").body, text)
 
     def check(self, name):
-        return " ".join(ctl("--server", f"127.0.0.1:{self.node.port}", "job", "check", name).stdout.split())
+        done = ctl("--server", f"127.0.0.1:{self.node.port}", "job", "check", name)
+        return " ".join((done.stdout + done.stderr).split())
 
     def reason_of_failed_pull(self, image):
         """The engine's own words. Podman 4 and Docker quote the URL; Podman 5 sends only the innermost error."""
@@ -266,7 +267,7 @@ class EngineCases:
 
         self.define("hangs", {"exec": "bare", "args": ["sleep", "777"]}, node, timeout="20s", retry_policy={"max_attempts": 3})
         run = self.perform("hangs", node=node)
-        self.assertEqual((run["status"], run["attempt"]), ("timeout", 1), run)
+        self.assertEqual((run["status"], len(run["attempts"])), ("timeout", 1), run)
         self.assertIn("the command may still run, because the container bare has no /bin/sh", run["error"])
 
     def test_3_volumes(self):
@@ -296,9 +297,9 @@ class EngineCases:
         os.makedirs("/run/hidden/data")
         self.make_container("own")
         self.node = self.enterContext(NodeWithOtherFiles(self.config, self.client("inspect", "--format", "{{.HostnamePath}}", "own")))
-        self.define("hidden", {"image": IMAGE, "args": ["echo"], "network": "none", "volumes": ["/run/hidden/data:/data"]})
-        self.assertIn("can start", self.check("hidden"))
-        run = self.perform("hidden")
+        self.define("elsewhere", {"image": IMAGE, "args": ["echo"], "network": "none", "volumes": ["/run/hidden/data:/data"]})
+        self.assertIn("can start", self.check("elsewhere"))
+        run = self.perform("elsewhere")
         self.assertEqual((run["status"], run.get("warning")), ("success", None), run)
 
     def test_4_a_killed_node_removes_its_containers_and_no_others(self):
