@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ctl/client/listing.h"
+#include "ctl/commands/round/hook_names.h"
 #include "ctl/commands/round/inputs.h"
 #include "lib/base/json.h"
 #include "ctl/client/resolve.h"
@@ -103,6 +104,7 @@ static int run_approvals(struct invocation *invocation)
     int code = get_approvals(invocation, arguments_text(&invocation->arguments, "job"), 0, &answer);
     if (code != EXIT_CODE_OK)
         return code;
+    hook_names_insert(invocation, answer);
     const cJSON *runs = json_get(answer, "approvals");
     if (invocation->format == FORMAT_TABLE)
         code = show_approvals(invocation, runs);

@@ -12,6 +12,7 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/round/hook_names.h"
 #include "ctl/terminal/differences.h"
 #include "lib/base/id.h"
 #include "lib/base/json_get.h"
@@ -229,6 +230,7 @@ static int run_audit_list(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
+    hook_names_insert(invocation, answer);
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         code = invocation_show(invocation, answer);
     else

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "ctl/commands/round/hook_names.h"
 #include "ctl/commands/round/inputs.h"
 #include "ctl/commands/run_view.h"
 #include "ctl/terminal/result.h"
@@ -124,6 +125,14 @@ int append_time_filter(struct invocation *invocation, const char *flag, struct b
     return EXIT_CODE_OK;
 }
 
+static void append_param_filters(const struct arguments *arguments, struct buffer *path)
+{
+    size_t cursor = 0;
+    const char *param;
+    while ((param = arguments_next(arguments, "param", &cursor)) != NULL)
+        query_append(path, "param", param);
+}
+
 static int list_path(struct invocation *invocation, struct buffer *path)
 {
     static const char *const same[] = {"trigger", "reason", "node", "round", "call"};
@@ -143,6 +152,9 @@ static int list_path(struct invocation *invocation, struct buffer *path)
     for (size_t i = 0; i < sizeof same / sizeof same[0]; i++)
         if (arguments_has(arguments, same[i]))
             query_append(path, same[i], arguments_text(arguments, same[i]));
+    append_param_filters(arguments, path);
+    if (invocation->format == FORMAT_CSV && arguments_switch(arguments, "wide", false))
+        query_append(path, "params_column", "true");
     if (code == EXIT_CODE_OK)
         code = append_tag_filters(invocation, path);
     if (code == EXIT_CODE_OK)
@@ -565,6 +577,7 @@ static int run_execution_get(struct invocation *invocation)
         code = get_execution(invocation, id, &execution);
     if (code != EXIT_CODE_OK)
         return code;
+    hook_names_insert(invocation, execution);
     code = show_execution(invocation, execution);
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && rollout_counts(execution) != NULL)
         code = rollout_describe(invocation, execution);
@@ -659,6 +672,7 @@ static const struct flag execution_list_flags[] = {
     {"reason", 0, FLAG_TEXT, "REASON", "why a run has its status: overlap, user, node_loss, ..."},
     {"node", 0, FLAG_TEXT, "NODE", "only runs on this node"},
     RUN_TAG_FLAG,
+    {"param", 'p', FLAG_LIST, "NAME=VALUE", "only runs with this parameter; repeatable, all must match"},
     {"round", 0, FLAG_TEXT, "ID", "only runs of this round: the `round` of a run"},
     {"call", 0, FLAG_TEXT, "KEY", "only runs of calls with this key"},
     {"trigger", 0, FLAG_TEXT, "KIND", "what started the run: schedule, manual, catchup, dependency, backfill, ..."},
@@ -679,7 +693,9 @@ const struct command command_run_list = {
     .examples = "chronosctl run list nightly --watch\n"
                 "chronosctl run list --status failed,timeout,lost --since 24h\n"
                 "chronosctl run list --trigger manual\n"
+                "chronosctl run list --param customer=globex\n"
                 "chronosctl run list --since 7d --limit 100000 -o csv > runs.csv\n",
+    .details = "With --wide, CSV has the parameters in a further column.\n",
 };
 
 const struct command command_run_get = {

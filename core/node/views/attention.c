@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
-#include "lib/base/messages/released.h"
 #include "node/views/host_runs.h"
+#include "node/views/last_error.h"
 #include "node/views/private_params.h"
 #include "node/views/quarantine.h"
 #include "model/lookup.h"
@@ -20,7 +20,7 @@
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
 
-enum { LAST_LINE_MAX = 300, RUN_TEXT_MAX = 1 << 20 };
+enum { RUN_TEXT_MAX = 1 << 20 };
 
 bool attention_reader_init(struct attention_reader *reader, const struct plugin_registry *registry,
                            struct scheduler *scheduler, int64_t now_ms, const struct caller *caller)
@@ -68,51 +68,8 @@ static enum status look_back(struct state_view *view, uint64_t serial, struct fi
 
 /* --- writing --- */
 
-static bool is_string(struct bytes json)
-{
-    return json.size > 0 && *(const char *)json.data == '"';
-}
-
-/* The JSON string that says best why a run failed. The answer to a request says less than its status. */
-static struct bytes evidence_of(struct bytes run)
-{
-    const struct bytes cause = json_member_text(run, "cause"), error = json_member_text(run, "error");
-    if (is_string(cause) && is_string(error))
-        return error;
-    return json_member_text(run, "status_code").data == NULL ? json_member_text(run, "output")
-                                                             : (struct bytes){NULL, 0};
-}
-
-/* A strict command adds a note (plugins/executor_shell/strict.c), but the program's own message says more. Shortens
- * `text`. */
-static struct bytes last_line_before_note(char *text)
-{
-    char *note = released_find_strict_note(text);
-    if (note != NULL && note > text + strspn(text, " \t\r\n"))
-        *note = '\0';
-    return text_last_lines(text, 1, SIZE_MAX);
-}
-
-/* The last line of the evidence that is not blank, or else that of `of_hosts`, which may be NULL. */
-static void write_last_line(struct json_writer *w, struct bytes run, char *of_hosts)
-{
-    const struct bytes evidence = evidence_of(run);
-    cJSON *text = evidence.size > 0 ? cJSON_ParseWithLength(evidence.data, evidence.size) : NULL;
-    struct bytes line = {NULL, 0};
-    if (cJSON_IsString(text))
-        line = last_line_before_note(text->valuestring);
-    if (line.size == 0 && of_hosts != NULL)
-        line = last_line_before_note(of_hosts);
-    json_key(w, "last_error");
-    if (line.size > 0)
-        json_string_bytes(w, line.data, utf8_cut(line.data, line.size, LAST_LINE_MAX));
-    else
-        json_null(w);
-    cJSON_Delete(text);
-}
-
 static enum status write_run(struct json_writer *w, struct state_view *view, const struct scope *scope,
-                             const struct id *execution, bool has_error, struct error *err)
+                             const struct id *execution, const char *executor, bool has_error, struct error *err)
 {
     static const char *const left_out[] = {"output", NULL};
     struct buffer text;
@@ -137,7 +94,7 @@ static enum status write_run(struct json_writer *w, struct state_view *view, con
     if (has_error && status == STATUS_OK)
         status = hosts_read_failed_output(view, execution, &of_hosts, err);
     if (has_error)
-        write_last_line(w, buffer_bytes(&text), of_hosts);
+        last_error_write(w, buffer_bytes(&text), executor, of_hosts);
     else
         json_member_null(w, "last_error");
     buffer_deinit(&text);
@@ -242,7 +199,8 @@ enum status attention_write(const struct attention_reader *reader, struct state_
         health.since_ms = findings.since_ms;
     *ret = (struct attention){true, attention_urgency(&health), health.since_ms};
     write_head(&w, &spec, &findings, &health);
-    status = write_run(&w, view, reader->health.scope, &health.execution, health.state == HEALTH_FAILING, err);
+    status = write_run(&w, view, reader->health.scope, &health.execution, spec.executor, health.state == HEALTH_FAILING,
+                       err);
     write_id(&w, "running_again", EXECUTION_ID_PREFIX,
              health.state == HEALTH_SLOW ? &(struct id){{0}} : &findings.running);
     if (status == STATUS_OK)

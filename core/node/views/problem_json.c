@@ -7,6 +7,7 @@
 #include "model/scope.h"
 #include "node/views/home_advice.h"
 #include "node/views/host_runs.h"
+#include "node/views/last_error.h"
 #include "node/views/line_group.h"
 #include "node/views/private_params.h"
 #include "node/views/run_in_front.h"
@@ -233,6 +234,25 @@ static struct bytes find_first_params(const struct writing *p)
     return has_round && values_key(params) == key->values ? params : (struct bytes){NULL, 0};
 }
 
+/* Only the output of a failure explains it. That of a timeout or a loss ends at an arbitrary line. */
+static void write_last_error(const struct writing *p, char *output)
+{
+    struct job_spec spec;
+    struct execution_row run;
+    struct error ignored; /* these rows have been read before */
+    const bool is_work = problem_is_work(p->problem->key.kind) &&
+                         state_get_spec(p->view, p->owner->serial, &spec, &ignored) == STATUS_OK;
+    const bool has_failed = is_work && state_get_execution(p->view, &p->part->execution, &run, &ignored) == STATUS_OK &&
+                            run.status == RUN_FAILED;
+    if (!has_failed) {
+        json_member_null(p->w, "last_error");
+        return;
+    }
+
+    const bool is_of_hosts = document_member(run.json, "hosts").size > 0;
+    last_error_write(p->w, run.json, spec.executor, is_of_hosts ? output : NULL);
+}
+
 /* A call outlives its run, and the limit in bytes deletes any run. */
 static enum status write_run(const struct writing *p)
 {
@@ -256,6 +276,7 @@ static enum status write_run(const struct writing *p)
     const struct bytes lines = text_last_lines(output != NULL ? output : "", MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
     json_key(p->w, "output");
     json_string_bytes(p->w, lines.size > 0 ? lines.data : "", lines.size);
+    write_last_error(p, output);
     free(output);
     json_member_string(p->w, "execution", is_there ? p->run : NULL);
     write_id(p->w, "first_execution", EXECUTION_ID_PREFIX, &p->problem->first_execution);

@@ -197,7 +197,7 @@ static struct bytes value_of_variable(const struct input *input)
     return document_member(text_of(input->value), "value");
 }
 
-static void describe_input(const struct input *input, const char *value, struct buffer *out)
+static void describe_input(const struct input *input, const char *value, const char *giver, struct buffer *out)
 {
     const bool is_output = input->kind == INPUT_OUTPUT;
     if (input->kind != INPUT_PLACEMENT)
@@ -205,8 +205,8 @@ static void describe_input(const struct input *input, const char *value, struct 
     append_cut(out, text_of(input->name));
     buffer_append_char(out, '=');
     append_cut(out, input->kind == INPUT_VARIABLE ? value_of_variable(input) : text_of(value));
-    if (input->given_by[0] != '\0')
-        buffer_appendf(out, " (given by %s)", input->given_by);
+    if (giver[0] != '\0')
+        buffer_appendf(out, " (given by %s)", giver);
     buffer_append_char(out, '\n');
 }
 
@@ -218,7 +218,7 @@ void inputs_describe_text(const char *name, struct bytes text, struct buffer *ou
 }
 
 /* What a person gave comes first, so that the cut takes the rest. */
-void inputs_describe(const struct run_extras *extras, struct buffer *out)
+void inputs_describe(const struct run_extras *extras, giver_namer *name, void *arg, struct buffer *out)
 {
     const size_t begin = out->size;
     for (int is_given = 1; is_given >= 0; is_given--) {
@@ -229,7 +229,8 @@ void inputs_describe(const struct run_extras *extras, struct buffer *out)
                 buffer_append_string(out, "...\n");
                 return;
             }
-            describe_input(&input, value_of(&input, extras).text, out);
+            const char *giver = name != NULL ? name(arg, input.given_by) : input.given_by;
+            describe_input(&input, value_of(&input, extras).text, giver, out);
         }
     }
 }

@@ -59,9 +59,11 @@ uint32_t inputs_revision(struct bytes record, const char **ret_by);
 /* Writes the member "inputs", if the run has a record. Options and variables have no values, because masks depend on
  * the reader. An ended run keeps only short ones. */
 void inputs_write(struct json_writer *w, const struct run_extras *extras, bool has_ended);
+/* Returns the words for a principal, which stay valid until the next call. */
+typedef const char *giver_namer(void *arg, const char *principal);
 /* Appends a line for each input, such as "output extract.file=/srv/a.csv (given by ann)". Long values and long lists
- * are cut, and end with "...". */
-void inputs_describe(const struct run_extras *extras, struct buffer *out);
+ * are cut, and end with "...". `name` NULL: each principal appears as it is stored. */
+void inputs_describe(const struct run_extras *extras, giver_namer *name, void *arg, struct buffer *out);
 void inputs_describe_text(const char *name, struct bytes text, struct buffer *out); /* a line "name=text", cut alike */
 
 #endif

@@ -7,6 +7,7 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/round/draw.h"
 #include "ctl/commands/round/round.h"
+#include "ctl/commands/round/hook_names.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/card.h"
 #include "ctl/terminal/screen.h"
@@ -26,6 +27,8 @@ int round_get(struct invocation *invocation, const char *id, cJSON **ret)
     api_path(&path, "rounds", id, NULL);
     const int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, ret, NULL);
     buffer_deinit(&path);
+    if (code == EXIT_CODE_OK)
+        hook_names_insert(invocation, *ret);
     return code;
 }
 

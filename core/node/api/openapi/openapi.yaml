@@ -625,6 +625,8 @@ routes:
       node: text - name or node_id of the node that had the newest attempt
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      param: list 0..8 of text - a parameter of the run as NAME=VALUE, or a VALUE of any parameter; repeatable, and all must match
+      params_column: boolean - true adds the column `params` to CSV
       overview: boolean - true adds typical_ms and result_description; not for CSV
     "200": RunPage text/csv
     sends: X-Chronos-Next-Cursor
@@ -686,6 +688,8 @@ routes:
       node: text - name or node_id of the node that had the newest attempt
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      param: list 0..8 of text - a parameter of the run as NAME=VALUE, or a VALUE of any parameter; repeatable, and all must match
+      params_column: boolean - true adds the column `params` to CSV
       overview: boolean - true adds typical_ms and result_description; not for CSV
     "200": RunPage text/csv
     sends: X-Chronos-Next-Cursor
@@ -1180,6 +1184,8 @@ routes:
       node: text - name or node_id of the node that had the newest attempt
       tag: list 0..8 of text - not used
       tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      param: list 0..8 of text - a parameter of the run as NAME=VALUE, or a VALUE of any parameter; repeatable, and all must match
+      params_column: boolean - true adds the column `params` to CSV
       overview: boolean - true adds typical_ms and result_description; not for CSV
     "200": RunPage text/csv
     sends: X-Chronos-Next-Cursor
@@ -3059,6 +3065,7 @@ types:
     nodes: list of text - the nodes on which the job has not succeeded, under placement all
     params: map of any - the parameter values that distinguish this work from other runs of the job
     output: text - the last lines
+    last_error: text or null - if the run has the status `failed`, its error if it has a `cause` or is of an SQL job, and otherwise its last line of output
     execution: RunId or null - the newest run
     changes?: text - what has changed since the last success, a line for each
     first_execution: RunId or null
@@ -3104,7 +3111,7 @@ types:
     since: time or null - the first failure in a row, the first missed time, or the start of a slow run
     count: integer - runs that failed in a row, or missed times
     execution: any - the Run that shows the trouble, without its output; or null
-    last_error: text or null - the run's error if the run has a `cause`, and otherwise its last line of output
+    last_error: text or null - the run's error if the run has a `cause` or is of an SQL job, and otherwise its last line of output
     running_again: RunId or null
     changed_before: JobVersion or null - a change within a day before the first failure
     detail?: no_node|no_leader - why a due time was missed; no_node means that its run was skipped, and that run has the exact reason

@@ -2,14 +2,21 @@
 
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/text/safe.h"
 
-static const char *const run_columns[] = {"id",           "job_id",      "job_name", "job_version", "scheduled_time",
-                                          "trigger",      "status",      "reason",   "node_id",     "started_at",
-                                          "completed_at", "duration_ms", "attempts", "exit_code",   "status_code",
-                                          "error",        NULL};
+#define RUN_COLUMNS                                                                                                    \
+    "id", "job_id", "job_name", "job_version", "scheduled_time", "trigger", "status", "reason", "node_id",             \
+        "started_at", "completed_at", "duration_ms", "attempts", "exit_code", "status_code", "error"
+
+const char *const *run_csv_columns(bool with_params)
+{
+    static const char *const usual[] = {RUN_COLUMNS, NULL};
+    static const char *const wide[] = {RUN_COLUMNS, "params", NULL};
+    return with_params ? wide : usual;
+}
 
 void csv_header(const char *const *columns, struct buffer *out)
 {
@@ -85,6 +92,25 @@ static bool is_plain(const char *text)
     return strspn(text, allowed) == strlen(text) && !begins_formula(text);
 }
 
+/* Appends an object as one cell: "region=eu, rows=9". */
+static void append_pairs(struct buffer *out, const cJSON *object)
+{
+    auto_buffer struct buffer text = {.limit = out->limit};
+    const cJSON *member;
+    cJSON_ArrayForEach(member, object) {
+        buffer_appendf(&text, "%s%s=", text.size > 0 ? ", " : "", member->string);
+        if (cJSON_IsString(member))
+            buffer_append_string(&text, member->valuestring);
+        else
+            json_print(&text, member);
+    }
+
+    if (text.failed != STATUS_OK)
+        out->failed = text.failed;
+    else if (text.size > 0)
+        append_text(out, text.data);
+}
+
 static void append_cell(struct buffer *out, const cJSON *value)
 {
     if (cJSON_IsArray(value)) /* attempts: the number of the newest one */
@@ -95,6 +121,8 @@ static void append_cell(struct buffer *out, const cJSON *value)
         buffer_append_string(out, value->valuestring);
     else if (cJSON_IsString(value))
         append_text(out, value->valuestring);
+    else if (cJSON_IsObject(value))
+        append_pairs(out, value);
 }
 
 enum status csv_append(const char *const *columns, struct bytes json, struct buffer *out, struct error *err)
@@ -108,14 +136,4 @@ enum status csv_append(const char *const *columns, struct bytes json, struct buf
     buffer_append_string(out, "\r\n");
     cJSON_Delete(run);
     return status;
-}
-
-void run_csv_header(struct buffer *out)
-{
-    csv_header(run_columns, out);
-}
-
-enum status run_csv_append(struct bytes json, struct buffer *out, struct error *err)
-{
-    return csv_append(run_columns, json, out, err);
 }

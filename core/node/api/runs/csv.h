@@ -6,10 +6,9 @@
 #include "lib/base/buffer.h"
 #include "lib/base/error.h"
 
-void run_csv_header(struct buffer *out);
-/* `json`: a run as the API shows it. */
-must_use enum status run_csv_append(struct bytes json, struct buffer *out, struct error *err);
-/* The same for other objects. `columns`: names of their members, NULL-terminated. */
+/* The columns for runs as the API shows them. The parameters come last, so the other columns keep their places. */
+const char *const *run_csv_columns(bool with_params);
+/* `columns`: names of the members of the object `json`, NULL-terminated. */
 void csv_header(const char *const *columns, struct buffer *out);
 must_use enum status csv_append(const char *const *columns, struct bytes json, struct buffer *out, struct error *err);
 

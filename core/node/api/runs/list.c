@@ -15,6 +15,7 @@
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
 #include "node/api/runs/csv.h"
+#include "node/api/runs/param_query.h"
 #include "node/api/runs/runs.h"
 #include "node/views/deadlines.h"
 #include "node/views/lock_users.h"
@@ -78,13 +79,14 @@ struct run_list_query {
     struct id round;                       /* zero: any */
     int64_t since_ms, until_ms;            /* bounds of scheduled_time; 0: none */
     struct query_tags tags;                /* texts "key=value" that the job must have */
-    struct scope scope;                    /* of the caller */
-    bool has_overview;                     /* adds usual durations, and results in words */
+    struct param_query params;
+    struct scope scope; /* of the caller */
+    bool has_overview;  /* adds usual durations, and results in words */
     struct state_view
         jobs; /* open if there is a scope, a tag, has_overview or a deadline: a walk must not use its own view */
     struct known_job known[KNOWN_JOBS];
     struct known_typical typicals[KNOWN_JOBS];
-    bool is_csv;
+    bool is_csv, has_params_column;
     struct buffer text; /* the answer */
     /* valid while the list is read */
     struct state_view *view;
@@ -163,9 +165,14 @@ static enum status add_typical(struct run_list_query *query, uint64_t serial, in
 static enum status list_run(struct run_list_query *query, const struct id *id, bool is_open, uint64_t serial,
                             int64_t due_ms, struct bytes json, struct error *err)
 {
+    bool has_params = false;
+    TRY(param_query_match(&query->params, json, &has_params, err));
+    if (!has_params)
+        return STATUS_OK;
+
     query->listed++;
     if (query->is_csv)
-        return run_csv_append(json, &query->text, err);
+        return csv_append(run_csv_columns(query->has_params_column), json, &query->text, err);
     const size_t begin = query->text.size;
     json_raw(&query->w, json.data, json.size);
     if (query->has_overview)
@@ -521,7 +528,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     if (status != STATUS_OK)
         return status;
     if (query->is_csv) {
-        run_csv_header(&query->text);
+        csv_header(run_csv_columns(query->has_params_column), &query->text);
     } else {
         json_object_begin(&query->w);
         json_key(&query->w, "executions");
@@ -581,6 +588,9 @@ static enum status parse_more(const struct http_request *request, struct run_lis
                                "query parameter node: bad percent-encoding, or too long");
     if (query_bool(request, "unusual", &query->is_unusual, &parsed, err) && parsed != STATUS_OK)
         return parsed;
+    if (query_bool(request, "params_column", &query->has_params_column, &parsed, err) && parsed != STATUS_OK)
+        return parsed;
+    TRY(param_query_read(request, &query->params, err));
     parsed = query_text(request, "call", query->call, sizeof query->call, err);
     return parsed != STATUS_OK ? parsed : query_tags_read(request, &query->tags, err);
 }
@@ -588,9 +598,9 @@ static enum status parse_more(const struct http_request *request, struct run_lis
 static enum status parse_filters(const struct http_request *request, int64_t now_ms, struct run_list_query *query,
                                  struct error *err)
 {
-    static const char *const known[] = {"limit",   "cursor", "status",  "job",  "since",      "until",
-                                        "trigger", "reason", "node",    "tag.", "consistent", "overview",
-                                        "round",   "call",   "unusual", NULL};
+    static const char *const known[] = {"limit",   "cursor", "status",  "job",   "since",         "until",
+                                        "trigger", "reason", "node",    "tag.",  "consistent",    "overview",
+                                        "round",   "call",   "unusual", "param", "params_column", NULL};
     char text[ID_TEXT_SIZE];
     enum status status = query_check(request, known, err), parsed = STATUS_OK;
     if (status != STATUS_OK || (status = query_statuses(request, "status", STATUSES_ALL, &query->statuses, err)))

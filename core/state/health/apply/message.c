@@ -13,6 +13,7 @@
 #include "state/jobs/selection.h"
 #include "state/preflight/changes.h"
 #include "state/problems/system.h"
+#include "state/rounds/inheritance.h"
 #include "state/rounds/param_filter.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
@@ -283,6 +284,43 @@ static enum status describe_config(struct apply *a, const struct open_run *run, 
     return STATUS_OK;
 }
 
+struct giver_names {
+    struct state_view *view;
+    const struct scope *scope; /* of the notifier, which learns no name outside of it */
+    struct error *err;
+    enum status status; /* of a read that has failed */
+    char text[sizeof "the hook of " + JOB_NAME_MAX];
+};
+
+/* A giver_namer that replaces the id in the principal of a hook by the name of its job. */
+static const char *name_giver(void *arg, const char *principal)
+{
+    struct giver_names *names = arg;
+    if (strncmp(principal, HOOK_PRINCIPAL, strlen(HOOK_PRINCIPAL)) != 0)
+        return principal;
+
+    const char *job_id = principal + strlen(HOOK_PRINCIPAL);
+    struct id id;
+    struct job_row job;
+    if (!id_parse(JOB_ID_PREFIX, job_id, strlen(job_id), &id))
+        return "a hook";
+
+    bool is_visible = false;
+    struct job_spec spec;
+    enum status status = state_get_job(names->view, &id, &job, names->err);
+    if (status == STATUS_OK)
+        status = state_is_inherited(names->view, names->scope, job.serial, &is_visible, names->err);
+    if (status == STATUS_OK)
+        status = state_get_spec(names->view, job.serial, &spec, names->err);
+    if (or_absent(status) != STATUS_OK)
+        names->status = status;
+    if (status != STATUS_OK || !is_visible)
+        return "a hook";
+
+    (void)snprintf(names->text, sizeof names->text, "the hook of %s", spec.name);
+    return names->text;
+}
+
 static enum status describe_inputs(struct apply *a, struct param_filter *filter, struct run_extras extras,
                                    struct buffer *out)
 {
@@ -290,8 +328,9 @@ static enum status describe_inputs(struct apply *a, struct param_filter *filter,
     buffer_init(&visible, ENTRY_SIZE_MAX);
     param_filter_append(filter, extras.params, &visible);
     extras.params = buffer_bytes(&visible);
-    inputs_describe(&extras, out);
-    const enum status status = visible.failed ? apply_buffer_failed(a, &visible, "a list of values") : STATUS_OK;
+    struct giver_names names = {.view = &a->view, .scope = filter->scope, .err = a->err};
+    inputs_describe(&extras, has_rule(a, RULE_HOOK_NAMES) ? name_giver : NULL, &names, out);
+    const enum status status = visible.failed ? apply_buffer_failed(a, &visible, "a list of values") : names.status;
     buffer_deinit(&visible);
     return status;
 }

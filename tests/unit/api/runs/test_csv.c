@@ -24,7 +24,7 @@ static void expect_cell(const char *text, const char *cell)
     json_object_begin(&w);
     json_member_string(&w, "error", text);
     json_object_end(&w);
-    assert_int_equal(run_csv_append(buffer_bytes(&json), &line, &err), STATUS_OK);
+    assert_int_equal(csv_append(run_csv_columns(false), buffer_bytes(&json), &line, &err), STATUS_OK);
     (void)snprintf(expected, sizeof expected, ",,,,,,,,,,,,,,,%s\r\n", cell);
     assert_string_equal(line.data, expected);
     buffer_deinit(&json);

@@ -1,0 +1,13 @@
+/* The API names a hook "hook:" with the id of its job. People get the job's name instead. */
+#ifndef CHRONOS_CTL_COMMANDS_ROUND_HOOK_NAMES_H
+#define CHRONOS_CTL_COMMANDS_ROUND_HOOK_NAMES_H
+
+#include <cjson/cJSON.h>
+
+#include "ctl/client/invocation.h"
+
+/* Rewrites each hook in a response that says who has acted, as "the hook of deploy". A job that the caller cannot read
+ * gives "a hook". Changes nothing in the output for scripts, and reports no error. */
+void hook_names_insert(struct invocation *invocation, cJSON *response);
+
+#endif

@@ -1,0 +1,51 @@
+#include "node/views/last_error.h"
+
+#include <string.h>
+
+#include "lib/base/messages/released.h"
+#include "node/job/json_slice.h"
+
+enum { LAST_LINE_MAX = 300 };
+
+static bool is_string(struct bytes json)
+{
+    return json.size > 0 && *(const char *)json.data == '"';
+}
+
+/* The JSON string that says best why a run failed. The answer to a request says less than its status. */
+static struct bytes evidence_of(struct bytes run, const char *executor)
+{
+    const struct bytes cause = json_member_text(run, "cause"), error = json_member_text(run, "error");
+    const bool error_says_more = is_string(cause) || strcmp(executor, "sql") == 0;
+    if (error_says_more && is_string(error))
+        return error;
+    return json_member_text(run, "status_code").data == NULL ? json_member_text(run, "output")
+                                                             : (struct bytes){NULL, 0};
+}
+
+/* A strict command adds a note (plugins/executor_shell/strict.c), but the program's own message says more. Shortens
+ * `text`. */
+static struct bytes last_line_before_note(char *text)
+{
+    char *note = released_find_strict_note(text);
+    if (note != NULL && note > text + strspn(text, " \t\r\n"))
+        *note = '\0';
+    return text_last_lines(text, 1, SIZE_MAX);
+}
+
+void last_error_write(struct json_writer *w, struct bytes run, const char *executor, char *other_output)
+{
+    const struct bytes evidence = evidence_of(run, executor);
+    cJSON *text = evidence.size > 0 ? cJSON_ParseWithLength(evidence.data, evidence.size) : NULL;
+    struct bytes line = {NULL, 0};
+    if (cJSON_IsString(text))
+        line = last_line_before_note(text->valuestring);
+    if (line.size == 0 && other_output != NULL)
+        line = last_line_before_note(other_output);
+    json_key(w, "last_error");
+    if (line.size > 0)
+        json_string_bytes(w, line.data, utf8_cut(line.data, line.size, LAST_LINE_MAX));
+    else
+        json_null(w);
+    cJSON_Delete(text);
+}

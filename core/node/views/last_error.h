@@ -1,0 +1,13 @@
+/* The one line that says best why a run has failed: its error if it has a `cause`, and otherwise its last line of
+ * output. The body of an HTTP response does not count, because it says less than the status. Neither does the output
+ * of SQL, which ends with a hint or a pointer into the statement. Pure. */
+#ifndef CHRONOS_NODE_VIEWS_LAST_ERROR_H
+#define CHRONOS_NODE_VIEWS_LAST_ERROR_H
+
+#include "lib/base/json.h"
+
+/* Writes the member "last_error", which is null if there is no such line. `run` is the JSON of a run. `other_output`
+ * counts if the run has no output of its own, as on many hosts. It may be NULL, and the function may shorten it. */
+void last_error_write(struct json_writer *w, struct bytes run, const char *executor, char *other_output);
+
+#endif
