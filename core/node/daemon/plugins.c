@@ -8,6 +8,7 @@
 #include "exec/attempt/unit.h"
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
+#include "lib/base/logging.h"
 #include "lib/base/names.h"
 #include "lib/options/schema.h"
 #include "lib/plugin/absence.h"
@@ -19,6 +20,8 @@
 
 enum { FILE_NAME_SIZE = 128, KEY_SIZE = 160, PLUGIN_ID_MAX = 63, KNOWN_SIZE = 128 };
 
+_Static_assert(CONFIG_LIST_MAX <= 64, "failed_entries has a bit for each entry");
+
 struct loading {
     const struct config *config;
     struct plugins plugins;
@@ -26,20 +29,60 @@ struct loading {
     void *report_arg;
     struct error *first; /* the first problem */
     bool refused;
+    bool is_strict; /* a broken third-party executor is a problem, too */
 };
 
-/* Reports the problem with file, line and key, and continues, so that a user sees all problems at once. */
-static void report_key(struct loading *loading, const char *key, struct error *err)
+static void add_place(const struct loading *loading, const char *key, struct error *err)
 {
-    int line = config_line_of(loading->config, key);
+    const int line = config_line_of(loading->config, key);
     if (line > 0)
         (void)error_wrap(err, "%s:%d: %s", config_file_of(loading->config), line, key);
     else
         (void)error_wrap(err, "%s", key);
+}
+
+/* Reports the problem with file, line and key, and continues, so that a user sees all problems at once. */
+static void report_key(struct loading *loading, const char *key, struct error *err)
+{
+    add_place(loading, key, err);
     loading->report(loading->report_arg, err->message);
     if (!loading->refused)
         *loading->first = *err;
     loading->refused = true;
+}
+
+static const char *file_name_of(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
+/* Notes a fault in the third-party plugin at `path`, without which the node can start. The first fault counts. */
+static void report_broken(struct loading *loading, const char *path, const char *key, struct error *err)
+{
+    if (loading->is_strict) {
+        report_key(loading, key, err);
+        return;
+    }
+
+    /* The key is enough for the problem, whose text is limited. */
+    struct broken_plugin broken;
+    const char *name = file_name_of(path);
+    (void)snprintf(broken.name, sizeof broken.name, "%.*s", (int)utf8_cut(name, strlen(name), sizeof broken.name - 1),
+                   name);
+    struct error cause = *err;
+    (void)error_wrap(&cause, "%s", key);
+    memcpy(broken.cause, cause.message, sizeof broken.cause);
+
+    add_place(loading, key, err);
+    LOG_ERROR("a plugin is not loaded", LOG_STRING("plugin", path), LOG_ERROR_FIELD(err));
+
+    struct plugins *plugins = &loading->plugins;
+    for (uint32_t i = 0; i < plugins->broken_count; i++)
+        if (strcmp(plugins->broken[i].name, broken.name) == 0)
+            return;
+    if (plugins->broken_count < BROKEN_PLUGINS_MAX)
+        plugins->broken[plugins->broken_count++] = broken;
 }
 
 /* --- plugins of others --- */
@@ -183,6 +226,34 @@ const char *plugins_explain_hidden(const struct config *config, const char *path
     return "by default, chronos.service cannot see homes or the machine's /tmp; move the plugin to /opt/chronos-plugins";
 }
 
+/* The id "shell" for "executor_shell.so"; "" for other files. */
+static void id_of_file(const char *file, const char *prefix, char out[PLUGIN_ID_MAX + 1])
+{
+    size_t prefix_size = strlen(prefix), size = strlen(file);
+    out[0] = '\0';
+    if (strncmp(file, prefix, prefix_size) != 0 || file[prefix_size] != '_' || size < prefix_size + strlen("_.so") ||
+        strcmp(file + size - strlen(".so"), ".so") != 0)
+        return;
+    size_t id_size = size - prefix_size - strlen("_.so");
+    if (id_size <= PLUGIN_ID_MAX)
+        (void)snprintf(out, PLUGIN_ID_MAX + 1, "%.*s", (int)id_size, file + prefix_size + 1);
+}
+
+static bool is_third_party_executor(const char *id)
+{
+    const bool is_ours = is_reserved(CHRONOS_KIND_EXECUTOR, id) || plugin_has_package(id);
+    return !is_ours && strcmp(id, UNIT_EXECUTOR) != 0;
+}
+
+/* By its name, the file is a storage backend or an executor of Chronos, so the node does not start without it. */
+static bool is_needed_file(const char *path)
+{
+    char storage[PLUGIN_ID_MAX + 1], executor[PLUGIN_ID_MAX + 1];
+    id_of_file(file_name_of(path), "storage", storage);
+    id_of_file(file_name_of(path), "executor", executor);
+    return storage[0] != '\0' || (executor[0] != '\0' && !is_third_party_executor(executor));
+}
+
 static void load_listed(struct loading *loading)
 {
     const struct config *config = loading->config;
@@ -204,23 +275,27 @@ static void load_listed(struct loading *loading)
             const struct error cause = err;
             (void)error_set(&err, status, "%s; %s", cause.message, advice);
         }
-        report_key(loading, key, &err);
+        loading->plugins.failed_entries |= UINT64_C(1) << i;
+        if (is_needed_file(wanted->path))
+            report_key(loading, key, &err);
+        else
+            report_broken(loading, wanted->path, key, &err);
     }
 }
 
 /* --- found by name --- */
 
-/* The id "shell" for "executor_shell.so"; "" for other files. */
-static void id_of_file(const char *file, const char *prefix, char out[PLUGIN_ID_MAX + 1])
+/* Whether this file of plugins.directory may be one that plugins.load has failed to load. It must not be loaded by its
+ * name then, because that would skip the entry's sha256, or take an older copy in its place. */
+static bool has_failed_as_listed(const struct loading *loading, const char *file)
 {
-    size_t prefix_size = strlen(prefix), size = strlen(file);
-    out[0] = '\0';
-    if (strncmp(file, prefix, prefix_size) != 0 || file[prefix_size] != '_' || size < prefix_size + strlen("_.so") ||
-        strcmp(file + size - strlen(".so"), ".so") != 0)
-        return;
-    size_t id_size = size - prefix_size - strlen("_.so");
-    if (id_size <= PLUGIN_ID_MAX)
-        (void)snprintf(out, PLUGIN_ID_MAX + 1, "%.*s", (int)id_size, file + prefix_size + 1);
+    const struct config *config = loading->config;
+    for (uint32_t i = 0; i < config->plugins.load_count; i++) {
+        const bool has_failed = (loading->plugins.failed_entries >> i & 1) != 0;
+        if (has_failed && strcmp(file_name_of(config->plugins.load[i].path), file) == 0)
+            return true;
+    }
+    return false;
 }
 
 /* Collects the ids of the plugins in the directory and of the loaded ones. */
@@ -280,6 +355,8 @@ static enum status find_or_load(struct loading *loading, int32_t kind, const cha
     if (strlen(id) > PLUGIN_ID_MAX || strspn(id, "abcdefghijklmnopqrstuvwxyz0123456789_-") != strlen(id))
         return error_set(err, STATUS_INVALID, "\"%s\" is not the id of a plugin: use a-z, 0-9, _ and -", id);
     (void)snprintf(file, sizeof file, "%s_%s.so", prefix, id);
+    if (has_failed_as_listed(loading, file))
+        return error_set(err, STATUS_NOT_FOUND, "its file %s has failed to load as an entry of plugins.load", file);
     enum status status = is_reserved(kind, id) ? plugin_load(registry, directory, file, NULL, err)
                                                : load_foreign(loading, file, NULL, CONFIG_ISOLATION_DEFAULT, err);
     if (status == STATUS_NOT_FOUND)
@@ -296,30 +373,39 @@ static enum status find_or_load(struct loading *loading, int32_t kind, const cha
 
 struct checking {
     struct loading *loading;
-    const char *key; /* "executors.http" */
+    const char *key;      /* "executors.http" */
+    const char *optional; /* the file of a third-party executor; NULL: the node needs the plugin */
+    bool has_refused;
 };
 
 /* The field "/tls/ca_file" below `key` is "key.tls.ca_file". */
 static void refuse_option(void *arg, const char *field, const char *message)
 {
-    const struct checking *checking = arg;
+    struct checking *checking = arg;
     char full[2 * KEY_SIZE];
     struct error err;
     (void)snprintf(full, sizeof full, "%s%s", checking->key, field);
     for (char *slash = strchr(full, '/'); slash != NULL; slash = strchr(slash, '/'))
         *slash = '.';
     (void)error_set(&err, STATUS_INVALID, "%s", message);
-    report_key(checking->loading, full, &err);
+    checking->has_refused = true;
+    if (checking->optional != NULL)
+        report_broken(checking->loading, checking->optional, full, &err);
+    else
+        report_key(checking->loading, full, &err);
 }
 
-static void check_options(struct loading *loading, const struct plugin_component *component, const char *key,
+/* False: it has reported a fault. */
+static bool check_options(struct loading *loading, const struct plugin_component *component, const char *key,
                           cJSON *options)
 {
     struct checking checking = {.loading = loading, .key = key};
+    if (component->kind == CHRONOS_KIND_EXECUTOR && is_third_party_executor(component->id))
+        checking.optional = component->path;
     if (!plugin_schema_adapt(component->schema, PLUGIN_SCOPE_NODE, options))
         refuse_option(&checking, "", "out of memory");
     if (plugin_schema_check(component->schema, PLUGIN_SCOPE_NODE, options, refuse_option, &checking) > 0)
-        return; /* all of them were reported */
+        return false; /* all of them were reported */
     struct error err;
     struct plugin_params params = {.count = 0};
     enum status status;
@@ -331,6 +417,7 @@ static void check_options(struct loading *loading, const struct plugin_component
     plugin_params_deinit(&params);
     if (status != STATUS_OK)
         refuse_option(&checking, "", err.message);
+    return !checking.has_refused;
 }
 
 /* Returns NULL if the plugin cannot be loaded. */
@@ -345,8 +432,24 @@ static const struct plugin_component *load_backend(struct loading *loading, cons
 
     char key[KEY_SIZE];
     (void)snprintf(key, sizeof key, "storage.%s", id);
-    check_options(loading, backend, key, config_backend_options(loading->config, id));
+    (void)check_options(loading, backend, key, config_backend_options(loading->config, id)); /* sets `refused` */
     return backend;
+}
+
+static void report_missing_executor(struct loading *loading, const char *id, const char *key, struct error *err)
+{
+    if (!is_third_party_executor(id)) {
+        report_key(loading, key, err);
+        return;
+    }
+
+    /* The entry of plugins.load that has failed probably provides this executor, and it has its own report. */
+    if (err->code == STATUS_NOT_FOUND && loading->plugins.failed_entries != 0)
+        return;
+
+    char file[FILE_NAME_SIZE];
+    (void)snprintf(file, sizeof file, "executor_%.63s.so", id);
+    report_broken(loading, file, key, err);
 }
 
 static void load_executor(struct loading *loading, cJSON *options)
@@ -355,17 +458,20 @@ static void load_executor(struct loading *loading, cJSON *options)
     struct error err;
     struct plugins *plugins = &loading->plugins;
     const struct plugin_component *executor;
-    enum status status = STATUS_OK;
     (void)snprintf(key, sizeof key, "executors.%s", options->string);
-    if (plugins->executor_count == EXECUTORS_MAX)
-        status = error_set(&err, STATUS_TOO_MANY, "at most %d executors can be loaded", EXECUTORS_MAX);
-    if (status == STATUS_OK)
-        status = find_or_load(loading, CHRONOS_KIND_EXECUTOR, "executor", options->string, &executor, &err);
-    if (status != STATUS_OK) {
+    if (plugins->executor_count == EXECUTORS_MAX) {
+        (void)error_set(&err, STATUS_TOO_MANY, "at most %d executors can be loaded", EXECUTORS_MAX);
         report_key(loading, key, &err);
         return;
     }
-    check_options(loading, executor, key, options);
+
+    if (find_or_load(loading, CHRONOS_KIND_EXECUTOR, "executor", options->string, &executor, &err) != STATUS_OK) {
+        report_missing_executor(loading, options->string, key, &err);
+        return;
+    }
+    if (!check_options(loading, executor, key, options))
+        return;
+
     plugins->executors[plugins->executor_count] = executor;
     plugins->executor_options[plugins->executor_count++] = options;
 }
@@ -414,10 +520,11 @@ static void add_unit_component(struct loading *loading)
     }
 }
 
-enum status plugins_load(const struct config *config, config_report report, void *report_arg, struct plugins *ret,
-                         struct error *err)
+static enum status load_all(const struct config *config, bool is_strict, config_report report, void *report_arg,
+                            struct plugins *ret, struct error *err)
 {
-    struct loading loading = {.config = config, .report = report, .report_arg = report_arg, .first = err};
+    struct loading loading = {
+        .config = config, .report = report, .report_arg = report_arg, .first = err, .is_strict = is_strict};
     enum status status = plugin_registry_new(&loading.plugins.registry, err);
     if (status != STATUS_OK)
         return status;
@@ -436,6 +543,20 @@ enum status plugins_load(const struct config *config, config_report report, void
         return err->code;
     }
     *ret = loading.plugins;
+    return STATUS_OK;
+}
+
+enum status plugins_load(const struct config *config, config_report report, void *arg, struct plugins *ret,
+                         struct error *err)
+{
+    return load_all(config, false, report, arg, ret, err);
+}
+
+enum status plugins_validate(const struct config *config, config_report report, void *arg, struct error *err)
+{
+    struct plugins plugins;
+    TRY(load_all(config, true, report, arg, &plugins, err));
+    plugins_unload(&plugins);
     return STATUS_OK;
 }
 

@@ -192,7 +192,7 @@ static void warn_of_plugins(const struct config *config, config_report report, v
             continue;
 
         struct error warning;
-        (void)error_set(&warning, STATUS_INVALID, "plugins.load: the service may not start with %.200s: %s", path,
+        (void)error_set(&warning, STATUS_INVALID, "plugins.load: the service may not be able to load %.200s: %s", path,
                         advice);
         add_place(config, "plugins.load", &warning);
         report(arg, warning.message);
@@ -207,7 +207,6 @@ void checks_warn(const struct config *config, config_report report, void *arg)
 
 enum status checks_all(const struct config *config, config_report report, void *arg, struct error *err)
 {
-    struct plugins plugins;
     struct tokens *tokens;
     struct keyring *keys = keyring_new();
     enum status keys_status = keys != NULL ? checks_secret_keys(config, report, arg, keys, err) : error_no_memory(err);
@@ -217,9 +216,7 @@ enum status checks_all(const struct config *config, config_report report, void *
     enum status tokens_status = checks_tokens(config, report, arg, &tokens, err);
     tokens_free(tokens);
     enum status backup = checks_backup(config, report, arg, err);
-    enum status tls = checks_tls(config, report, arg, err), status = plugins_load(config, report, arg, &plugins, err);
-    if (status == STATUS_OK)
-        plugins_unload(&plugins);
+    enum status tls = checks_tls(config, report, arg, err), status = plugins_validate(config, report, arg, err);
     return status != STATUS_OK          ? status
            : tls != STATUS_OK           ? tls
            : backup != STATUS_OK        ? backup

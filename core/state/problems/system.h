@@ -39,7 +39,8 @@ enum system_end {
     X(NODE_FLAPPING,  "node_flapping",  "keeps failing",                 ENDS_WITH_CAUSE) \
     X(NODE_RETURNED,  "node_returned",  "runs an old cluster",           ENDS_WITH_CAUSE) \
     X(TOKEN,          "token",          "needs renewal",                 ENDS_WITH_CAUSE) /* level 8 */ \
-    X(CRONTAB,        "crontab",        "was edited after its import",   ENDS_WITH_CAUSE) /* level 9 */
+    X(CRONTAB,        "crontab",        "was edited after its import",   ENDS_WITH_CAUSE) /* level 9 */ \
+    X(PLUGIN,         "plugin",         "is not loaded",                 ENDS_WITH_CAUSE)
 /* clang-format on */
 #define X(symbol, ...) SYSTEM_##symbol,
 enum system_kind { SYSTEM_KIND_TABLE(X) SYSTEM_KIND_COUNT };

@@ -67,20 +67,20 @@ class CarelessTest(TestCase):
         return path
 
     def test_files_that_are_refused(self):
-        """The node does not start, and names all of them."""
+        """The storage backend stops the start, and the log names all of them."""
         names = ["executor_noop", "bad_id_reserved", "bad_major", "bad_revision", "bad_magic", "storage_memory"]
         paths = [self.copy(name) for name in names]
         paths[0].write_bytes(paths[0].read_bytes()[:5000])
         self.node.config = "plugins:\n  load:\n" + "".join(f"    - path: {path}\n" for path in paths) + "      isolation: process\n"
         self.node.spawn()
         self.assertEqual(self.node.wait_exit(), 78, self.node.log())
-        lines = [line for line in self.node.log().splitlines() if line.startswith("chronos: ")]
+        lines = [line for line in self.node.log().splitlines() if "plugins.load." in line]
         self.assertEqual(len(lines), len(names), lines)
         for number, path in enumerate(paths):
             self.assertIn(f"plugins.load.{number}: ", lines[number])
             self.assertIn(str(path), lines[number])
         self.assertIn("incomplete", lines[0])
-        self.assertIn('the id "shell" belongs to', lines[1])
+        self.assertRegex(lines[1], r'the id \\?"shell\\?" belongs to')
         self.assertIn("can only run in the node", lines[-1])
 
     def start_in_process(self, name):

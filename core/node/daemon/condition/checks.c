@@ -9,6 +9,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/schedule/schedule.h"
+#include "node/daemon/condition/broken_plugins.h"
 #include "replication/cluster/machines.h"
 #include "replication/cluster/members.h"
 #include "node/daemon/jobs_file/reboot.h"
@@ -540,6 +541,8 @@ bool condition_is_judged(const struct condition_facts *facts, enum system_kind k
             return is_about(subject, facts->node);
     if (kind == SYSTEM_JOBS_FILE)
         return facts->cluster->is_leader && !has_jobs_file(facts, subject);
+    if (kind == SYSTEM_PLUGIN)
+        return broken_plugin_is_judged(facts, subject);
     if (kind == SYSTEM_CRONTAB)
         return facts->cluster->is_leader && !is_crontab_of_member(facts, subject);
     const bool has_other_reporter = kind == SYSTEM_SOURCE || kind == SYSTEM_RESTORE;

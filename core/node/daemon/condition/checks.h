@@ -4,6 +4,7 @@
 
 #include "lib/tls/tls.h"
 #include "node/daemon/condition/outages.h"
+#include "node/daemon/plugins.h"
 #include "node/runner/runner.h"
 #include "replication/cluster/cluster.h"
 #include "state/problems/system.h"
@@ -16,8 +17,8 @@ enum {
     LOOKS_PER_MINUTE = 60 * 1000 / CONDITION_LOOK_MS,
     LOOKS_PER_HOUR = 60 * LOOKS_PER_MINUTE,
     FINDING_SUBJECT_SIZE = PROBLEM_VALUES_SIZE,
-    /* At most ten of each member, 40 of settings and users, six others, and those of tokens. */
-    FINDINGS_MAX = 14 * CLUSTER_MEMBERS_MAX + SYSTEM_PROBLEMS_MAX,
+    /* At most ten of each member, 40 of settings and users, six others, and those of tokens and plugins. */
+    FINDINGS_MAX = 14 * CLUSTER_MEMBERS_MAX + SYSTEM_PROBLEMS_MAX + BROKEN_PLUGINS_MAX,
 };
 
 #define CLUSTER_SUBJECT "the cluster"

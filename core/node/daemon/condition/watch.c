@@ -7,6 +7,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "node/daemon/condition/broken_plugins.h"
 #include "node/daemon/condition/settings.h"
 #include "node/daemon/condition/tokens.h"
 #include "node/daemon/node_internal.h"
@@ -243,11 +244,13 @@ static enum status look_at(struct condition_watch *watch, const struct condition
     TRY(condition_check(facts, findings, err));
     TRY(condition_check_settings(facts, watch->node->settings.statements, findings, err));
     condition_check_tokens(facts, api_issued_tokens(watch->node->api), findings);
+    condition_check_plugins(facts, &watch->node->plugins, findings);
     count_looks(findings, &watch->findings[watch->newest]);
     watch->newest = 1 - watch->newest;
 
     struct look look = {watch, facts, findings};
     follow_upgrade(&look);
+    broken_plugins_follow_alert(&watch->plugin, facts, &watch->node->plugins, watch->node->runner);
     return follow_problems(&look, err);
 }
 

@@ -1,0 +1,58 @@
+/* Each file has its own problem, so that a dismissed one hides no other. The subject ends with the name of the node. */
+#include "node/daemon/condition/broken_plugins.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/invariant.h"
+#include "state/level.h"
+
+static struct finding describe(const struct condition_facts *facts, const struct broken_plugin *plugin)
+{
+    static const char advice[] = "; correct that, and restart the node";
+    struct finding finding = {.kind = SYSTEM_PLUGIN};
+    (void)snprintf(finding.subject, sizeof finding.subject, "plugin %s on node %.*s", plugin->name, NODE_NAME_MAX,
+                   facts->node);
+
+    const size_t size = utf8_cut(plugin->cause, strlen(plugin->cause), sizeof finding.cause - sizeof advice);
+    memcpy(mempcpy(finding.cause, plugin->cause, size), advice, sizeof advice);
+    return finding;
+}
+
+static bool has_problems(const struct condition_facts *facts)
+{
+    return cluster_feature_level(facts->links) >= LEVEL_ALERTS;
+}
+
+void condition_check_plugins(const struct condition_facts *facts, const struct plugins *plugins,
+                             struct findings *findings)
+{
+    for (uint32_t i = 0; i < plugins->broken_count && has_problems(facts); i++) {
+        invariant(findings->count < FINDINGS_MAX);
+        findings->items[findings->count++] = describe(facts, &plugins->broken[i]);
+    }
+}
+
+void broken_plugins_follow_alert(struct local_alert *alert, const struct condition_facts *facts,
+                                 const struct plugins *plugins, struct runner *runner)
+{
+    /* From level 9 on, the problem has the same title, and ends the alert. A node that lags may not know the level. */
+    const bool knows_level = facts->cluster->is_ready && !facts->cluster->is_behind;
+    if (plugins->broken_count == 0 || !knows_level || has_problems(facts))
+        return;
+
+    const struct finding finding = describe(facts, &plugins->broken[0]);
+    alert->kind = system_kind_name(SYSTEM_PLUGIN);
+    system_problem_title(SYSTEM_PLUGIN, finding.subject, alert->title);
+    memcpy(alert->cause, finding.cause, sizeof alert->cause);
+    local_alert_follow(alert, facts, runner);
+}
+
+bool broken_plugin_is_judged(const struct condition_facts *facts, const char *subject)
+{
+    const char *node = strrchr(subject, ' ');
+    for (uint32_t i = 0; i < facts->cluster->member_count && node != NULL; i++)
+        if (strcmp(node + 1, facts->cluster->members[i].name) == 0)
+            return strcmp(node + 1, facts->node) == 0;
+    return facts->cluster->is_leader; /* The node has left. */
+}
