@@ -154,6 +154,30 @@ class TemplateTest(TestCase):
         steps = Page("reference/plugins.md")["Get the SDK"]["cmake --install"] + section["cp -r"] + section["try.yaml"] + section["job trigger"]
         section.shows("job trigger", self.run_steps(steps))
 
+    def test_the_packages(self):
+        page, folder = Page("reference/plugins.md"), self.build_with_make().parent
+        call("sh", "-ec", "umask 002\n" + page["Package it"]["cpack"], cwd=folder)
+        deb, = folder.glob("chronos-executor-hello_1.0.0*.deb")
+        rpm, = folder.glob("chronos-executor-hello-1.0.0*.rpm")
+        self.assertIn("libc6", call("dpkg-deb", "--field", deb, "Depends"))
+        self.assertIn("libc.so.6", call("rpm", "--query", "--package", "--requires", rpm))
+
+        installed = "/opt/chronos-plugins/executor_hello.so"
+        self.assertIn(f"path: {installed}", page["Install it on your nodes"]["plugins:"])
+        for listing in (call("dpkg-deb", "--contents", deb), call("rpm", "--query", "--package", "--list", "--verbose", rpm)):
+            self.assertIn(installed, listing)
+            for line in (line for line in listing.splitlines() if "/.build-id" not in line):
+                self.assertRegex(line, r"^[d-]rwxr-xr-x +(\d+ +)?root[/ ]+root ")
+
+        for name, command in (("deb", f"dpkg-deb --extract {deb} ."), ("rpm", f"rpm2archive - <{rpm} | tar -xz")):
+            root = self.work / name
+            root.mkdir(mode=0o755)
+            call("sh", "-ec", f"umask 022; {command}", cwd=root)
+            self.assertEqual(Path(f"{root}{installed}").read_bytes(), (folder / "executor_hello.so").read_bytes())
+            with self.installed_node(f"plugins: {{load: [{{path: {root}{installed}}}]}}\nexecutors: {{hello: {{}}}}\n") as node:
+                node.create(name="greet", schedule="@manually", executor="hello")
+                self.assertEqual(node.ended(node.trigger("greet")["id"])["status"], "success")
+
     def run_steps(self, steps):
         """Uses a loopback address of this process, because the page's port may be taken."""
         address = ipaddress.ip_address("127.64.0.0") + os.getpid()
