@@ -88,5 +88,7 @@ static inline void text_free_secret(char *text)
 #define CAUSE_STILL_RUNNING "still_running"
 /* The cause of a command that has not started because its directory or its program does not exist. */
 #define CAUSE_MISSING_PATH "missing_path"
+/* The cause of a failed command whose message names a limit that the run has reached. */
+#define CAUSE_LIMIT "limit"
 
 #endif

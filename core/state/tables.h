@@ -76,6 +76,8 @@
     X(homes_table) X(unfit_nodes_table) X(placement_notes_table) X(replacements_table) X(node_settings_table) \
     X(lapses_table) X(lockouts_table) X(notices_table) X(overlaps_table) X(overlaps_by_age_table) \
     X(watched_jobs_table) X(watched_edits_table) X(host_lines_table) X(failing_lines_table) X(line_groups_table) \
+    /* homes/programs.c */ \
+    X(node_programs_table) \
     /* nodes/roster.c */ \
     X(roster_table) \
     /* sources/rows.c */ \

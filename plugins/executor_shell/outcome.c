@@ -159,6 +159,7 @@ struct chronos_result outcome_of_exit(const struct run *run, char message[MESSAG
     } else {
         result.retry = shell_job_retry(&run->job, run->exit.exit_code);
         describe_limit(run, limit, sizeof(limit));
+        result.cause = limit[0] != '\0' ? CAUSE_LIMIT : NULL;
         (void)snprintf(message, MESSAGE_SIZE, "the process %s%s", how,
                        limit[0] != '\0' ? limit : exit_code_hint(run->exit.exit_code));
     }

@@ -1,4 +1,4 @@
-/* The shell executor gets only options that this file writes, and the job's limits. */
+/* The shell executor gets only options that this file writes, and the job's limits and system user. */
 #include "exec/attempt/program_command.h"
 
 #include <stdio.h>
@@ -7,6 +7,7 @@
 
 #include "exec/attempt/check/check.h"
 #include "lib/base/invariant.h"
+#include "lib/base/jobs/user_option.h"
 
 static void add(struct program_command *command, const char *name, const char *key, const char *value)
 {
@@ -43,9 +44,16 @@ static void add_check(struct program_command *command, const struct program *pro
     add(command, "retry_exit_codes", NULL, command->unsure_code);
 }
 
-/* The first line of team_users is the user of the job's own team. */
-static void add_team_user(struct program_command *command, const struct attempt *attempt)
+/* Adds the user that the job names, or else that of its team, which is the first line of team_users. */
+static void add_user(struct program_command *command, const struct attempt *attempt, const struct chronos_run *run)
 {
+    for (uint32_t i = 0; i < run->n_params; i++) {
+        if (strcmp(run->params[i].name, RUN_AS_OPTION) == 0) {
+            add(command, "user", NULL, run->params[i].value.data);
+            return;
+        }
+    }
+
     const char *users = attempt->team_users.data;
     if (users == NULL)
         return;
@@ -89,7 +97,8 @@ int32_t program_command_give(struct program_command *command, struct offered_pro
     add(command, "stdin", NULL, command->input.data);
     add(command, "cwd", NULL, program->directory);
     add(command, "env", "PYTHONUNBUFFERED", "1"); /* a job cannot set it, and a signal would discard the output */
-    add_team_user(command, attempt);
+    add(command, PARAM_PROGRAM, NULL, program->reports_last_line ? PROGRAM_LAST_LINE : "");
+    add_user(command, attempt, run);
     add_limits(command, run);
 
     run->params = command->params;

@@ -6,7 +6,11 @@
 #include "exec/attempt/attempts.h"
 #include "lib/plugin/program.h"
 
-enum { PROGRAM_PARAMS_MAX = 12 };
+enum { PROGRAM_PARAMS_MAX = 13 };
+
+/* Marks the run of a program, because a supervisor has no description. The shell executor ignores it. */
+#define PARAM_PROGRAM "$program"
+#define PROGRAM_LAST_LINE "last_line" /* its value for `error: last_line`; otherwise it is empty */
 
 /* A program that a dispatcher offers. */
 struct offered_program {
@@ -20,7 +24,7 @@ struct program_command {
     struct chronos_param params[PROGRAM_PARAMS_MAX];
     uint32_t count;
     struct buffer input;
-    char user[JOB_USER_SIZE]; /* of the job's team; "": none */
+    char user[JOB_USER_SIZE]; /* of the job's team */
     char unsure_code[DECIMAL_TEXT_SIZE];
 };
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/limits.h"
 #include "lib/options/schema_internal.h"
 
@@ -247,9 +248,12 @@ static enum status parse_default(struct schema_option *option, struct error *err
 
 /* -- the table ----------------------------------------------------------------------------------------------------- */
 
-/* Parts of [a-z0-9_]+ with dots between them. */
+/* Parts of [a-z0-9_]+ with dots between them, or the option that Chronos adds to programs. */
 static bool name_is_valid(const char *name)
 {
+    if (strcmp(name, RUN_AS_OPTION) == 0)
+        return true;
+
     size_t size = 0;
     char before = '.';
     for (; name[size] && size <= PLUGIN_OPTION_NAME_MAX; size++) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/limits.h"
 #include "lib/base/text/synonyms.h"
 #include "lib/options/schema_internal.h"
@@ -429,6 +430,12 @@ static bool has_default_of_node(const struct plugin_schema *schema, const char *
     return other_scope_has(schema, PLUGIN_SCOPE_JOB, &defaults, key);
 }
 
+static bool means_run_as(const struct plugin_schema *schema, const char *key)
+{
+    const bool names_user = strcmp(key, "user") == 0 || strcmp(key, "run_as") == 0;
+    return names_user && plugin_schema_has_job_key(schema, RUN_AS_OPTION);
+}
+
 static void unknown_key(struct checker *c, const struct plugin_schema *schema, enum plugin_scope scope,
                         const struct level *level, const char *key)
 {
@@ -436,6 +443,11 @@ static void unknown_key(struct checker *c, const struct plugin_schema *schema, e
     (void)show(shown, key);
     if (scope == PLUGIN_SCOPE_NODE && level->size == 0 && has_default_of_node(schema, key)) {
         problem(c, "\"%s\" is set in a job's config; for jobs without it, use \"defaults.%s\"", shown, shown);
+        return;
+    }
+    if (scope == PLUGIN_SCOPE_JOB && level->size == 0 && means_run_as(schema, key)) {
+        problem(c, "unknown key \"%s\"; \"" RUN_AS_OPTION "\" (--" RUN_AS_OPTION ") sets the system user of a program",
+                shown);
         return;
     }
     char plural[SHOWN_SIZE + 1];
@@ -586,6 +598,10 @@ static bool needs_level_5(const struct plugin_schema *schema, const struct schem
 void plugin_schema_check_level(const struct plugin_schema *schema, const cJSON *config, uint32_t level,
                                plugin_problem_report report, void *arg)
 {
+    if (level < 9 && schema_lookup(config, RUN_AS_OPTION) != NULL && plugin_schema_has_job_key(schema, RUN_AS_OPTION))
+        report(arg, "/" RUN_AS_OPTION,
+               "needs feature level 9, which the cluster has once every node runs this version or a later one");
+
     for (uint32_t i = 0; i < schema->count && level < 5; i++) {
         const struct schema_option *option = &schema->options[i];
         const cJSON *value = schema_lookup(config, option->name);

@@ -4,10 +4,12 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/options/schema.h"
 #include "lib/plugin/plugin_internal.h"
+#include "lib/plugin/program.h"
 
 enum {
     PROTECTING_FLAGS = CHRONOS_OPTION_SECRET | CHRONOS_OPTION_CONTENT | CHRONOS_OPTION_ADMINISTRATOR |
@@ -22,11 +24,21 @@ static const char elsewhere[] = "on another node";
 struct described {
     struct plugin_component component;
     char id[NAME_SIZE], shorthand[NAME_SIZE], plugin[NAME_SIZE], version[NAME_SIZE], summary[SUMMARY_SIZE];
+    enum program_kind program;
 };
 
 bool plugin_is_only_described(const struct plugin_component *component)
 {
     return component->path == elsewhere;
+}
+
+enum program_kind plugin_program_kind(const struct plugin_component *component)
+{
+    if (plugin_is_only_described(component))
+        return ((const struct described *)component)->program;
+
+    const struct program *program = program_of(component);
+    return program != NULL ? program->kind : PROGRAM_NONE;
 }
 
 void plugin_description_write(const struct plugin_component *executor, struct json_writer *w)
@@ -39,12 +51,14 @@ void plugin_description_write(const struct plugin_component *executor, struct js
     json_member_string(w, "version", executor->plugin_version);
     json_member_int(w, "abi_major", executor->abi_major);
     json_member_int(w, "abi_minor", executor->abi_minor);
+    if (plugin_program_kind(executor) != PROGRAM_NONE)
+        json_member_int(w, "program", plugin_program_kind(executor));
 
     json_key(w, "options");
     json_array_begin(w);
     struct chronos_option option;
     for (uint32_t i = 0; plugin_schema_option(executor->schema, i, &option); i++) {
-        if ((option.flags & CHRONOS_OPTION_PER_JOB) == 0)
+        if ((option.flags & CHRONOS_OPTION_PER_JOB) == 0 || strcmp(option.name, RUN_AS_OPTION) == 0)
             continue;
         json_object_begin(w);
         json_member_string(w, "name", option.name);
@@ -112,6 +126,12 @@ static void protect_loaded(const struct plugin_component *loaded, const cJSON *d
     }
 }
 
+static enum program_kind read_program_kind(const cJSON *description)
+{
+    const int64_t kind = json_get_int(description, "program", PROGRAM_NONE);
+    return kind == PROGRAM_NONE || kind == PROGRAM_ANYWHERE ? (enum program_kind)kind : PROGRAM_LOCAL;
+}
+
 /* `before` may be NULL. Its options stay, because stored jobs may have them. */
 static void renew_described(const struct plugin_component *before, const cJSON *description, struct options *ret)
 {
@@ -119,6 +139,8 @@ static void renew_described(const struct plugin_component *before, const cJSON *
     cJSON_ArrayForEach(json, json_get(description, "options"))
         if (ret->count < PLUGIN_OPTIONS_MAX)
             ret->items[ret->count++] = read_option(json);
+    if (read_program_kind(description) != PROGRAM_NONE && ret->count < PLUGIN_OPTIONS_MAX)
+        ret->items[ret->count++] = program_run_as_option;
     ret->has_changed = true;
 
     struct chronos_option old;
@@ -150,6 +172,7 @@ static void read_names(const struct plugin_registry *registry, const cJSON *desc
 {
     (void)copy_text(description, "name", ret->id, sizeof ret->id);
     (void)copy_text(description, "plugin", ret->plugin, sizeof ret->plugin);
+    ret->program = read_program_kind(description);
     ret->component = (struct plugin_component){
         .id = ret->id,
         .summary = copy_text(description, "summary", ret->summary, sizeof ret->summary),

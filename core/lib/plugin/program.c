@@ -6,9 +6,17 @@
 #include <stdlib.h>
 
 #include "lib/base/fd.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/plugin/plugin_internal.h"
 
 /* --- the component --- */
+
+const struct chronos_option program_run_as_option = {
+    .name = RUN_AS_OPTION,
+    .type = CHRONOS_OPTION_STRING,
+    .flags = CHRONOS_OPTION_PER_JOB | CHRONOS_OPTION_ADMINISTRATOR,
+    .limits = "1..63",
+    .help = "System user that the program runs as. The machine must allow that user."};
 
 /* Nothing calls it. Its address marks the component of a program. */
 static int32_t create_nothing(const struct chronos_host *host, void **self, struct chronos_error *err)

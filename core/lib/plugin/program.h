@@ -7,6 +7,7 @@
 
 #include "lib/base/file.h"
 #include "lib/options/schema.h"
+#include "lib/plugin/program_kind.h"
 #include "lib/plugin/registry.h"
 
 enum {
@@ -19,6 +20,8 @@ enum {
 
 /* The group of options that every program has. The shell executor gets them, and the program does not. */
 #define PROGRAM_LIMITS_PREFIX "limits."
+/* Every program also has this option, RUN_AS_OPTION, and does not get it either. */
+extern const struct chronos_option program_run_as_option;
 
 /* One allocation. The component is first, so a registry that owns it frees all of it. */
 struct program {
@@ -29,6 +32,8 @@ struct program {
     char path[FILE_PATH_SIZE];
     char sha256[PROGRAM_SHA256_SIZE];       /* of the file at `path`; "": any */
     char check_argument[PROGRAM_WORD_SIZE]; /* "": the program does not check its target */
+    enum program_kind kind;
+    bool reports_last_line; /* `error: last_line` */
     /* On a node that offers no shell executor to jobs: the one that starts this program. Borrowed; otherwise NULL. */
     const struct plugin_component *hidden_shell;
 };

@@ -3,6 +3,7 @@
 #include <chronos/plugin_context.h>
 #include <chronos/plugin_values.h>
 
+#include "lib/base/jobs/user_option.h"
 #include "lib/plugin/program.h"
 
 /* --- options --- */
@@ -51,7 +52,8 @@ static void write_options(struct json_writer *w, const struct program *program, 
     json_object_begin(w);
     struct chronos_option option;
     for (uint32_t i = 0; plugin_schema_option(program->component.schema, i, &option); i++) {
-        if (strncmp(option.name, PROGRAM_LIMITS_PREFIX, strlen(PROGRAM_LIMITS_PREFIX)) == 0)
+        const bool is_limit = strncmp(option.name, PROGRAM_LIMITS_PREFIX, strlen(PROGRAM_LIMITS_PREFIX)) == 0;
+        if (is_limit || strcmp(option.name, RUN_AS_OPTION) == 0)
             continue;
         if ((option.flags & CHRONOS_OPTION_PER_JOB) != 0)
             write_option(w, &option, run->params, run->n_params);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/limits.h"
 #include "lib/base/scalar.h"
 #include "lib/yaml/read.h"
@@ -13,7 +14,7 @@
 
 #define ID_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789_-"
 
-enum { LIMIT_OPTIONS = 4, OWN_OPTIONS_MAX = PLUGIN_OPTIONS_MAX - LIMIT_OPTIONS };
+enum { LIMIT_OPTIONS = 4, ADDED_OPTIONS = LIMIT_OPTIONS + 1, OWN_OPTIONS_MAX = PLUGIN_OPTIONS_MAX - ADDED_OPTIONS };
 
 /* As in the shell executor, which enforces them. */
 static const struct chronos_option limit_options[LIMIT_OPTIONS] = {
@@ -128,6 +129,16 @@ static enum status read_choice(const struct parser *parser, const struct tree *m
     return STATUS_OK;
 }
 
+/* Leaves *ret as it is if the key has no value. */
+static enum status read_switch(const struct parser *parser, const struct tree *mapping, const char *key, bool *ret)
+{
+    const char *text = NULL;
+    TRY(read_text(parser, mapping, key, &text));
+    if (text != NULL && !scalar_read_bool(text, ret))
+        return refuse(parser, line_of(mapping, key), "%s is \"%s\"; use true or false", key, show(text).text);
+    return STATUS_OK;
+}
+
 /* --- options --- */
 
 static enum status read_flags(const struct parser *parser, const struct tree *mapping, uint32_t *flags)
@@ -142,15 +153,8 @@ static enum status read_flags(const struct parser *parser, const struct tree *ma
         {"content", CHRONOS_OPTION_CONTENT},   {"administrator", CHRONOS_OPTION_ADMINISTRATOR},
     };
     for (size_t i = 0; i < sizeof switches / sizeof *switches; i++) {
-        const char *text = NULL;
-        TRY(read_text(parser, mapping, switches[i].key, &text));
-        if (text == NULL)
-            continue;
-
-        bool is_on = false;
-        if (!scalar_read_bool(text, &is_on))
-            return refuse(parser, line_of(mapping, switches[i].key), "%s is \"%s\"; use true or false", switches[i].key,
-                          show(text).text);
+        bool is_on = (*flags & switches[i].flag) != 0;
+        TRY(read_switch(parser, mapping, switches[i].key, &is_on));
         *flags &= ~switches[i].flag;
         if (is_on)
             *flags |= switches[i].flag;
@@ -238,6 +242,8 @@ static enum status check_option(const struct parser *parser, uint32_t line, cons
     const size_t group_size = strlen(PROGRAM_LIMITS_PREFIX) - 1;
     if (strcspn(option->name, ".") == group_size && strncmp(option->name, PROGRAM_LIMITS_PREFIX, group_size) == 0)
         return refuse(parser, line, "every program has the option \"limits\" already; choose another name");
+    if (strcmp(option->name, RUN_AS_OPTION) == 0)
+        return refuse(parser, line, "every program has the option \"" RUN_AS_OPTION "\" already; remove it here");
     if (!is_of_job && (option->flags & CHRONOS_OPTION_SECRET) != 0)
         return refuse(parser, line,
                       "an option of the node cannot be secret, because other jobs may share the program's user; "
@@ -300,7 +306,8 @@ static enum status read_options(struct parser *parser, const struct tree *option
     }
 
     memcpy(parser->options + parser->count, limit_options, sizeof limit_options);
-    const uint32_t count = parser->count + LIMIT_OPTIONS;
+    parser->options[parser->count + LIMIT_OPTIONS] = program_run_as_option;
+    const uint32_t count = parser->count + ADDED_OPTIONS;
     if (plugin_schema_new(parser->options, count, sizeof *parser->options, ret, parser->err) != STATUS_OK)
         return blame_option(parser);
     return STATUS_OK;
@@ -369,9 +376,23 @@ static enum status read_command(const struct parser *parser, const struct tree *
     return STATUS_OK;
 }
 
+static enum status read_behaviour(const struct parser *parser, const struct tree *root, struct program *program)
+{
+    bool uses_local_files = true;
+    TRY(read_switch(parser, root, "local_files", &uses_local_files));
+    program->kind = uses_local_files ? PROGRAM_LOCAL : PROGRAM_ANYWHERE;
+
+    static const char *const errors[] = {"exit_code", "last_line", NULL};
+    int error = 0;
+    TRY(read_choice(parser, root, "error", errors, &error));
+    program->reports_last_line = error == 1;
+    return STATUS_OK;
+}
+
 static enum status read_root(struct parser *parser, const struct tree *root, struct program *program)
 {
-    static const char *const keys[] = {"id", "summary", "version", "program", "sha256", "check", "options", NULL};
+    static const char *const keys[] = {"id",    "summary", "version",     "program", "sha256",
+                                       "check", "error",   "local_files", "options", NULL};
     if (root == NULL || root->kind != TREE_MAPPING)
         return refuse(parser, 1, "write the keys id, summary and program; see docs/reference/program-executors.md");
     TRY(check_keys(parser, root, keys));
@@ -383,6 +404,7 @@ static enum status read_root(struct parser *parser, const struct tree *root, str
 
     TRY(read_names(parser, root, program));
     TRY(read_command(parser, root, program));
+    TRY(read_behaviour(parser, root, program));
     return read_options(parser, tree_member(root, "options"), &program->component.schema);
 }
 

@@ -5,6 +5,8 @@
 
 #include <consent_names.h>
 
+#include "lib/base/jobs/user_option.h"
+
 bool remedy_can_name(const char *name)
 {
     return name != NULL && consent_name_is_plain(name);
@@ -17,6 +19,11 @@ static const char *notifier_of(const char *job)
     if (job == NULL || strncmp(job, prefix, strlen(prefix)) != 0)
         return NULL;
     return job + strlen(prefix);
+}
+
+static const char *user_option(const struct remedy *remedy)
+{
+    return remedy->is_of_program ? RUN_AS_OPTION : "user";
 }
 
 static void append_purpose(const struct remedy *remedy, struct buffer *out)
@@ -36,11 +43,11 @@ static void append_update(const struct remedy *remedy, struct buffer *out)
 {
     const char *notifier = notifier_of(remedy->job);
     if (notifier != NULL)
-        buffer_appendf(out, "sudo chronosctl notifier set %s --config '{%s\"user\":\"%s\"}'", notifier,
-                       remedy->needs_cwd ? "\"cwd\":\"/\"," : "", remedy->user);
+        buffer_appendf(out, "sudo chronosctl notifier set %s --config '{%s\"%s\":\"%s\"}'", notifier,
+                       remedy->needs_cwd ? "\"cwd\":\"/\"," : "", user_option(remedy), remedy->user);
     else
-        buffer_appendf(out, "sudo chronosctl job update %s%s --user %s", remedy->job,
-                       remedy->needs_cwd ? " --cwd /" : "", remedy->user);
+        buffer_appendf(out, "sudo chronosctl job update %s%s --%s %s", remedy->job, remedy->needs_cwd ? " --cwd /" : "",
+                       user_option(remedy), remedy->user);
 }
 
 void remedy_append(const struct remedy *remedy, struct buffer *out)
@@ -61,7 +68,8 @@ void remedy_append(const struct remedy *remedy, struct buffer *out)
     const bool has_update = needs_user && is_stored;
     const bool needs_edit = needs_user && !has_update;
     if (needs_edit)
-        buffer_appendf(out, ", give it \"user: %s\"%s", user, remedy->needs_cwd ? " and \"cwd: /\"" : "");
+        buffer_appendf(out, ", give it \"%s: %s\"%s", user_option(remedy), user,
+                       remedy->needs_cwd ? " and \"cwd: /\"" : "");
     if (remedy->is_allowed && !has_update) {
         buffer_appendf(out, ", which %s allows", remedy->machine);
         return;

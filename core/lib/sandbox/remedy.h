@@ -22,6 +22,7 @@ struct remedy {
     bool needs_cwd;        /* the job could not start in the home of the user */
     bool lacks_permission; /* the job keeps its user, although a file belongs to another user */
     bool has_left_sandbox; /* so the job only needs another user */
+    bool is_of_program;    /* so the option for the user has another name */
     const char *jobs_user; /* as JOBS_USER of the node; may be NULL */
 };
 

@@ -463,6 +463,23 @@ static enum status find_parents(const struct runner *runner, const struct id *jo
     return STATUS_OK;
 }
 
+/* Returns the overrides of a command. Those of a program are only its data, so it gets the user of its team instead. */
+static cJSON *overrides_with_user(const struct attempt *attempt)
+{
+    if (!attempt->is_of_program)
+        return cJSON_ParseWithLength(attempt->overrides, attempt->overrides_size);
+
+    const char *users = attempt->team_users.data;
+    if (users == NULL || json_get(attempt->command, "user") != NULL)
+        return NULL;
+
+    char user[JOB_USER_SIZE];
+    (void)snprintf(user, sizeof user, "%.*s", (int)strcspn(users, "\n"), users);
+    cJSON *overrides = cJSON_CreateObject();
+    (void)cJSON_AddStringToObject(overrides, "user", user); /* without memory, the hint names the default user */
+    return overrides;
+}
+
 /* The user of a team is among the overrides. The result borrows from them. */
 static struct subject subject_of(const struct node_sandbox *node, const struct attempt *attempt, const cJSON *overrides)
 {
@@ -472,7 +489,7 @@ static struct subject subject_of(const struct node_sandbox *node, const struct a
                               .config = attempt->command};
     if (subject.user.name == NULL)
         subject.user.name = own != NULL ? own : default_user(node);
-    subject.has_cwd = directory_of(node, attempt->command) != NULL;
+    subject.has_cwd = attempt->is_of_program || directory_of(node, attempt->command) != NULL;
     if (attempt->tried == NULL)
         subject.job = attempt->job_name;
     return subject;
@@ -523,7 +540,7 @@ static void explain(const struct node_sandbox *node, struct attempt *attempt, co
     struct obstacles obstacles;
     look_at_attempt(&node->sandbox, attempt, lines, &obstacles);
 
-    auto_json cJSON *overrides = cJSON_ParseWithLength(attempt->overrides, attempt->overrides_size);
+    auto_json cJSON *overrides = overrides_with_user(attempt);
     struct subject subject = subject_of(node, attempt, overrides);
     subject.is_denied = !has_any(&obstacles);
     const bool knows_user = attempt->command != NULL; /* it is lost in a restart */
@@ -541,6 +558,7 @@ static void explain(const struct node_sandbox *node, struct attempt *attempt, co
     if (has_remedy && strcmp(attempt->outside_user, "root") != 0) {
         if (knows_user)
             find_remedy(node, &subject, &obstacles);
+        obstacles.remedy.is_of_program = attempt->is_of_program;
         obstacles.remedy.has_left_sandbox = attempt->outside_user[0] != '\0';
         append_fitting_remedy(&obstacles.remedy, &text);
     }

@@ -73,7 +73,7 @@ static bool is_loopback(const char *address)
 /* No check can tell whether another machine has the same service, or what a command does there. */
 static enum status find_local_target(struct survey *survey, const struct job_spec *spec, struct obstacle *ret)
 {
-    if (executor_uses_node_files(spec->executor)) {
+    if (job_uses_node_files(spec)) {
         const bool has_many_runs = spec->rules.has_hook != 0 || spec->rules.set_count > 0;
         const bool has_placement = spec->placement != PLACEMENT_ANY || spec->node_tag_count > 0;
         if (survey->node_count > 1)
@@ -287,7 +287,7 @@ static enum status find_obstacle(struct survey *survey, const struct job_spec *s
 
     if (!has_second_node)
         ret->node = census.home != NULL ? census.home : census.able;
-    const bool refuses_unfit_nodes = executor_uses_node_files(spec->executor) && spec->rules.set_count == 0;
+    const bool refuses_unfit_nodes = job_uses_node_files(spec) && spec->rules.set_count == 0;
     ret->waits = ret->node != NULL && (refuses_unfit_nodes || census.unfit == NULL);
     if (census.unfit != NULL) {
         ret->reason = "cannot_start";

@@ -13,10 +13,10 @@ static enum status load_job(struct apply *a, const struct id *id, struct job_spe
     struct job_row row;
     TRY(apply_get(a, KEY(&jobs_table, id), &row));
     char user[JOB_USER_SIZE];
-    config_read_user(document_member(row.document, "config"), user);
+    config_read_user("shell", document_member(row.document, "config"), user);
 
     TRY(load_spec(a, row.serial, ret));
-    if (job_is_command_on_nodes(ret)) /* a job of an older level lacks this rule */
+    if (job_is_command_on_nodes(ret) && ret->rules.program == 0) /* a job of an older level lacks this rule */
         memcpy(ret->rules.user, user, sizeof user);
     return STATUS_OK;
 }

@@ -6,6 +6,7 @@
 
 #include <consent_names.h>
 
+#include "lib/base/jobs/user_option.h"
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
 #include "state/state_internal.h"
@@ -144,7 +145,8 @@ enum status state_find_any_consent(struct state_view *view, bool *ret, struct er
 bool job_is_command_on_nodes(const struct job_spec *spec)
 {
     const bool is_elsewhere = spec->rules.hosts.size > 0 || spec->rules.watched != 0;
-    return strcmp(spec->executor, "shell") == 0 && !is_elsewhere;
+    const bool is_command = strcmp(spec->executor, "shell") == 0 || spec->rules.program != 0;
+    return is_command && !is_elsewhere;
 }
 
 bool job_must_leave_sandbox(const struct job_spec *spec, const char *node)
@@ -153,10 +155,10 @@ bool job_must_leave_sandbox(const struct job_spec *spec, const char *node)
     return spec->rules.has_left_sandbox != 0 && !has_stayed;
 }
 
-void config_read_user(struct bytes config, char ret[JOB_USER_SIZE])
+void config_read_user(const char *executor, struct bytes config, char ret[JOB_USER_SIZE])
 {
     memset(ret, 0, JOB_USER_SIZE);
-    const struct bytes value = config.size > 0 ? document_member(config, "user") : config;
+    const struct bytes value = config.size > 0 ? document_member(config, user_option_of(executor)) : config;
     const char *text = value.data;
     if (value.size < 2 || text[0] != '"')
         return;
@@ -174,8 +176,8 @@ enum status consent_follow_edit(struct state_view *view, const struct job_spec *
     static const char key[] = "\"user\"";
     struct job_rules *rules = &after->rules;
     const bool may_have_user = document.size > 0 && memmem(document.data, document.size, key, strlen(key)) != NULL;
-    if (may_have_user && job_is_command_on_nodes(after))
-        config_read_user(document_member(document, "config"), rules->user);
+    if ((may_have_user || rules->program != 0) && job_is_command_on_nodes(after))
+        config_read_user(after->executor, document_member(document, "config"), rules->user);
     if (before == NULL)
         return STATUS_OK;
 

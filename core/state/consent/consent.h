@@ -40,9 +40,10 @@ void consent_describe_return(const char *job, struct buffer *out); /* the second
 
 /* --- jobs --- */
 
-bool job_is_command_on_nodes(const struct job_spec *spec);
+bool job_is_command_on_nodes(const struct job_spec *spec); /* from level 9 on, also a program */
 bool job_must_leave_sandbox(const struct job_spec *spec, const char *node);
-void config_read_user(struct bytes config, char ret[JOB_USER_SIZE]); /* of a JSON object; "": none */
+/* Reads the system user from the config of a command or program, which is a JSON object. "": none. */
+void config_read_user(const char *executor, struct bytes config, char ret[JOB_USER_SIZE]);
 /* Whether any node lets out the jobs that name this user. */
 must_use enum status state_find_consent(struct state_view *view, const char *user, bool *ret, struct error *err);
 must_use enum status state_find_account_consent(struct state_view *view, const struct job_account *account, bool *ret,

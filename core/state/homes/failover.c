@@ -11,7 +11,7 @@ bool job_waits_for_machine(const struct job_spec *spec)
     const bool has_machine = spec->placement == PLACEMENT_ANY || spec->placement == PLACEMENT_ALL;
     if (!is_plain || !has_machine)
         return false;
-    return executor_uses_node_files(spec->executor) && job_is_checked_on_nodes(spec);
+    return job_uses_node_files(spec) && job_is_checked_on_nodes(spec);
 }
 
 bool job_is_frequent(const struct job_spec *spec)

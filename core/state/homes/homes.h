@@ -11,7 +11,10 @@
 #include "lib/base/json.h"
 #include "state/tables.h"
 
-bool executor_uses_node_files(const char *executor);
+bool executor_uses_node_files(const char *executor); /* a bundled one */
+/* The same, or a program that uses local files (state/homes/programs.h). */
+bool job_uses_node_files(const struct job_spec *spec);
+bool run_uses_node_files(const struct open_run *run);
 bool job_keeps_home(const struct job_spec *spec);
 bool job_follows_parent(const struct job_spec *spec); /* a command step without a placement */
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/homes/homes.h"
+#include "state/homes/programs.h"
 #include "state/nodes/match.h"
 #include "state/nodes/replacement.h"
 #include "state/state_internal.h"
@@ -48,6 +49,16 @@ bool executor_uses_node_files(const char *executor)
     return strcmp(executor, "shell") == 0 || strcmp(executor, "container") == 0;
 }
 
+bool job_uses_node_files(const struct job_spec *spec)
+{
+    return executor_uses_node_files(spec->executor) || job_program_kind(spec) == PROGRAM_LOCAL;
+}
+
+bool run_uses_node_files(const struct open_run *run)
+{
+    return executor_uses_node_files(run->executor) || run->extras.program == PROGRAM_LOCAL;
+}
+
 static bool runs_on_nodes(const struct job_rules *rules)
 {
     return rules->hosts.size == 0 && rules->ping_grace_ms == 0;
@@ -61,7 +72,7 @@ bool job_keeps_home(const struct job_spec *spec)
         return false;
 
     /* Any notifier may depend on its machine, such as on the mail server at localhost. */
-    return rules->tells != 0 || executor_uses_node_files(spec->executor);
+    return rules->tells != 0 || job_uses_node_files(spec);
 }
 
 bool job_is_checked_on_nodes(const struct job_spec *spec)

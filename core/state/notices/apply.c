@@ -172,7 +172,7 @@ static enum status notice_move(struct apply *a, const struct open_run *run, cons
 
 enum status notice_assignment(struct apply *a, const struct open_run *run)
 {
-    const bool may_have_home = !run->pinned && executor_uses_node_files(run->executor);
+    const bool may_have_home = !run->pinned && run_uses_node_files(run);
     if (!has_rule(a, RULE_NOTICES) || !may_have_home)
         return STATUS_OK;
 

@@ -153,9 +153,10 @@ static struct demand *demand_of_job(struct scheduler *s, const struct job *job, 
                                       .has_left_sandbox = spec->rules.has_left_sandbox != 0,
                                       .is_internal = spec->rules.tells != 0 || strcmp(spec->name, BACKUP_JOB) == 0,
                                       .is_on_hosts = spec->rules.hosts.size > 0};
+    parts.head.is_program = spec->rules.program != 0;
     parts.head.patience = job_patience(spec);
     parts.head.may_await_node = job_is_checked_on_nodes(spec) && !parts.head.is_internal && spec->rules.set_count == 0;
-    parts.head.needs_fit_node = parts.head.may_await_node && executor_uses_node_files(spec->executor);
+    parts.head.needs_fit_node = parts.head.may_await_node && job_uses_node_files(spec);
     parts.team = membership.team;
     parts.executor = spec->executor;
     parts.user = spec->rules.user;
@@ -242,7 +243,7 @@ struct demand *demand_of_run(struct scheduler *s, const struct job *job, const s
     own.head.is_on_hosts = row->extras.on_hosts != 0;
     own.head.home_source = home_source_of(row);
     /* Only where it matters, because runs with different demands have different queues. */
-    const bool is_command = executor_uses_node_files(row->executor);
+    const bool is_command = run_uses_node_files(row);
     own.head.is_in_hurry = is_command && run_is_in_hurry(row);
     own.head.is_manual = is_command && row->trigger == TRIGGER_MANUAL;
     own.head.on_full_disk = row->extras.on_full_disk != 0;
@@ -253,7 +254,7 @@ struct demand *demand_of_run(struct scheduler *s, const struct job *job, const s
         own.home = row->extras.parent_node.data;
 
     char user[JOB_USER_SIZE];
-    config_read_user(row->overrides, user);
+    config_read_user(row->executor, row->overrides, user);
     own.user = user;
     own.head.has_own_user = user[0] != '\0';
 
@@ -519,7 +520,7 @@ uint32_t demand_nodes(const struct scheduler *s, struct demand *demand)
         demand->nodes |= (uint32_t)serves_team(&s->nodes[i], demand->team->team) << i;
     }
     demand->nodes &= demand->nodes_without_team;
-    if (strcmp(parts.executor, "shell") == 0)
+    if (parts.head.is_program || strcmp(parts.executor, "shell") == 0)
         avoid_nodes_without_consent(s, &parts, demand);
     demand->stays = parts.node[0] == '\0' && stays_at_home(s, &parts, demand);
     return demand->nodes;

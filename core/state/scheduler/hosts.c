@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/base/array.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "state/hosts/match.h"
 #include "state/hosts/needs.h"
@@ -226,7 +227,7 @@ static const char *append_text(char **at, const char *text)
 static const char *user_of(const struct job *job, const char *executor, const cJSON *config)
 {
     const struct team *team = job->demand->team->team;
-    const char *own = strcmp(executor, "shell") == 0 ? json_get_string(config, "user") : NULL;
+    const char *own = json_get_string(config, user_option_of(executor));
     if (job->rules->given.cron_entry.size > 0 || strcmp(executor, "container") == 0)
         return NULL;
     return own == NULL && team != NULL && team->user[0] != '\0' ? team->user : own;

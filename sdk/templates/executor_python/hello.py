@@ -12,7 +12,7 @@ options = json.load(sys.stdin)["options"]
 signal.signal(signal.SIGTERM, lambda *_: sys.exit("cancelled"))
 
 if not options["name"].strip():
-    sys.exit("the name is blank; set the option name")  # an exit code other than 0 is a failure
+    sys.exit("the name is blank; set the option name")  # a failure, with this text as its error
 
 if "--check" in sys.argv:  # Test here whether the work could start, and change nothing.
     sys.exit(0)

@@ -11,6 +11,7 @@ import unittest
 from pathlib import Path
 
 from support.agents import LISTENS, USER, Agent, token
+from support.cases.owners import guarded
 from support.harness import BUILD, DEADLINE_S, Node, TestCase, wait_for
 from support.members import QuickCluster, free_port, write
 
@@ -62,10 +63,10 @@ class ProgramCase(TestCase):
         self.node = Node(config, environment={"SERVICE_RESTART_SIGNAL": "SIGINT"})
         self.addCleanup(self.node.close)
         self.node.start()
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 8, "the feature level")
+        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 9, "the feature level")
 
     def output(self, run):
-        return self.node.get(f"/api/v1/executions/{run}/output").body.decode()
+        return self.node.get(f"/api/v1/executions/{run}/output").body.decode(errors="replace")
 
     def show(self, name, status="success", **fields):
         """Runs a job of the executor `show`, and returns the run and its output."""
@@ -226,7 +227,7 @@ class Rules(ProgramCase):
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_users(self):
-        self.start("{show: {}, shell: {allowed_users: [nobody]}}", LISTENS)
+        self.start("{show: {}, redis-pop: {}, shell: {allowed_users: [nobody]}}", LISTENS)
         self.start_agent("daemon, nobody")
         for team, user in (("allowed", "nobody"), ("other", "bin")):
             answer = self.node.put(f"/api/v1/teams/{team}", {"name_prefix": f"{team}-", "user": user})
@@ -238,7 +239,34 @@ class Rules(ProgramCase):
         output = self.show("plain", config={"user": "root"}, **on_host)[1]
         self.assertIn("user=daemon ", output)
         self.assertIn('"user":"root","key":null,"region":"us"', output)
-        self.assertIn('lacks the team\'s user "bin"', self.show("other-node", "failed")[0]["error"])
+        self.assertRegex(self.show("other-node", "failed")[0]["error"], '"bin".*allowed_users')
+
+        for name, place in (("named-node", {}), ("named-host", on_host)):
+            output = self.show(name, config={"user": "root", "run-as": "nobody"}, **place)[1]
+            self.assertIn("user=nobody ", output)
+            self.assertIn('"user":"root","key":null', output)
+            self.assertNotIn("run-as", output)
+        job = {"name": "refused", "schedule": "@manually", "executor": "show", "config": {"run-as": "bin"}}
+        self.problem(self.node.post("/api/v1/jobs", job), 422, "INVALID", "allowed_users", field="/config/run-as")
+        self.assertRegex(str(self.node.post("/api/v1/jobs?dry_run=true", job | on_host).json["warnings"]), "bin")
+        self.assertIn("--run-as", self.ctl("job", "create", "j", "--schedule", "@manually", "--executor", "redis-pop", "--user", "nobody", code=1))
+
+    def test_only_an_administrator_chooses_the_user(self):
+        node = guarded()
+        node.config = node.config.partition("executors:")[0] + (
+            f"plugins: {{load: [{{path: {self.folder}/show.yaml}}]}}\nexecutors: {{show: {{}}, shell: {{allowed_users: [{USER}]}}}}\n")
+        self.enterContext(node)
+        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 9, "the feature level")
+        editor = {"Authorization": "Bearer " + node.post("/api/v1/tokens", {"name": "editor", "role": "editor"}).json["token"]}
+        job = {"name": "own", "schedule": "@manually", "executor": "show"}
+        self.assertEqual(node.post("/api/v1/jobs", job | {"config": {"user": "root"}}, headers=editor).status, 201)
+        node.create(**job | {"name": "named", "config": {"run-as": USER}})
+
+        for answer in (node.post("/api/v1/jobs", job | {"name": "new", "config": {"run-as": USER}}, headers=editor),
+                       node.post("/api/v1/jobs/own/trigger", {"config": {"run-as": USER}}, headers=editor),
+                       node.patch("/api/v1/jobs/named", {"config": {"word": "mine"}}, headers=editor),
+                       node.post("/api/v1/jobs/named/trigger", {"config": {"word": "mine"}}, headers=editor)):
+            self.assertEqual((answer.status, "run-as" in answer.body.decode()), (403, True), answer)
 
     def test_each_run_checks_the_file(self):
         self.write("show.yaml", f"{SHOW_DESCRIPTION}sha256: {hashlib.sha256(SHOW.encode()).hexdigest()}\n")
@@ -263,7 +291,49 @@ class Rules(ProgramCase):
             self.assertRegex(said, f'"result":\\s*"{result}"')
             self.assertTrue(code == 0 or f"--probe says {code}" in said, said)
 
-    def test_mistakes_stop_the_node(self):
+    def test_the_last_line_is_the_error(self):
+        self.write("show", """#!/usr/bin/env python3
+import json, os, sys
+options = json.load(sys.stdin)["options"]
+print("\\n".join(f"step {i}" for i in range(200000)) if options["word"] == "much" else "begun")
+exec(options["user"])
+""", 0o755)
+        self.write("show.yaml", SHOW_DESCRIPTION + "error: last_line\n")
+        self.start(more=LISTENS)
+        self.start_agent()
+        plain = "the process exited with code 3"
+        cases = (("sys.exit('cannot log in with ' + options['key'])", "cannot log in with ********"),
+                 ("raise KeyError('port')", "KeyError: 'port'"),
+                 (r"os.write(1, b'10%\r  no space\x1b\xff \n\n'); sys.exit(3)", r"no space\x1b\xff"),
+                 ("sys.exit('é' * 1000)", "é" * 148 + "..."),
+                 ("os.kill(os.getpid(), 9)", "the process ended by signal 9 (SIGKILL)"))
+        for place in ({}, {"placement": {"hosts": ["web-1"]}}):
+            for number, (code, error) in enumerate(cases):
+                config = {"user": code, "key": "the-secret-key", "word": "much" if number == 1 else "little"}
+                run = self.show(f"j{number}-{len(place)}", "failed", config=config, **place)[0]
+                self.assertEqual(run["error"].partition("; ")[0], error)
+        at_limit = {"user": "while True: pass", "limits": {"cpu": "1s"}}
+        self.assertIn("limits.cpu", self.show("at-limit", "failed", config=at_limit)[0]["error"])
+        self.assertIsNone(self.show("good", config={"user": "pass"})[0]["error"])
+
+        self.write("show", "#!/bin/sh\nexit 3\n", 0o755)
+        self.assertEqual(self.show("silent", "failed")[0]["error"], plain)
+        self.write("show", "#!/bin/sh\necho private; exit 3\n", 0o755)
+        self.write("show.yaml", SHOW_DESCRIPTION)
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(self.show("not-asked", "failed")[0]["error"], plain)
+
+    def test_a_failed_check_shows_the_end_of_its_output(self):
+        self.write("show", "#!/usr/bin/env python3\nprint('noise\\n' * 200)\nimport json\njson.loads('{')\n", 0o755)
+        self.write("show.yaml", SHOW_DESCRIPTION + "check: --probe\n")
+        self.start()
+        self.node.create(name="j", schedule="@manually", executor="show")
+        said = " ".join(self.ctl("job", "check", "j", code=1).split())
+        self.assertIn("JSONDecodeError: Expecting property name enclosed in double quotes: line 1 column 2 (char 1)", said)
+        self.assertNotRegex(said, r"noise|\\n")
+
+    def test_mistakes_fail_the_validation(self):
         self.write("text", SHOW)
         for name, program in (("text", "text"), ("missing", "nowhere"), ("words", "python3 pop.py")):
             self.write(f"{name}.yaml", f"id: show\nsummary: s\nprogram: {program}\n")

@@ -32,6 +32,7 @@ if(TARGET storage_lmdb AND TARGET storage_sqlite)
   state_tests(tier=main tables check packing rows/lifetimes apply/jobs apply/decide apply/runs apply/report apply/restore apply/sweep
       apply/idempotency apply/level2 apply/rewind apply/approval apply/rules apply/follow apply/audit apply/strikes apply/kept
       apply/pause_limits apply/inventory apply/calls apply/deploy apply/trends apply/unusual apply/warnings)
+  state_tests(tier=main apply/programs)
   state_tests("tier=main part=threads" store)
   state_tests(tier=ci random)
   state_tests("tier=ci release" snapshot/snapshot apply/counts apply/selection)

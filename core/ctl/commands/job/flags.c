@@ -6,6 +6,7 @@
 
 #include "ctl/terminal/show.h"
 #include "lib/base/buffer.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "model/fields.h"
@@ -314,6 +315,8 @@ static enum status check_executor(const struct arguments *arguments, struct erro
     bool command = arguments_has(arguments, "command"), webhook = arguments_has(arguments, "webhook");
     if (command + webhook + arguments_has(arguments, "executor") > 1)
         return error_set(err, STATUS_INVALID, "--command, --webhook and --executor exclude each other");
+    if ((command || webhook) && arguments_has(arguments, "run-as"))
+        return error_set(err, STATUS_INVALID, "--run-as is for an executor that is a program; a command takes --user");
     for (size_t i = 0; webhook && of_command[i] != NULL; i++)
         if (arguments_has(arguments, of_command[i]))
             return error_set(err, STATUS_INVALID, "--%s goes with --command, not with --webhook", of_command[i]);
@@ -364,6 +367,14 @@ static enum status put_env_file(const struct arguments *arguments, cJSON *config
     return put_names(arguments, "env-file-secret", config, err);
 }
 
+static enum status put_run_as(const struct arguments *arguments, cJSON *config, struct error *err)
+{
+    const char *user = arguments_text(arguments, "run-as");
+    if (user != NULL && user[0] == '\0')
+        return unset_option(arguments, config, RUN_AS_OPTION, err);
+    return replace_text(arguments, "run-as", config, RUN_AS_OPTION, err);
+}
+
 static enum status fill_config(const struct arguments *arguments, cJSON *config, struct error *err)
 {
     enum status status = replace_text(arguments, "command", config, "command", err);
@@ -371,6 +382,8 @@ static enum status fill_config(const struct arguments *arguments, cJSON *config,
         status = put_pairs(arguments, "env", '=', config, "env", err);
     if (status == STATUS_OK)
         status = replace_text(arguments, "user", config, "user", err);
+    if (status == STATUS_OK)
+        status = put_run_as(arguments, config, err);
     if (status == STATUS_OK)
         status = replace_text(arguments, "cwd", config, "cwd", err);
     if (status == STATUS_OK)

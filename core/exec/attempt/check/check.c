@@ -10,6 +10,7 @@
 
 #include "exec/attempt/attempts.h"
 #include "exec/attempt/job.h"
+#include "exec/attempt/output_end.h"
 #include "exec/attempt/run_values.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
@@ -17,7 +18,7 @@
 #include "lib/sandbox/probe.h"
 #include "state/rounds/values.h"
 
-enum { PROBE_ARGUMENTS = 3 };
+enum { PROBE_ARGUMENTS = 3, PROGRAM_LINES_MAX = 5 };
 
 /* --- results --- */
 
@@ -67,6 +68,10 @@ void check_judge(struct attempt *attempt)
         report->retry = CHRONOS_RETRY_YES;
     if (attempt->capture == NULL || !attempt->is_of_shell) /* only a probe gives its reason as output */
         return;
+    if (attempt->is_of_program) {
+        output_end_write(attempt->capture, attempt->reports_last_line ? 1 : PROGRAM_LINES_MAX, attempt->message);
+        return;
+    }
 
     auto_buffer struct buffer output = {.limit = ERROR_TEXT_SIZE};
     (void)capture_read(attempt->capture, 0, ERROR_TEXT_SIZE, &output);

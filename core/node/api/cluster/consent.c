@@ -8,6 +8,8 @@
 #include <consent_names.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/user_option.h"
+#include "lib/plugin/program.h"
 #include "lib/sandbox/remedy.h"
 #include "node/runner/consent/job_user.h"
 #include "node/runner/runner.h"
@@ -19,18 +21,22 @@
 
 /* --- validation --- */
 
-static const char *find_user(const struct plugin_params *params)
+static const char *find_user(const struct plugin_params *params, const char *option)
 {
     for (uint32_t i = 0; i < params->count; i++)
-        if (strcmp(params->items[i].name, "user") == 0)
+        if (strcmp(params->items[i].name, option) == 0)
             return params->items[i].value.data;
     return NULL;
 }
 
+static const char *user_field(const struct job_spec *spec)
+{
+    return spec->rules.program != PROGRAM_NONE ? "/config/" RUN_AS_OPTION : "/config/user";
+}
+
 static enum status validate_inside(const struct api *api, const struct validated_job *job, struct error *err)
 {
-    return runner_validate(api->config.runner, job->spec->executor, job->params->items, job->params->count,
-                           job->spec->name, err);
+    return runner_validate_command(api->config.runner, job->params->items, job->params->count, job->spec->name, err);
 }
 
 static enum status validate_outside(const struct api *api, const struct validated_job *job, const struct job_user *user,
@@ -46,7 +52,7 @@ static enum status validate_outside(const struct api *api, const struct validate
     params[count] = (struct chronos_param){.name = user->is_inherited ? AS_CRON_INHERITED : AS_CRON_NAMED,
                                            .type = CHRONOS_OPTION_STRING,
                                            .value = {user->name, strlen(user->name)}};
-    return runner_validate(api->config.runner, job->spec->executor, params, count + 1, job->spec->name, err);
+    return runner_validate_command(api->config.runner, params, count + 1, job->spec->name, err);
 }
 
 /* Of the nodes that the job's placement selects. */
@@ -167,7 +173,7 @@ static void warn_of_other_machine(const struct api *api, const struct validated_
     if (job->spec->rules.tells == 0 && remedy_can_name(job->spec->name))
         buffer_appendf(&pin, " && sudo chronosctl job update %s --node %s", job->spec->name, node);
 
-    warnings_add(job->warnings, "user_not_allowed", "/config/user",
+    warnings_add(job->warnings, "user_not_allowed", user_field(job->spec),
                  "this machine (node %s) does not allow \"%s\", so the command will run on %s; if it is meant for this "
                  "machine, run here: " REMEDY_COMMAND " %s%s",
                  node, user, census->takers.data, remedy_can_name(user) ? user : "USER", pin.size > 0 ? pin.data : "");
@@ -205,18 +211,15 @@ static enum status look_at_cluster(const struct api *api, const struct validated
         return STATUS_OK;
 
     if (will_fail(&census))
-        warn_of_lacks(&census, "node_cannot_run", "/config/user", job->warnings);
+        warn_of_lacks(&census, "node_cannot_run", user_field(job->spec), job->warnings);
     else if (census.is_lacking_here && !keeps_user)
         warn_of_other_machine(api, job, user->name, &census);
     return STATUS_OK;
 }
 
-enum status consent_validate(const struct api *api, const struct validated_job *job, struct error *err)
+static enum status validate_command(const struct api *api, const struct validated_job *job, struct error *err)
 {
-    if (!job_is_command_on_nodes(job->spec))
-        return validate_inside(api, job, err);
-
-    struct job_user user = runner_job_user(api->config.runner, find_user(job->params), job->team);
+    struct job_user user = runner_job_user(api->config.runner, find_user(job->params, "user"), job->team);
     if (!user.is_inherited && job->warnings != NULL)
         TRY(look_at_cluster(api, job, &user, err));
     else if (job->warnings != NULL)
@@ -235,6 +238,41 @@ enum status consent_validate(const struct api *api, const struct validated_job *
     return error_set_field(err, STATUS_INVALID, "user", "%s", why.message);
 }
 
+/* Validates a command that has only the program's system user. */
+static enum status validate_program(const struct api *api, const struct validated_job *job, struct error *err)
+{
+    struct chronos_param items[2] = {{.name = "command", .type = CHRONOS_OPTION_STRING, .value = {":", 1}}};
+    struct plugin_params params = {.items = items, .count = 1};
+    const char *user = find_user(job->params, RUN_AS_OPTION);
+    if (user != NULL)
+        items[params.count++] =
+            (struct chronos_param){.name = "user", .type = CHRONOS_OPTION_STRING, .value = {user, strlen(user)}};
+
+    struct validated_job command = *job;
+    command.params = &params;
+    const enum status status = validate_command(api, &command, err);
+    if (status != STATUS_OK && user != NULL)
+        memcpy(err->field, RUN_AS_OPTION, sizeof RUN_AS_OPTION);
+    return status;
+}
+
+bool job_needs_validation(const struct job_spec *spec, const struct plugin_component *executor)
+{
+    return executor->ops.executor.validate != NULL || (program_of(executor) != NULL && job_is_command_on_nodes(spec));
+}
+
+enum status consent_validate(const struct api *api, const struct validated_job *job, struct error *err)
+{
+    /* A stored job keeps rules.program until its next edit, even if a compiled plugin has replaced the program. */
+    const bool is_program =
+        program_of(plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, job->spec->executor)) != NULL;
+    const bool is_command = is_program || strcmp(job->spec->executor, "shell") == 0;
+    if (!is_command || !job_is_command_on_nodes(job->spec))
+        return runner_validate(api->config.runner, job->spec->executor, job->params->items, job->params->count,
+                               job->spec->name, err);
+    return is_program ? validate_program(api, job, err) : validate_command(api, job, err);
+}
+
 /* --- rules --- */
 
 void consent_note_node(const struct api *api, struct bytes document, struct job_spec *spec)
@@ -243,7 +281,7 @@ void consent_note_node(const struct api *api, struct bytes document, struct job_
         return;
 
     char user[JOB_USER_SIZE];
-    config_read_user(document_member(document, "config"), user);
+    config_read_user(spec->executor, document_member(document, "config"), user);
     if (user[0] != '\0' && runner_job_user(api->config.runner, user, NULL).is_outside)
         spec->rules.had_consent = 1;
 }
@@ -404,6 +442,6 @@ enum status consent_guards_home(struct state_view *view, uint64_t job, bool *ret
     struct job_row row;
     char user[JOB_USER_SIZE];
     TRY(state_get_job(view, &spec.id, &row, err));
-    config_read_user(document_member(row.document, "config"), user);
+    config_read_user(spec.executor, document_member(row.document, "config"), user);
     return state_find_consent(view, user, ret, err);
 }

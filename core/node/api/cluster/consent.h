@@ -6,6 +6,8 @@
 #include "lib/options/schema.h"
 #include "node/api/request/context.h"
 
+struct plugin_component;
+
 struct validated_job {
     const struct job_spec *spec;
     const struct job_spec *before; /* NULL: unknown, or the job is new */
@@ -13,6 +15,9 @@ struct validated_job {
     const struct plugin_params *params;
     struct warnings *warnings; /* NULL: the job runs only once, on this node */
 };
+/* Whether a job needs more than the schema: the executor has validate(), or it is a program, whose user needs a check.
+ */
+bool job_needs_validation(const struct job_spec *spec, const struct plugin_component *executor);
 /* runner_validate for an executor that validates quickly. The sandbox of this node does not judge a command that runs
  * outside of it, here or on another node. */
 must_use enum status consent_validate(const struct api *api, const struct validated_job *job, struct error *err);

@@ -179,7 +179,7 @@ static void check(struct change *change)
     struct executor_trial *data = operation->data;
     const struct plugin_component *executor = data->job.executor;
     struct error err;
-    if (executor->ops.executor.validate == NULL)
+    if (!job_needs_validation(&data->job.spec, executor))
         begin(operation);
     else if (runner_takes_consent(change->api->config.runner) && job_is_command_on_nodes(&data->job.spec))
         check_command(operation);

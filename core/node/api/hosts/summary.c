@@ -1,4 +1,5 @@
 /* Counts and warnings from the table of hosts in memory. */
+#include "lib/base/jobs/user_option.h"
 #include "node/api/hosts/hosts.h"
 
 #include <stdio.h>
@@ -287,12 +288,13 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
         warn_of_team_nodes(api, spec, team, warnings);
         return;
     }
-    const bool is_command = strcmp(spec->executor, "shell") == 0;
-    cJSON *config = is_command || is_unit_component(job->executor)
+    const bool is_command = strcmp(spec->executor, "shell") == 0, is_program = spec->rules.program != 0;
+    cJSON *config = is_command || is_program || is_unit_component(job->executor)
                         ? document_member_parse(buffer_bytes(&job->text), "config")
                         : NULL;
-    const char *user = json_get_string(config, "user"), *unit = json_get_string(config, "unit");
-    const bool takes_team_user = unit == NULL && executor_takes_team_user(spec->executor);
+    const char *user = json_get_string(config, user_option_of(spec->executor));
+    const char *unit = is_program ? NULL : json_get_string(config, "unit");
+    const bool takes_team_user = unit == NULL && user == NULL && executor_takes_team_user(spec->executor);
     if ((is_command || takes_team_user) && user == NULL && team != NULL && team->user[0] != '\0')
         user = team->user;
     if (takes_team_user && user != NULL)
@@ -309,7 +311,7 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
         host_lack_describe(lack, &needs, text, sizeof text);
         warnings_add(warnings, "host_cannot_run",
                      lack == HOST_LACKS_UNIT ? "/config/unit"
-                     : is_own_user           ? "/config/user"
+                     : is_own_user           ? (is_program ? "/config/" RUN_AS_OPTION : "/config/user")
                                              : "/executor",
                      "%s", text);
     }

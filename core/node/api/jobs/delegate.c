@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/plugin/descriptions.h"
 #include "node/api/cluster/describe.h"
 #include "node/api/hosts/installer.h"
 #include "node/api/request/answer.h"
@@ -218,6 +219,13 @@ static bool find_member(const struct api *api, const char *executor, char out[NO
     }
     state_view_end(&view);
     return found;
+}
+
+bool delegate_is_described(const struct api *api, const char *executor)
+{
+    char node[NODE_TEXT_SIZE];
+    const struct plugin_component *component = plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, executor);
+    return component != NULL && plugin_is_only_described(component) && find_member(api, executor, node);
 }
 
 bool delegate_to_member(struct api *api, const struct http_request *request, const char *executor)

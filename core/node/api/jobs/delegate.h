@@ -7,6 +7,8 @@
 
 /* True: an answer will follow. False: no member that can be reached has the executor. */
 must_use bool delegate_to_member(struct api *api, const struct http_request *request, const char *executor);
+/* Whether this node has only the description of the executor, and a member that can be reached has the plugin. */
+bool delegate_is_described(const struct api *api, const char *executor);
 /* For api_passed. */
 void delegate_serve(struct api *api, uint64_t node, uint64_t id, struct bytes message);
 

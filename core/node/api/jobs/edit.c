@@ -58,6 +58,7 @@ struct job_defaults edit_defaults(const struct edit *edit)
                                  .job = &edit->job,
                                  .scope = &edit->change.caller->scope,
                                  .set = edit->change.part != NULL ? edit->change.part->set : NULL,
+                                 .takes_described = edit->change.part != NULL && edit->change.part->takes_described,
                                  .is_dry_run = edit->change.is_dry_run && edit->change.part == NULL,
                                  .state = edit_state(edit)};
 }
@@ -268,7 +269,7 @@ enum status edit_ask_executor(struct edit *edit, const struct job_current *prese
         return STATUS_OK;
     if (change_is_blind(&edit->change) && strstr(body.data, PLUGIN_SECRET_MASK) != NULL) /* it lacks the secret */
         return STATUS_OK;
-    edit->check.agreed = executor->ops.executor.validate == NULL;
+    edit->check.agreed = !job_needs_validation(spec, executor);
     edit->check.version = present != NULL ? present->row.version : 0;
     edit->check.job = edit->job;
     if (edit->check.agreed)

@@ -106,6 +106,8 @@ static bool is_passed_on(const struct edit *edit, const struct http_request *req
     char executor[EXECUTOR_TEXT_SIZE];
     if (api->is_passed || api->config.runner == NULL || change_is_blind(&edit->change)) /* NULL: a unit test */
         return false;
+    if (edit->change.part != NULL && edit->change.part->takes_described)
+        return false;
     find_executor(edit, executor);
     return executor[0] != '\0' && !runner_offers(api->config.runner, executor) &&
            delegate_to_member(api, request, executor);

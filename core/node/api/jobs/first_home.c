@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/jobs/user_option.h"
 #include "node/api/cluster/consent.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/jobs/job_file.h"
@@ -27,7 +28,7 @@ static bool brings_allowed_user(const struct job_current *present, const struct 
         return false;
 
     char user[JOB_USER_SIZE];
-    config_read_user(document_member(buffer_bytes(&job->text), "config"), user);
+    config_read_user(job->spec.executor, document_member(buffer_bytes(&job->text), "config"), user);
     return present == NULL || strcmp(user, present->spec.rules.user) != 0;
 }
 
@@ -71,13 +72,13 @@ static enum status find_node(struct edit *edit, const struct job_spec *spec, con
 static struct job_spec foresee_spec(const struct job_current *present, const struct job_document *job)
 {
     struct job_spec spec = job->spec;
-    config_read_user(document_member(buffer_bytes(&job->text), "config"), spec.rules.user);
+    config_read_user(job->spec.executor, document_member(buffer_bytes(&job->text), "config"), spec.rules.user);
     if (present == NULL) {
         stay_follow_edit(NULL, false, &spec);
         return spec;
     }
 
-    const char *old_user = json_get_text(json_get(present->document, "config"), "user");
+    const char *old_user = json_get_text(json_get(present->document, "config"), user_option_of(spec.executor));
     const bool keeps_user = strcmp(spec.rules.user, old_user) == 0;
     spec.serial = present->row.serial;
     spec.rules.has_left_sandbox = keeps_user && present->spec.rules.has_left_sandbox;

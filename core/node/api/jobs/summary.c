@@ -6,6 +6,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "node/api/jobs/jobs.h"
 #include "node/runner/consent/job_user.h"
@@ -67,13 +68,13 @@ static enum status describe_place(const struct api *api, struct state_view *view
     }
 
     /* Anonymous readers see no option of a job. */
-    const bool shows_user =
-        !is_ping && strcmp(spec->executor, "shell") == 0 && job_reader(&api->caller) != PLUGIN_READER_ANYBODY;
+    const bool is_command = strcmp(spec->executor, "shell") == 0 || spec->rules.program != 0;
+    const bool shows_user = !is_ping && is_command && job_reader(&api->caller) != PLUGIN_READER_ANYBODY;
     if (shows_user) {
         struct job_row row;
         TRY(state_get_job(view, &spec->id, &row, err));
         auto_json cJSON *config = document_member_parse(row.document, "config");
-        const char *user = json_get_string(config, "user");
+        const char *user = json_get_string(config, user_option_of(spec->executor));
         buffer_appendf(out, ", as %s", user != NULL ? user : default_user(api, view, spec));
     }
 
@@ -129,14 +130,16 @@ static enum status describe_sandbox(const struct api *api, struct state_view *vi
     char user[JOB_USER_SIZE];
     struct job_row row;
     TRY(state_get_job(view, &spec->id, &row, err));
-    config_read_user(document_member(row.document, "config"), user);
+    config_read_user(spec->executor, document_member(row.document, "config"), user);
     const struct team *team = teams_of_job(&api->indexes.teams, view, spec->serial);
 
     bool has_other_node = false;
     struct node_row node;
     struct rows rows = rows_of(view, KEY(&nodes_table), err);
     while (rows_next(&rows, &node)) {
-        if (!node_is_selected(&node, spec, team) || job_must_leave_sandbox(spec, node.name))
+        const bool may_get_job = node_is_selected(&node, spec, team) &&
+                                 (spec->rules.program == 0 || node_has_executor(&node, spec->executor));
+        if (!may_get_job || job_must_leave_sandbox(spec, node.name))
             continue;
         const bool is_here = strcmp(node.name, cluster_node_id(api->config.cluster)) == 0;
         const bool is_sandboxed =

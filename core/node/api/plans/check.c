@@ -5,6 +5,7 @@
 
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
+#include "node/api/jobs/delegate.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/plans/plan.h"
 #include "node/api/request/answer.h"
@@ -132,6 +133,12 @@ static bool lacks_executor(const struct plan *plan, const struct plan_item *item
     return item->executor != NULL && runner != NULL && !runner_offers(runner, item->executor);
 }
 
+/* Values flow between the jobs of a pipeline, so their checks need the draft, which only this node has. */
+static bool needs_draft(const struct plan *plan, const struct plan_item *item)
+{
+    return item->is_linked && item->has_values && delegate_is_described(plan->api, item->executor);
+}
+
 /* Listing the fields of each new job would take a third of the time of a large apply. Deletions come last, and their
  * jobs are compared with the new ones. */
 static bool may_be_brief(const struct plan_step *step)
@@ -162,7 +169,9 @@ bool plan_check_begin(struct plan_step *step, struct plan_request *ret)
         item->action = ACTION_SKIP;
     if (item->action != ACTION_UNCHECKED)
         return false;
-    step->is_passed = !deletes && lacks_executor(plan, item);
+    const bool is_elsewhere = !deletes && lacks_executor(plan, item);
+    step->part.takes_described = is_elsewhere && needs_draft(plan, item);
+    step->is_passed = is_elsewhere && !step->part.takes_described;
     step->is_brief = may_be_brief(step);
     step->part.draft = plan->draft;
     step->part.teams = plan->has_teams ? &plan->teams : NULL;

@@ -54,6 +54,7 @@ struct plan_item {
     const struct job_node *node;
     bool has_enabled, disables; /* the document says `enabled`; it says false */
     bool is_linked;             /* checks of other jobs may read this one */
+    bool has_values;            /* it declares or uses parameters or outputs; only set with `executor` */
     bool stays_disabled;        /* although the document does not say so */
     bool is_renamed, is_read_only;
     bool frees_name;           /* a deletion that comes before the other jobs, because one of them takes its name */

@@ -8,6 +8,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/text/json_scan.h"
 #include "lib/base/scalar.h"
+#include "lib/options/value_places.h"
 #include "node/api/plans/renames.h"
 #include "model/dependencies.h"
 
@@ -100,7 +101,13 @@ static bool keep_executor(const struct plan *plan, struct plan_item *item, const
     job_document_executor(json, plan->api->config.registry, executor);
     const struct runner *runner = plan->api->config.runner;
     const bool is_local = executor[0] == '\0' || runner == NULL || runner_offers(runner, executor);
-    return is_local || (item->executor = strdup(executor)) != NULL;
+    if (is_local)
+        return true;
+
+    const bool declares_values = json_get(json, "params") != NULL || json_get(json, "outputs") != NULL;
+    item->has_values = declares_values || json_get(json, "each") != NULL || value_references_exist(json);
+    item->executor = strdup(executor);
+    return item->executor != NULL;
 }
 
 static enum status read_job(struct plan *plan, struct plan_item *item, cJSON *json, struct error *err)

@@ -24,7 +24,7 @@ static enum status read_cause(struct state_view *view, uint64_t job, const char 
 
 static bool leaves_files_on_one_node(const struct job_spec *spec)
 {
-    return executor_uses_node_files(spec->executor) && spec->placement != PLACEMENT_ALL;
+    return job_uses_node_files(spec) && spec->placement != PLACEMENT_ALL;
 }
 
 /* The home of the job that chooses the node for this one, or else of the step that is nearest to it. */
@@ -165,7 +165,7 @@ enum status fitness_find_other_node(const struct api *api, struct state_view *vi
     /* While the home of a command is away, its runs wait rather than go to a node that cannot start them. */
     struct job_home home;
     TRY(state_get_used_home(view, spec, &home, err));
-    const bool waits_for_home = home.node[0] != '\0' && executor_uses_node_files(spec->executor);
+    const bool waits_for_home = home.node[0] != '\0' && job_uses_node_files(spec);
     if (waits_for_home && cluster_feature_level(api->config.cluster) >= LEVEL_MACHINES) {
         *ret = strcmp(home.node, cluster_node_id(api->config.cluster)) != 0;
         return STATUS_OK;

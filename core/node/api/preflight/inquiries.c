@@ -5,6 +5,7 @@
 
 #include "exec/attempt/check/sightings.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "lib/base/timer.h"
 #include "node/api/jobs/edit.h"
@@ -149,8 +150,8 @@ static enum status mark_avoided_nodes(const struct inquiry *inquiry, int64_t *co
 
     const struct job *job = inquiry->checked.job;
     const struct team *team = teams_find(&api->indexes.teams, job->name, job->tags);
-    const struct job_account account = {json_get_text(job->config, "user"), team != NULL ? team->user : "",
-                                        spec->rules.has_left_sandbox != 0};
+    const struct job_account account = {json_get_text(job->config, user_option_of(spec->executor)),
+                                        team != NULL ? team->user : "", spec->rules.has_left_sandbox != 0};
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
     struct job_home home = {.node = ""};
     TRY(state_view_begin(cluster_state(api->config.cluster), &view, err));
@@ -186,7 +187,8 @@ static enum status find_kept_home(const struct inquiry *inquiry, struct state_vi
     if (status == STATUS_OK)
         TRY(state_get_spec(view, row.serial, &saved, err));
     spec.serial = status == STATUS_OK ? row.serial : 0;
-    (void)snprintf(spec.rules.user, sizeof spec.rules.user, "%s", json_get_text(inquiry->checked.job->config, "user"));
+    (void)snprintf(spec.rules.user, sizeof spec.rules.user, "%s",
+                   json_get_text(inquiry->checked.job->config, user_option_of(spec.executor)));
     stay_follow_edit(status == STATUS_OK ? &saved : NULL, false, &spec);
 
     bool stays = false;

@@ -498,6 +498,7 @@ static enum status load_job(struct patrol *patrol, struct state_view *view, stru
 
     TRY(checked_job_init(&patrol->group.first, spec.serial, buffer_bytes(&kept), row.document, err));
     patrol->has_nothing_local = strcmp(spec.executor, "shell") != 0 && !contains(row.document, "${");
+    patrol->has_nothing_local &= spec.rules.program == 0; /* its file may be missing on a node */
     patrol->has_nothing_local &= !job_runs_on_hosts(&spec.rules);
     patrol->validates = stored_options_may_expire(spec.executor) && !job_runs_on_hosts(&spec.rules);
 

@@ -34,7 +34,7 @@ static enum status visit(struct state_view *view, uint64_t serial, const struct 
     }
 
     const bool chooses_node =
-        executor_uses_node_files(spec.executor) && spec.placement != PLACEMENT_ALL && !job_follows_parent(&spec);
+        job_uses_node_files(&spec) && spec.placement != PLACEMENT_ALL && !job_follows_parent(&spec);
     if (!chooses_node) {
         struct rows parents = rows_of(view, KEY(&parents_table, serial), err);
         while (!ancestors->may_use_node && rows_next_key(&parents))

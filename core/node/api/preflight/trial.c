@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "lib/base/time_order.h"
 #include "model/trial/outputs.h"
@@ -269,8 +270,8 @@ static void write_preview(const struct job_spec *spec, const cJSON *input, const
                           struct buffer *out)
 {
     auto_buffer struct buffer summary = {.limit = TEXT_BYTES_MAX};
-    const char *user = json_get_string(json_get(input, "config"), "user");
-    summarize(spec, strcmp(spec->executor, "shell") == 0 ? user : NULL, choice, &summary);
+    const char *user = json_get_string(json_get(input, "config"), user_option_of(spec->executor));
+    summarize(spec, user, choice, &summary);
 
     struct json_writer w = json_writer_on(out);
     json_object_begin(&w);

@@ -30,6 +30,7 @@ struct plan_part {
     const struct teams *teams; /* of the draft; NULL: those of the node */
     const int64_t *planned;    /* for each share, what those documents use */
     bool rechecks;             /* a job that does not change gets all checks and warnings */
+    bool takes_described;      /* see job_defaults; the member that has the executor checks the config at the write */
     bool is_small;             /* an executor may ask its target, which takes too long for many jobs */
 
     /* Results of a check: */

@@ -1,4 +1,5 @@
 /* The steps of PUT, POST and DELETE of calendars, locks, pauses, notifiers, tokens, variables, teams and sessions. */
+#include "node/api/jobs/delegate.h"
 #include "node/api/resources/resource.h"
 
 #include <string.h>
@@ -18,10 +19,24 @@ static struct resource_edit *edit_of(struct change *change)
 
 /* --- the request --- */
 
+/* Only a node with the executor can check the config of a notifier. True: another member does that, and responds. A
+ * plan needs the notifier in its draft, so its check uses the description, and only its write is passed on. */
+static bool pass_on_notifier(struct change *change, const struct http_request *request)
+{
+    const char *executor = json_get_string(change->json, "executor");
+    const bool may_pass = executor != NULL && !change->api->is_passed && !change_is_blind(change);
+    if (!may_pass || !delegate_is_described(change->api, executor))
+        return false;
+
+    if (!change_is_drafted(change))
+        return delegate_to_member(change->api, request, executor);
+    change->part->takes_described = true;
+    return false;
+}
+
 enum status resource_read(struct change *change, const struct http_request *request, struct error *err)
 {
     struct resource_edit *edit = edit_of(change);
-    (void)request;
     edit->type = change->type->data;
     edit->action = (enum resource_action)change->type->variant;
     buffer_init(&edit->written, ENTRY_SIZE_MAX);
@@ -36,6 +51,8 @@ enum status resource_read(struct change *change, const struct http_request *requ
                          "a name has 1 to %d bytes", JOB_NAME_MAX);
     if (edit->action == RESOURCE_REMOVE && edit->type->check_removal != NULL)
         return edit->type->check_removal(change->api, edit->name, err);
+    if (edit->type->kind == RESOURCE_NOTIFIER && pass_on_notifier(change, request))
+        return change_defer(change, NULL);
     return STATUS_OK;
 }
 

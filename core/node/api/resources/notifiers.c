@@ -87,7 +87,7 @@ static enum status ask_executor(struct resource_edit *edit, int64_t version, con
     struct change *change = &edit->change;
     const struct runner *runner = change->api->config.runner;
     const char *executor = job->executor->id;
-    if ((edit->is_agreed && edit->agreed_version == version) || job->executor->ops.executor.validate == NULL)
+    if ((edit->is_agreed && edit->agreed_version == version) || !job_needs_validation(&job->spec, job->executor))
         return STATUS_OK;
     if (change_is_blind(change) &&
         strstr(change->request.body.data, PLUGIN_SECRET_MASK) != NULL) /* it lacks the secret */
@@ -252,15 +252,17 @@ static enum status build_notifier(struct resource_edit *edit, struct state_view 
                                   struct error *err)
 {
     const struct api_config *config = &edit->change.api->config;
-    const struct job_defaults defaults = {.settings = &config_in_force(config->config)->scheduler,
-                                          .registry = config->registry,
-                                          .runner = config->runner,
-                                          .scheduler = config->scheduler,
-                                          .feature_level = cluster_feature_level_agreed(config->cluster),
-                                          .now_ms = edit->change.now_ms,
-                                          .scope = &edit->change.caller->scope,
-                                          .is_dry_run = edit->change.is_dry_run && edit->change.part == NULL,
-                                          .state = change_state(&edit->change)};
+    const struct job_defaults defaults = {
+        .settings = &config_in_force(config->config)->scheduler,
+        .registry = config->registry,
+        .runner = config->runner,
+        .scheduler = config->scheduler,
+        .feature_level = cluster_feature_level_agreed(config->cluster),
+        .now_ms = edit->change.now_ms,
+        .scope = &edit->change.caller->scope,
+        .takes_described = edit->change.part != NULL && edit->change.part->takes_described,
+        .is_dry_run = edit->change.is_dry_run && edit->change.part == NULL,
+        .state = change_state(&edit->change)};
     struct notifier_document document;
     struct job_health health = {.state = HEALTH_OK};
     enum status status = STATUS_OK;

@@ -15,6 +15,7 @@
 #include "node/daemon/node_internal.h"
 #include "node/trust/sign_in_entries.h"
 #include "replication/cluster/members.h"
+#include "state/homes/programs.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 #include "state/scheduler/nodes/absences.h"
@@ -217,22 +218,52 @@ static void on_proposed(void *arg, uint64_t token, const struct outcome *outcome
         settings_watch_look(watch);
 }
 
-static enum status propose(struct look *look, const char *name, struct bytes settings, struct bytes executors)
+static enum status propose_command(struct look *look, const struct buffer *command)
 {
     look->watch->is_unsettled = true;
     if (look->watch->is_in_flight || !look->cluster.is_ready)
         return STATUS_OK;
-
-    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
-    node_settings_encode(name, settings, executors, &command);
-    if (command.failed)
+    if (command->failed)
         return error_no_memory(look->err);
 
     struct error ignored; /* a later look proposes it again */
-    const enum status status = cluster_propose(look->node->cluster, PROPOSE_REPORT, buffer_bytes(&command),
+    const enum status status = cluster_propose(look->node->cluster, PROPOSE_REPORT, buffer_bytes(command),
                                                (struct waiter){on_proposed, look->watch, 0}, &ignored);
     look->watch->is_in_flight = status == STATUS_OK;
     return STATUS_OK;
+}
+
+static enum status propose(struct look *look, const char *name, struct bytes settings, struct bytes executors)
+{
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    node_settings_encode(name, settings, executors, &command);
+    return propose_command(look, &command);
+}
+
+static enum status publish_programs(struct look *look, const char *name)
+{
+    const struct plugins *plugins = &look->node->plugins;
+    auto_buffer struct buffer list = {.limit = ENTRY_SIZE_MAX};
+    for (uint32_t i = 0; i < plugins->executor_count; i++) {
+        const enum program_kind kind = plugin_program_kind(plugins->executors[i]);
+        if (kind != PROGRAM_NONE)
+            node_programs_add(&list, plugins->executors[i]->id, kind);
+    }
+    if (list.failed)
+        return error_no_memory(look->err);
+
+    struct node_programs stored;
+    TRY(row_get_or_zeros(&look->view, KEY(&node_programs_table, name), &stored, look->err));
+    if (texts_equal(stored.list, buffer_bytes(&list)))
+        return STATUS_OK;
+    if (cluster_feature_level(look->node->cluster) < LEVEL_ALERTS) {
+        look->watch->is_unsettled = true;
+        return STATUS_OK;
+    }
+
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    node_programs_encode(name, buffer_bytes(&list), &command);
+    return propose_command(look, &command);
 }
 
 static void describe_executors(const struct plugins *plugins, struct buffer *out)
@@ -299,6 +330,7 @@ static enum status propose_changes(struct look *look, const cJSON *statement)
         return STATUS_OK;
 
     TRY(find_own_session(look));
+    TRY(publish_programs(look, statement->string));
     TRY(publish(look, statement));
     return look->cluster.is_leader ? drop_redundant_row(look) : STATUS_OK;
 }

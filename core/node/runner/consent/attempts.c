@@ -4,11 +4,16 @@
 #include <unistd.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "node/runner/consent/consent.h"
+#include "state/level.h"
 
-static bool is_command(const struct attempt *attempt)
+/* Below level 9, the cluster could not keep a program that has left the sandbox on its machine. */
+static bool is_command(const struct runner *runner, const struct attempt *attempt)
 {
+    if (dispatcher_find_program(attempt->dispatcher, attempt->job->executor) != NULL)
+        return cluster_feature_level(runner->cluster) >= LEVEL_ALERTS;
     return strcmp(attempt->job->executor, "shell") == 0;
 }
 
@@ -25,7 +30,7 @@ bool sandbox_has_user(const struct runner *runner, const char *user)
         {.name = "command", .type = CHRONOS_OPTION_STRING, .value = {":", 1}},
         {.name = "user", .type = CHRONOS_OPTION_STRING, .value = {user, strlen(user)}}};
     struct error ignored; /* the caller has a better message */
-    return runner_validate(runner, "shell", params, 2, "", &ignored) == STATUS_OK;
+    return runner_validate_command(runner, params, 2, "", &ignored) == STATUS_OK;
 }
 
 /* OK: the executor's own refusal has the right remedy. */
@@ -68,13 +73,14 @@ static enum status decide(const struct runner *runner, struct attempt *attempt, 
     auto_json cJSON *overrides = NULL;
     if (attempt->overrides != NULL)
         TRY(json_parse(attempt->overrides, attempt->overrides_size, &overrides, err));
-    const cJSON *config = json_get(overrides, "user") != NULL ? overrides : attempt->job->config;
+    const char *option = user_option_of(attempt->job->executor);
+    const cJSON *config = json_get(overrides, option) != NULL ? overrides : attempt->job->config;
 
     /* An administrator has chosen another user for this run alone, which says nothing about the job. */
-    const bool is_of_job = strcmp(json_get_text(config, "user"), json_get_text(attempt->job->config, "user")) == 0;
+    const bool is_of_job = strcmp(json_get_text(config, option), json_get_text(attempt->job->config, option)) == 0;
     must_leave_sandbox &= is_of_job;
 
-    const struct job_user user = runner_job_user(runner, json_get_string(config, "user"), team);
+    const struct job_user user = runner_job_user(runner, json_get_string(config, option), team);
     if (user.is_outside) {
         TRY(check_node_port(err));
         (void)snprintf(attempt->outside_user, sizeof attempt->outside_user, "%s", user.name);
@@ -94,7 +100,7 @@ enum status attempt_choose_user(struct runner *runner, struct attempt *attempt, 
 {
     const bool has_choice = runner->consent != NULL || must_leave_sandbox;
     *ret_is_first = false;
-    if (has_choice && is_command(attempt))
+    if (has_choice && is_command(runner, attempt))
         TRY(decide(runner, attempt, team, must_leave_sandbox, ret_is_first, err));
     return attempt_join_team(runner, attempt, team, err);
 }

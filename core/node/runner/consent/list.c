@@ -202,7 +202,7 @@ enum status consent_open(struct runner *runner, const struct runner_config *conf
     const char *path = getenv(AS_CRON_LIST_VARIABLE);
     if (path == NULL || path[0] == '\0')
         return STATUS_OK;
-    const struct instance *shell = instance_find(runner, "shell");
+    const struct instance *shell = instance_of_shell(runner);
     if (shell == NULL || dispatcher_component(shell->dispatcher)->isolated != NULL)
         return STATUS_OK;
 

@@ -105,7 +105,7 @@ static bool may_have_home(const struct apply *a, const struct open_run *run)
     const bool is_call = run->trigger == TRIGGER_CALL || !id_is_zero(&run->extras.call_id);
     if (!has_rule(a, RULE_HOMES) || !is_on_one_node)
         return false;
-    return !is_call && (run->trigger == TRIGGER_NOTIFICATION || executor_uses_node_files(run->executor));
+    return !is_call && (run->trigger == TRIGGER_NOTIFICATION || run_uses_node_files(run));
 }
 
 /* *ret NULL: nothing is wrong with the home. The leader may have chosen before the job had one. */
@@ -272,14 +272,18 @@ static enum status find_if_stays(struct apply *a, uint64_t job, bool *ret)
     return state_job_stays(&a->view, &spec, ret, a->err);
 }
 
+enum status home_settle_at_success(struct apply *a, uint64_t job)
+{
+    char newest[NODE_TEXT_SIZE];
+    TRY(find_success_node(a, job, INT64_MAX, newest));
+    return newest[0] != '\0' ? set_home(a, job, newest) : STATUS_OK;
+}
+
 /* `node` NULL: that of the job's newest success. */
 static enum status settle_job(struct apply *a, uint64_t job, const char *node)
 {
-    char newest[NODE_TEXT_SIZE];
-    if (node == NULL) {
-        TRY(find_success_node(a, job, INT64_MAX, newest));
-        return newest[0] != '\0' ? set_home(a, job, newest) : STATUS_OK;
-    }
+    if (node == NULL)
+        return home_settle_at_success(a, job);
 
     struct job_home home;
     bool takes_node = false;

@@ -11,6 +11,8 @@
 struct job_home home_take_first(const struct apply *a, struct job_spec *spec);
 /* After the job is stored. A job that has a home keeps it. */
 must_use enum status home_settle_first(struct apply *a, uint64_t job, const struct job_home *first);
+/* Makes the node of the job's newest success its home, if it has had one. */
+must_use enum status home_settle_at_success(struct apply *a, uint64_t job);
 /* The run is about to get `node`. Notes in the run why that is not its own node; the run borrows the note until the
  * next call. *ret_is_away: it has an own node, and `node` is another. */
 must_use enum status home_note_assignment(struct apply *a, struct open_run *run, const char *node, bool *ret_is_away);
@@ -34,6 +36,11 @@ must_use enum status job_selects_node(struct apply *a, uint64_t job, const struc
 must_use enum status step_find_parent_node(struct apply *a, const struct job_spec *spec, struct open_run *run);
 /* The node of the job's newest success that was due by `due_ms`; "": none. */
 must_use enum status find_success_node(struct apply *a, uint64_t job, int64_t due_ms, char ret[NODE_TEXT_SIZE]);
+
+/* programs.c */
+
+/* Sets rules.program of a new version (state/homes/programs.h). */
+must_use enum status program_follow_edit(struct apply *a, struct job_spec *spec);
 
 /* waits.c */
 

@@ -79,7 +79,7 @@ static enum status find_files(struct apply *a, uint64_t job, struct files *ret)
     if (status)
         return or_absent(status);
 
-    const bool uses_files = executor_uses_node_files(spec.executor);
+    const bool uses_files = job_uses_node_files(&spec);
     if (spec.rules.hosts.size == 0) {
         ret->place = uses_files && spec.placement != PLACEMENT_ALL ? FILES_ON_NODE : FILES_NOWHERE;
         return STATUS_OK;

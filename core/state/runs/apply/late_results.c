@@ -19,7 +19,7 @@ enum { ESCAPED_BYTE_SIZE = 6 }; /* at most, in JSON */
 
 void run_write_off(const struct apply *a, struct open_run *run)
 {
-    if (has_rule(a, RULE_LONG_LEASES) && executor_uses_node_files(run->executor))
+    if (has_rule(a, RULE_LONG_LEASES) && run_uses_node_files(run))
         run->extras.lease.standing = LEASE_WRITTEN_OFF;
 }
 

@@ -7,6 +7,7 @@
 #include "state/apply/apply_internal.h"
 #include "state/homes/failover.h"
 #include "state/homes/homes.h"
+#include "state/homes/programs.h"
 
 enum { TIMEOUT_GRACE_MS = 60 * 1000 };
 
@@ -15,7 +16,7 @@ enum { TIMEOUT_GRACE_MS = 60 * 1000 };
 static int64_t extra_of_bound(const struct job_spec *spec, const struct open_run *run, int64_t lease_ms)
 {
     const bool has_timeout = spec->timeout_ms > 0 && spec->timeout_ms <= FAILOVER_MAX_MS;
-    const bool is_enforced = strcmp(run->executor, "shell") == 0 && run->job_version == spec->version;
+    const bool is_enforced = run_is_command(run) && run->job_version == spec->version;
     if (!has_timeout || !is_enforced)
         return 0;
 
@@ -27,7 +28,7 @@ enum status run_grant_lease(struct apply *a, struct open_run *run, bool is_away)
 {
     struct run_lease *lease = &run->extras.lease;
     *lease = (struct run_lease){.standing = LEASE_IN_FORCE};
-    if (!has_rule(a, RULE_LONG_LEASES) || !executor_uses_node_files(run->executor))
+    if (!has_rule(a, RULE_LONG_LEASES) || !run_uses_node_files(run))
         return STATUS_OK;
     if (run->extras.locks.size > 0)
         return STATUS_OK; /* Other jobs wait for these locks. */

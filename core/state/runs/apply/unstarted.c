@@ -1,3 +1,4 @@
+#include "state/homes/programs.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
@@ -93,6 +94,7 @@ enum status run_take_version(struct apply *a, const struct job_spec *spec, struc
     run->extras.round_flags |= RUN_FOLLOWED_EDIT;
     run->job_version = spec->version;
     memcpy(run->executor, spec->executor, sizeof run->executor);
+    run_note_program(spec, run);
     memcpy(run->job_name, spec->name, sizeof run->job_name);
     TRY(run_fill_params(a, spec, NULL, run));
     return round_follow_run(a, run);
