@@ -5,12 +5,14 @@
 #include <string.h>
 
 #include "exec/attempt/unit.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "lib/base/lookalike.h"
 #include "lib/base/names.h"
 #include "lib/base/scalar.h"
 #include "lib/base/text/synonyms.h"
 #include "lib/plugin/absence.h"
+#include "lib/plugin/descriptions.h"
 #include "model/advice.h"
 #include "model/autonomous.h"
 #include "model/bounds.h"
@@ -201,6 +203,9 @@ static void read_when(struct parsing *p)
 /* Also true while the executor does not work: its check then says why. */
 static bool is_offered(const struct job_defaults *defaults, const struct plugin_component *component)
 {
+    if (defaults->takes_described && plugin_is_only_described(component))
+        return true;
+
     char ignored[RUN_ERROR_MAX + 1];
     return defaults->runner == NULL || is_unit_component(component) ||
            runner_questions(defaults->runner)->health(defaults->runner, component->id, ignored) != NULL;
@@ -444,6 +449,18 @@ static void warn_of_config(struct parsing *p, const struct plugin_component *com
     }
 }
 
+/* Apply sets both rules again, but the checks of this node need them before that. */
+static void note_program(struct parsing *p, const struct plugin_component *component, const cJSON *config)
+{
+    if (p->defaults->feature_level < LEVEL_ALERTS)
+        return;
+
+    struct job_rules *rules = &p->job->spec.rules;
+    rules->program = plugin_program_kind(component);
+    if (rules->program != PROGRAM_NONE && !job_has_hosts(p->input))
+        (void)snprintf(rules->user, sizeof rules->user, "%s", json_get_text(config, RUN_AS_OPTION));
+}
+
 static void read_executor(struct parsing *p)
 {
     if (refuse_absent_shorthands(p) || p->form.is_refused)
@@ -468,6 +485,7 @@ static void read_executor(struct parsing *p)
     if (component != NULL && config != NULL && strlen(component->id) < EXECUTOR_TEXT_SIZE) {
         memcpy(p->job->spec.executor, component->id, strlen(component->id) + 1);
         p->config = config;
+        note_program(p, component, config);
         json_member_string(&p->out, "executor", component->id);
         write_tree(p, "config", config);
         /* A refusal has no warnings, and finding them in a job that is too large would take long. */

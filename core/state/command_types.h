@@ -86,7 +86,8 @@
     X(NODE_ABSENCE,    71, apply_node_absence,    7,  0, LEADER,   INTERNAL) \
     X(AWAIT_NODE,      72, apply_await_node,      7,  0, LEADER,   INTERNAL) \
     X(OUTAGE,          73, apply_outage,          7,  0, LEADER,   INTERNAL) \
-    X(EXCLUDED_HOURS,  74, apply_excluded_hours,  9,  0, LEADER,   INTERNAL)
+    X(EXCLUDED_HOURS,  74, apply_excluded_hours,  9,  0, LEADER,   INTERNAL) \
+    X(NODE_PROGRAMS,   75, apply_node_programs,   9,  0, ANY_NODE, INTERNAL)
 /* clang-format on */
 
 #define X(name, number, ...) COMMAND_##name = number,

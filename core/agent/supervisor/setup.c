@@ -14,6 +14,7 @@
 #include "exec/attempt/unit.h"
 #include "exec/isolation/isolated.h"
 #include "lib/base/file.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/process/start.h"
@@ -236,9 +237,10 @@ static const struct supervisor_executor *find_executor(const struct supervisor_h
 
 /* --- programs --- */
 
-/* Prepares the shell executor as for a command without options, even if the host does not allow commands. */
+/* Prepares the shell executor as for a command that has only a user, even if the host does not allow commands. Takes
+ * that user out of the job's `config`. */
 static enum status prepare_shell(const struct supervisor_host *host, const struct run_assignment *assignment,
-                                 struct setup *shell, struct error *err)
+                                 cJSON *config, struct setup *shell, struct error *err)
 {
     const struct supervisor_executor *allowed = find_executor(host, "shell");
     const bool has_options = allowed != NULL && cJSON_IsObject(allowed->options);
@@ -246,6 +248,12 @@ static enum status prepare_shell(const struct supervisor_host *host, const struc
     shell->config = cJSON_CreateObject();
     if (shell->options == NULL || shell->config == NULL)
         return error_no_memory(err);
+
+    cJSON *user = cJSON_DetachItemFromObjectCaseSensitive(config, RUN_AS_OPTION);
+    if (user != NULL && !cJSON_AddItemToObject(shell->config, "user", user)) {
+        cJSON_Delete(user);
+        return error_no_memory(err);
+    }
 
     TRY(prepare_command(host, assignment, shell, err));
     return load(host, &(struct supervisor_executor){.name = "shell"}, shell, err);
@@ -265,7 +273,7 @@ static enum status prepare_program(const struct supervisor_host *host, const str
         return error_no_memory(err);
 
     struct setup shell = {.component = NULL};
-    const enum status status = prepare_shell(host, assignment, &shell, err);
+    const enum status status = prepare_shell(host, assignment, setup->config, &shell, err);
     setup->component = shell.component;
     setup->options = shell.options;
     cJSON_Delete(shell.config);

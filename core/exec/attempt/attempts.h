@@ -131,6 +131,8 @@ struct attempt {
 
     /* The dispatcher sets them before start(); the verdict reads them after the completion. */
     bool is_of_shell;
+    bool is_of_program;         /* the command is an executor that is a program */
+    bool reports_last_line;     /* see struct program */
     bool observes_guards;       /* the script has got notices (guard_notice.h) */
     bool has_default_directory; /* neither cwd nor the command chooses one */
     bool runs_ssh;              /* the work continues on the other machine if the command is stopped */

@@ -1,42 +1,27 @@
+/* The thread of a dispatcher, its queues, and the calls between it, the plugin and the loop. */
 #include "exec/attempt/dispatcher.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <chronos/ext/check.h>
 #include <chronos/ext/draft/reattach.h>
-#include <chronos/plugin_error.h>
 
-#include "exec/attempt/check/check.h"
 #include "lib/base/array.h"
-#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
 #include "lib/base/system_clock.h"
-#include "lib/base/wake.h"
 #include "lib/plugin/call.h"
 #include "lib/plugin/thread.h"
-#include "lib/shell/command_uses.h"
-#include "lib/shell/ssh.h"
 #include "exec/attempt/crash_notes.h"
-#include "exec/attempt/guard_notice.h"
-#include "exec/attempt/params.h"
-#include "exec/attempt/program_command.h"
-#include "exec/attempt/progress.h"
-#include "exec/attempt/run_values.h"
-#include "exec/attempt/run_variables.h"
+#include "exec/attempt/dispatcher_internal.h"
 
 /* The end of an isolated plugin has the deadline of the call, and some time to collect its processes. */
 enum { FREE_WAIT_MS = 5000, DESTROY_WAIT_MS = 8000, NS_PER_MS = 1000000 };
 
 /* For attempts that wait for a file (config_files.h). */
 enum { FILES_LOOK_MS = 20, FILES_OF_CHECK_MS = 1000 };
-
-struct attempt_queue {
-    struct attempt *head, *tail;
-};
 
 struct found_run {
     uint32_t version;
@@ -54,43 +39,7 @@ struct short_call {
     struct found_run *found; /* instead of the token; NULL: none */
 };
 
-struct dispatcher {
-    struct dispatcher_config config;
-    struct plugin_instance *instance;
-    int loop_fd; /* see plugin_instance_loop_fd */
-    const struct chronos_executor_ops *ops;
-    const struct chronos_detach *detach; /* of a plugin in this process; NULL: none */
-    struct offered_program *programs;
-    uint32_t program_count;
-    pthread_t thread;
-    struct wake wake;
-    /* Protected by the mutex. */
-    struct attempt_queue starts, set_aside; /* the second ones wait for a file */
-    uint32_t queued;                        /* in both */
-    int64_t files_look_ms;                  /* monotonic */
-    struct short_call *cancels;             /* handled before starts */
-    uint32_t cancel_first, cancel_count, cancel_capacity;
-    bool drain_wanted, draining, stopping;
-    bool is_abandoned, is_destroying, exited;
-    uint64_t drain_grace_ms;
-    uint64_t busy_since_ns; /* 0: no call is running */
-    const char *call;
-    uint64_t starting;       /* token; 0: none */
-    bool is_down, has_ended; /* the process of an isolated plugin */
-    struct dispatcher_end end;
-    bool failed;
-    char failed_message[ERROR_TEXT_SIZE];
-};
-
 /* --- calls --- */
-
-static void fail_start(struct dispatcher *dispatcher, struct attempt *attempt, enum chronos_retry retry,
-                       const char *message)
-{
-    if (attempts_call_failed(dispatcher->config.attempts, attempt, retry, message))
-        LOG_WARN("plugin misbehaviour", LOG_STRING("executor", dispatcher->config.component->id),
-                 LOG_STRING("reason", "start() failed for a run that was completed; the completion counts"));
-}
 
 const struct chronos_reattach *dispatcher_reattach(const struct dispatcher *dispatcher)
 {
@@ -100,351 +49,9 @@ const struct chronos_reattach *dispatcher_reattach(const struct dispatcher *disp
     return component->get_extension(dispatcher->instance->self, CHRONOS_REATTACH);
 }
 
-static const struct chronos_detach *detach_table(const struct dispatcher *dispatcher)
-{
-    return dispatcher->config.component->isolated != NULL ? plugin_instance_detach(dispatcher->instance)
-                                                          : dispatcher->detach;
-}
-
 bool dispatcher_detaches(const struct dispatcher *dispatcher)
 {
-    return detach_table(dispatcher) != NULL;
-}
-
-static bool attaches(const struct attempt *attempt)
-{
-    return attempt->detaching != NULL && attempt->detaching->attaches;
-}
-
-static int32_t start_or_find(const struct dispatcher *dispatcher, const struct attempt *attempt,
-                             const struct chronos_run *run, struct chronos_error *err)
-{
-    void *self = dispatcher->instance->self;
-    const struct chronos_bytes data = {attempt->found.data, attempt->found.size};
-    if (attaches(attempt))
-        return detach_table(dispatcher)->attach(self, run, attempt->found_version, &data, err);
-    return attempt->is_found ? dispatcher_reattach(dispatcher)->reattach(self, run, attempt->found_version, &data, err)
-                             : dispatcher->ops->start(self, run, err);
-}
-
-static void note_script(struct attempt *attempt, const char *script)
-{
-    attempt->script_errors = script_find_errors(script);
-    attempt->runs_ssh = ssh_script_leaves_command(script);
-}
-
-/* Reads `argv: [ssh, ...]` and `argv: [SHELL, -c, SCRIPT]`. */
-static void note_arguments(struct attempt *attempt, const struct chronos_run *run)
-{
-    struct ssh_arguments ssh = {.has_destination = false};
-    const char *program = NULL, *before = "";
-    for (uint64_t i = 0; i < run->n_params; i++) {
-        if (strcmp(run->params[i].name, "argv") != 0)
-            continue;
-
-        const char *word = run->params[i].value.data;
-        if (program == NULL)
-            program = command_base_name(word);
-        else if (strcmp(program, "ssh") == 0)
-            (void)ssh_take_argument(&ssh, word);
-        else if (strcmp(before, "-c") == 0)
-            note_script(attempt, word);
-        before = word;
-    }
-    attempt->runs_ssh |= ssh_leaves_command(&ssh);
-}
-
-/* The verdict needs these facts when the options of the run are gone. */
-static void note_command(struct attempt *attempt, const struct chronos_run *run)
-{
-    attempt->is_of_shell = true;
-    if (attempt->facts.last_success_ms == 0)
-        guard_keep_script(run, &attempt->kept_script);
-    note_arguments(attempt, run);
-
-    bool chooses_directory = false;
-    for (uint64_t i = 0; i < run->n_params; i++) {
-        const struct chronos_param *param = &run->params[i];
-        chooses_directory |= strcmp(param->name, "cwd") == 0;
-        if (strcmp(param->name, "command") != 0)
-            continue;
-
-        note_script(attempt, param->value.data);
-        chooses_directory |= strstr(param->value.data, "cd ") != NULL; /* A wrong match only loses a hint. */
-    }
-    attempt->has_default_directory = !chooses_directory;
-}
-
-/* The process of an isolated plugin cannot end this one. */
-static int32_t start_noted(const struct dispatcher *dispatcher, struct attempt *attempt, const struct chronos_run *run,
-                           struct chronos_error *err)
-{
-    if (dispatcher->config.component->isolated != NULL)
-        return start_or_find(dispatcher, attempt, run, err);
-    if (strcmp(dispatcher->config.component->id, "shell") == 0)
-        note_command(attempt, run);
-
-    __attribute__((cleanup(observed_run_deinit))) struct observed_run observed = {.params = NULL};
-    if (attempt->is_of_shell && run_values_of(buffer_bytes(&attempt->values)).observes_guards)
-        attempt->observes_guards = observed_run_init(&observed, run);
-    if (attempt->observes_guards)
-        run = &observed.run;
-
-    const uint64_t token = attempt->token;
-    struct plugin_call call = {.component = dispatcher->config.component,
-                               .function = attaches(attempt)   ? "attach"
-                                           : attempt->is_found ? "reattach"
-                                                               : "start",
-                               .job = attempt->job_name,
-                               .execution = attempt->execution};
-    if (call.component->isolated == NULL)
-        crash_notes_begin(call.component, token, &attempt->execution);
-    plugin_call_begin(&call);
-    int32_t code = start_or_find(dispatcher, attempt, run, err);
-    plugin_call_end(&call);
-    if (code != CHRONOS_OK || attempt->detaching != NULL) /* a later crash only detaches such an attempt */
-        crash_notes_end(token);
-    return code;
-}
-
-static bool executor_checks(const struct dispatcher *dispatcher)
-{
-    const struct plugin_component *component = dispatcher->config.component;
-    if (component->get_extension == NULL)
-        return false;
-    return component->get_extension(dispatcher->instance->self, CHRONOS_CHECK) != NULL;
-}
-
-/* A retryable error makes the result "unknown". */
-static int32_t start_check(const struct dispatcher *dispatcher, struct attempt *attempt, const struct dotenv *env_file,
-                           struct chronos_run *run, struct chronos_error *err)
-{
-    const struct plugin_component *component = dispatcher->config.component;
-    run->trigger = CHRONOS_CHECK_TRIGGER;
-    if (component->isolated != NULL || strcmp(component->id, "shell") != 0) {
-        if ((attempt->check & CHECK_EXPLICIT) == 0 || !executor_checks(dispatcher))
-            return plugin_error_retryable(err, CHRONOS_INVALID, 0, "the executor %s does not check its target",
-                                          component->id);
-
-        const int32_t code = start_noted(dispatcher, attempt, run, err);
-        if (code != CHRONOS_OK) /* a parameter may complete the config */
-            err->flags |= CHRONOS_ERROR_RETRYABLE;
-        return code;
-    }
-
-    if (check_lacks_shell(run))
-        return plugin_error_retryable(err, CHRONOS_INVALID, 0, "the check needs /bin/sh, but the job does not");
-
-    struct check_probe probe = {.params = NULL};
-    if (env_file != NULL && env_file->doubt[0] != '\0')
-        probe.remark = env_file->doubt;
-    int32_t code;
-    if (check_probe_give(&probe, attempt, run))
-        code = start_noted(dispatcher, attempt, run, err);
-    else
-        code = plugin_error_retryable(err, CHRONOS_TOOBIG, 0, "the command is too long for a check");
-    check_probe_deinit(&probe);
-    return code;
-}
-
-static int32_t start_or_order(const struct dispatcher *dispatcher, struct attempt *attempt,
-                              const struct chronos_run *run, struct chronos_error *err)
-{
-    if (!attempt->is_supervised)
-        return start_noted(dispatcher, attempt, run, err);
-
-    note_command(attempt, run); /* for verdict_hint_at_guarded */
-    if (!dispatcher->config.write_order(attempt, run))
-        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
-    return CHRONOS_OK;
-}
-
-static int32_t start_with_values(const struct dispatcher *dispatcher, struct attempt *attempt,
-                                 struct run_variables *variables, struct chronos_run *run, struct chronos_error *err)
-{
-    const struct plugin_component *component = dispatcher->config.component;
-    if (component->isolated == NULL && executor_takes_run_variables(component->id)) {
-        if (!run_variables_give(variables, attempt, run))
-            return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
-    }
-    if (attempt->check != 0)
-        return start_check(dispatcher, attempt, variables->file, run, err);
-
-    const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
-    struct chronos_kv *pairs;
-    if (!run_values_give(&values, run, &pairs))
-        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
-    const int32_t code = start_or_order(dispatcher, attempt, run, err);
-    free(pairs);
-    return code;
-}
-
-static struct offered_program *find_offered(const struct dispatcher *dispatcher, const char *executor)
-{
-    for (uint32_t i = 0; i < dispatcher->program_count; i++)
-        if (strcmp(dispatcher->programs[i].program->id, executor) == 0)
-            return &dispatcher->programs[i];
-    return NULL;
-}
-
-/* Asks the shell executor whether its sandbox has this user. Its own refusal would advise `allow-user`, which only
- * helps commands that leave the sandbox. */
-static bool takes_user(const struct dispatcher *dispatcher, const char *user, const struct chronos_run *run)
-{
-    const struct chronos_param params[] = {
-        {.name = "command", .type = CHRONOS_OPTION_STRING, .value = {":", 1}},
-        {.name = "user", .type = CHRONOS_OPTION_STRING, .value = {user, strlen(user)}}};
-    struct chronos_run question = *run;
-    question.params = params;
-    question.n_params = sizeof params / sizeof *params;
-
-    struct chronos_error ignored = {.struct_size = sizeof ignored};
-    return dispatcher->ops->validate(dispatcher->instance->self, &question, &ignored) == CHRONOS_OK;
-}
-
-static int32_t start_as_command(const struct dispatcher *dispatcher, struct offered_program *offered,
-                                struct attempt *attempt, struct run_variables *variables, struct chronos_run *run,
-                                struct chronos_error *err)
-{
-    const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
-    auto_free struct chronos_kv *pairs = NULL;
-    if (attempt->check == 0 && !run_values_give(&values, run, &pairs))
-        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
-
-    __attribute__((cleanup(program_command_deinit))) struct program_command command = {.count = 0};
-    const int32_t code = program_command_give(&command, offered, attempt, run, err);
-    if (code != CHRONOS_OK)
-        return code;
-    if (command.user[0] != '\0' && !takes_user(dispatcher, command.user, run))
-        return plugin_error(err, CHRONOS_INVALID, 0,
-                            "the program of %s runs in the sandbox, which lacks the team's user \"%s\"; add it to "
-                            "executors.shell.allowed_users (docs/operation/security.md#run-jobs-as-other-users)",
-                            offered->program->id, command.user);
-
-    if (!run_variables_give(variables, attempt, run))
-        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
-    return start_or_order(dispatcher, attempt, run, err);
-}
-
-static void discard(const struct dispatcher *dispatcher, uint32_t version, struct bytes data)
-{
-    const struct chronos_bytes bytes = {data.data, data.size};
-    struct plugin_call call = {.component = dispatcher->config.component, .function = "discard", .job = ""};
-    plugin_call_begin(&call);
-    dispatcher_reattach(dispatcher)->discard(dispatcher->instance->self, version, &bytes);
-    plugin_call_end(&call);
-}
-
-static enum status check_detaching(const struct dispatcher *dispatcher, const struct attempt *attempt,
-                                   struct error *err)
-{
-    const char *id = dispatcher->config.component->id;
-    if (attempt->check != 0 || dispatcher_detaches(dispatcher) == (attempt->detaching != NULL))
-        return STATUS_OK;
-    return attempt->detaching != NULL
-               ? error_set(err, STATUS_INVALID, "this node's executor \"%s\" cannot attach", id)
-               : error_set(err, STATUS_INVALID, "the executor \"%s\" runs only jobs on nodes, at feature level 3", id);
-}
-
-static enum chronos_retry retry_of_config(const struct attempt *attempt, enum status status)
-{
-    bool is_final = status == STATUS_INVALID;
-    if (attempt->check != 0)
-        is_final = status != STATUS_NO_MEMORY && (attempt->check & CHECK_FILES_MAY_APPEAR) == 0;
-    return is_final ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME;
-}
-
-static void fail_with_code(struct dispatcher *dispatcher, struct attempt *attempt, int32_t code,
-                           struct chronos_error *from)
-{
-    struct error err;
-    (void)plugin_status(code, from, &err); /* any failure; only the message is needed */
-    fail_start(dispatcher, attempt, from->flags & CHRONOS_ERROR_RETRYABLE ? CHRONOS_RETRY_YES : CHRONOS_RETRY_NO,
-               err.message);
-}
-
-static void start_prepared(struct dispatcher *dispatcher, struct attempt *attempt)
-{
-    const struct prepared_run *prepared = attempt->prepared;
-    struct chronos_error from = {.struct_size = sizeof from};
-    attempts_call_began(dispatcher->config.attempts, attempt, prepared->started_ms, prepared->started_ns);
-
-    const int32_t code = start_noted(dispatcher, attempt, &prepared->run, &from);
-    if (code == CHRONOS_OK)
-        attempts_call_ended(dispatcher->config.attempts, attempt);
-    else
-        fail_with_code(dispatcher, attempt, code, &from);
-}
-
-/* False: the attempt waits for a file. */
-static bool call_start(struct dispatcher *dispatcher, struct attempt *attempt)
-{
-    struct attempts *attempts = dispatcher->config.attempts;
-    struct plugin_params params;
-    struct run_message message;
-    struct run_variables variables = {.file = NULL};
-    struct error err;
-    if (check_detaching(dispatcher, attempt, &err) != STATUS_OK) {
-        fail_start(dispatcher, attempt, CHRONOS_RETRY_NO, err.message);
-        return true;
-    }
-    const char *url = dispatcher->config.public_url != NULL ? *dispatcher->config.public_url : NULL;
-    struct bytes base = {url, url != NULL ? strlen(url) : 0};
-    while (base.size > 0 && url[base.size - 1] == '/')
-        base.size--;
-
-    /* The config of a program has the program's schema, and needs no instance. */
-    struct offered_program *offered = find_offered(dispatcher, attempt->job->executor);
-    const struct plugin_instance of_program = {.component = offered != NULL ? &offered->program->component : NULL};
-    const struct plugin_instance *executor = offered != NULL ? &of_program : dispatcher->instance;
-
-    enum status status = run_message_init(&message, attempt, base, &err);
-    if (status == STATUS_OK)
-        status = run_progress_add(&message, attempt, &err);
-    if (status == STATUS_OK)
-        status = run_params(executor, attempt, dispatcher->config.keys, &params, &variables.file, &err);
-    if (attempt->files.awaited != NULL) {
-        run_message_deinit(&message);
-        return false;
-    }
-    const char *unread = config_files_unread(&attempt->files, &attempt->unread_errno);
-    if (unread != NULL && attempt->unread_file == NULL)
-        attempt->unread_file = strdup(unread);
-    config_files_deinit(&attempt->files);
-    if (status != STATUS_OK && attempt->is_found) {
-        run_message_deinit(&message);
-        discard(dispatcher, attempt->found_version, buffer_bytes(&attempt->found));
-        attempts_call_given_back(attempts, attempt); /* the attempt may be freed from here on */
-        return true;
-    }
-    if (status != STATUS_OK) {
-        run_message_deinit(&message);
-        fail_start(dispatcher, attempt, retry_of_config(attempt, status), err.message);
-        return true;
-    }
-    struct run_environment env;
-    run_environment_fill(&env, attempt, &params, &message, dispatcher->config.node_id, dispatcher->config.output_limit,
-                         dispatcher->config.trace_sample_rate);
-    env.run.team = attempt->has_teams ? attempt->team : NULL;
-    env.run.places = attempt->places;
-    struct chronos_error from = {.struct_size = sizeof from};
-    attempts_call_begins(attempts, attempt);
-    int32_t code;
-    if (offered != NULL)
-        code = start_as_command(dispatcher, offered, attempt, &variables, &env.run, &from);
-    else
-        code = start_with_values(dispatcher, attempt, &variables, &env.run, &from);
-    if (code == CHRONOS_OK) {
-        attempts_call_ended(attempts, attempt); /* the attempt may be freed from here on */
-    } else if (attempt->is_found || (code == CHRONOS_SHUTDOWN && dispatcher->config.component->isolated != NULL)) {
-        attempts_call_given_back(attempts, attempt); /* as above */
-    } else {
-        fail_with_code(dispatcher, attempt, code, &from);
-    }
-    run_variables_deinit(&variables);
-    plugin_params_deinit(&params);
-    run_message_deinit(&message);
-    return true;
+    return dispatcher_detach_table(dispatcher) != NULL;
 }
 
 static void make_short_call(struct dispatcher *dispatcher, const struct short_call *wanted)
@@ -454,7 +61,7 @@ static void make_short_call(struct dispatcher *dispatcher, const struct short_ca
     struct plugin_call call = {
         .component = dispatcher->config.component, .function = call_names[wanted->kind], .job = ""};
     if (wanted->kind == CALL_DISCARD) {
-        discard(dispatcher, found->version, (struct bytes){found->data, found->size});
+        dispatcher_call_discard(dispatcher, found->version, (struct bytes){found->data, found->size});
         return;
     }
     if (wanted->token != 0)
@@ -463,11 +70,12 @@ static void make_short_call(struct dispatcher *dispatcher, const struct short_ca
     if (wanted->kind == CALL_CANCEL)
         dispatcher->ops->cancel(self, wanted->token, wanted->reason, wanted->grace_ms);
     else if (wanted->kind == CALL_COMMITTED)
-        detach_table(dispatcher)->committed(self, wanted->token);
+        dispatcher_detach_table(dispatcher)->committed(self, wanted->token);
     else if (wanted->kind == CALL_DETACH)
-        detach_table(dispatcher)->detach(self, wanted->token);
+        dispatcher_detach_table(dispatcher)->detach(self, wanted->token);
     else
-        detach_table(dispatcher)->release(self, found->version, &(struct chronos_bytes){found->data, found->size});
+        dispatcher_detach_table(dispatcher)
+            ->release(self, found->version, &(struct chronos_bytes){found->data, found->size});
     plugin_call_end(&call);
 }
 
@@ -529,7 +137,7 @@ static void look_at_file(struct dispatcher *dispatcher, struct attempt *attempt)
     if (status == STATUS_OK)
         link_attempt(dispatcher, &dispatcher->starts, attempt);
     else
-        fail_start(dispatcher, attempt, CHRONOS_RETRY_YES, err.message);
+        dispatcher_fail_start(dispatcher, attempt, CHRONOS_RETRY_YES, err.message);
 }
 
 static void look_at_files(struct dispatcher *dispatcher)
@@ -550,7 +158,7 @@ static void cancel_if_waiting(struct dispatcher *dispatcher, uint64_t token)
     for (struct attempt *attempt = dispatcher->set_aside.head; attempt != NULL; attempt = attempt->queue_next) {
         if (attempt->token == token) {
             unlink_attempt(dispatcher, attempt);
-            fail_start(dispatcher, attempt, CHRONOS_RETRY_NO, "cancelled before it started");
+            dispatcher_fail_start(dispatcher, attempt, CHRONOS_RETRY_NO, "cancelled before it started");
             return;
         }
     }
@@ -611,7 +219,7 @@ static void work(struct dispatcher *dispatcher)
         unlink_attempt(dispatcher, attempt);
     }
     uint64_t drain_grace_ms = dispatcher->drain_grace_ms;
-    const char *call = attempt == NULL ? call_names[cancel.kind] : attaches(attempt) ? "attach" : "start";
+    const char *call = attempt == NULL ? call_names[cancel.kind] : attempt_attaches(attempt) ? "attach" : "start";
     char job[JOB_NAME_TEXT_SIZE] = "";
     if (attempt != NULL) /* it may be freed before the call returns */
         memcpy(job, attempt->job_name, sizeof job);
@@ -619,9 +227,9 @@ static void work(struct dispatcher *dispatcher)
     plugin_thread = CHRONOS_THREAD_EXECUTOR;
     bool waits_for_file = false;
     if (attempt != NULL && attempt->prepared != NULL)
-        start_prepared(dispatcher, attempt);
+        dispatcher_start_prepared(dispatcher, attempt);
     else if (attempt != NULL)
-        waits_for_file = !call_start(dispatcher, attempt);
+        waits_for_file = !dispatcher_call_start(dispatcher, attempt);
     else if (cancel.kind != CALL_DRAIN)
         make_short_call(dispatcher, &cancel);
     else
@@ -898,7 +506,7 @@ const struct program *dispatcher_program_at(const struct dispatcher *dispatcher,
 
 const struct program *dispatcher_find_program(const struct dispatcher *dispatcher, const char *executor)
 {
-    const struct offered_program *offered = find_offered(dispatcher, executor);
+    const struct offered_program *offered = dispatcher_find_offered(dispatcher, executor);
     return offered != NULL ? offered->program : NULL;
 }
 

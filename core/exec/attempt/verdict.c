@@ -6,6 +6,7 @@
 #include "exec/attempt/check/check.h"
 #include "exec/attempt/dispatcher.h"
 #include "exec/attempt/expectation.h"
+#include "exec/attempt/output_end.h"
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
 #include "exec/attempt/run_variables.h"
@@ -100,6 +101,15 @@ static void describe_failure(struct attempt *attempt)
         verdict_set_error(attempt, attempt->cause);
 }
 
+/* After a signal or at a limit, the program has not had the last word, so the executor's message stays. */
+static void take_last_line(struct attempt *attempt, bool has_met_limit)
+{
+    const struct run_report *report = &attempt->report;
+    const bool has_ended_itself = report->exit_code > 0 && report->term_signal == 0 && !has_met_limit;
+    if (attempt->reports_last_line && has_ended_itself && !report->is_output_lost)
+        output_end_write(attempt->capture, 1, attempt->message);
+}
+
 static void add_script_hint(struct attempt *attempt)
 {
     /* Exit code 1 comes from the last grep, so the code of the command before it says more. */
@@ -174,6 +184,16 @@ static const char *take_hang(struct attempt *attempt, const char *message)
     return message;
 }
 
+/* The shell executor marks a message that names a limit of the run with this cause (plugins/run_params.h). */
+static bool take_limit(struct attempt *attempt)
+{
+    if (!attempt->is_of_shell || strcmp(attempt->cause, "limit") != 0)
+        return false;
+
+    attempt->cause[0] = '\0';
+    return true;
+}
+
 /* The shell executor calls a missing directory or program final, and marks it with this cause (plugins/run_params.h).
  * A deployment may remove either for a moment, so a job gets its further attempts. A message does not, because a final
  * failure moves it to another node. */
@@ -201,7 +221,7 @@ static bool has_ended_unwatched(const struct attempt *attempt)
 }
 
 /* Combines the executor's result with what it was asked to do. A success stays one, even if a cancel was in flight. */
-static void judge(struct attempt *attempt)
+static void judge(struct attempt *attempt, bool has_met_limit)
 {
     struct run_report *report = &attempt->report;
     report->outcome = outcome_of(attempt->result.outcome);
@@ -246,6 +266,7 @@ static void judge(struct attempt *attempt)
     } else if (attempt->message[0] == '\0') {
         describe_failure(attempt);
     } else {
+        take_last_line(attempt, has_met_limit);
         add_script_hint(attempt);
     }
 }
@@ -379,12 +400,13 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
     attempt->report.status_code = result->status_code;
     attempt->report.is_output_lost = (result->flags & CHRONOS_RESULT_OUTPUT_LOST) != 0;
     attempt->report.usage = usage_of(result);
+    const bool has_met_limit = take_limit(attempt);
     if (attempt->check != 0) {
         check_judge(attempt);
         return;
     }
     allow_retry_of_missing_path(attempt);
-    judge(attempt);
+    judge(attempt, has_met_limit);
     check_expectations(attempt);
     warn_of_pipe(attempt);
     warn_of_script(attempt);

@@ -7,6 +7,8 @@
 #include "exec/attempt/script_hints.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
+#include "lib/base/jobs/user_option.h"
+#include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 #include "node/runner/node_sandbox.h"
 #include "node/runner/runner_internal.h"
@@ -42,12 +44,31 @@ static bool is_of_program(const struct attempt *attempt)
     return attempt->dispatcher != NULL && dispatcher_find_program(attempt->dispatcher, attempt->job->executor) != NULL;
 }
 
+/* As command_of_attempt, for a program. It has only the user that the job names. */
+static cJSON *command_of_program(const struct attempt *attempt)
+{
+    auto_json cJSON *overrides = cJSON_ParseWithLength(attempt->overrides, attempt->overrides_size);
+    const cJSON *config = json_get(overrides, RUN_AS_OPTION) != NULL ? overrides : attempt->job->config;
+    const char *user = json_get_string(config, RUN_AS_OPTION);
+
+    cJSON *command = cJSON_CreateObject();
+    if (user != NULL && cJSON_AddStringToObject(command, "user", user) == NULL) {
+        cJSON_Delete(command);
+        return NULL;
+    }
+    return command;
+}
+
 /* The dispatcher has finished with the attempt. */
 static void leave_dispatcher(const struct runner *runner, struct attempt *attempt)
 {
     attempt->in_dispatcher = false;
-    if (runner->sandbox != NULL && attempt->job != NULL && !is_of_program(attempt))
-        attempt->command = command_of_attempt(attempt);
+    if (runner->sandbox != NULL && attempt->job != NULL) {
+        if (!is_of_program(attempt))
+            attempt->command = command_of_attempt(attempt);
+        else if (cluster_feature_level(runner->cluster) >= LEVEL_ALERTS) /* below it, no remedy would help */
+            attempt->command = command_of_program(attempt);
+    }
     job_unref(attempt->job);
     attempt->job = NULL;
     buffer_deinit(&attempt->variables);

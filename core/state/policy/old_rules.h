@@ -203,6 +203,8 @@ enum rule {
     RULE_PUNCTUAL_RUNS = 9,    /* a run that has waited for a boot starts, however short its catchup_window is */
     RULE_LOST_CONTACT = 9,     /* the note of each attempt that an executor has lost blames a process */
 
+    RULE_PROGRAMS = 9, /* the job of an executor that is a program has no home, and never leaves the sandbox */
+
     RULE_WARNINGS_BY_KIND = 9, /* a job's warnings share one alert, so an open warning hides one of another kind */
     RULE_ERROR_WORDS = 9,      /* no success has a warning for an error word */
     /* The usual duration counts runs that had nothing to do, and no run blocks its job because later runs decline. */

@@ -87,6 +87,7 @@ static const struct member_field rule_fields[] = {
     INT(171, job_rules, failover_after.ms),
     INT(172, job_rules, stays_by_default),
     INT(180, job_rules, on_excluded),
+    INT(200, job_rules, program),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),
@@ -153,6 +154,7 @@ static const struct member_field extra_fields[] = {
     INT(181, run_extras, hours.waits),
     INT(182, run_extras, hours.until_ms),
     INT(183, run_extras, hours.is_lifted),
+    INT(200, run_extras, program),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),

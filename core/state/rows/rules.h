@@ -105,6 +105,7 @@ struct job_rules {
     struct failover_after failover_after; /* level 7 */
     int64_t stays_by_default; /* level 8: 1: the command or its user is from that level on (state/homes/staying.h) */
     int64_t on_excluded;      /* level 9: enum on_excluded */
+    int64_t program;          /* level 9: enum program_kind of its executor (state/homes/programs.h) */
 };
 bool job_rules_are_used(const struct job_rules *rules);
 /* Whether the job's runs need locks or the turn of their round. The leader gives both to the oldest run first. */
@@ -220,6 +221,7 @@ struct run_extras {
     int64_t is_bound;          /* level 6: 1: no other node may take its newest attempt (state/runs/binding.h) */
     struct bytes parent_node;  /* level 6, one text: the node that has the files of its parent (state/homes/homes.h) */
     struct bytes absent_nodes; /* level 6: as in struct placement_note */
+    int64_t program;           /* level 9: job_program_kind of its job when it got its version */
     struct run_wait wait;
     struct run_approval approval;
     /* Values (values.h). Whoever calls begin_run sets the given ones, and that adds those of the round and the job. */

@@ -86,7 +86,8 @@ struct demand_head {
     uint8_t stay_rule : 2;    /* state/homes/staying.h */
     uint8_t is_internal : 1;  /* of a notifier or the backups */
     uint8_t on_full_disk : 1; /* of a run: nodes/full_disk.h */
-    uint8_t is_bound : 6;     /* placement and tags are those of an approval, and follow no edit */
+    uint8_t is_program : 1;   /* state/homes/programs.h */
+    uint8_t is_bound : 5;     /* placement and tags are those of an approval, and follow no edit */
     uint8_t is_on_hosts;      /* 1: it needs no node, so only its team can keep it waiting */
     /* state/homes/failover.h. The struct is a key, so it has no padding. */
     int32_t patience;

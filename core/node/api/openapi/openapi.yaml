@@ -3049,7 +3049,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|hook|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore|jobs_file|node_output|setting|node_clone|node_flapping|node_returned|token|crontab
+    kind: work|times|calls|backfill|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|agent_settings|cron_daemon|failing_lines|hook|notifier|node_down|node_behind|node_disk|node_clock|certificate|secrets_key|backup|upgrade|agent_failover|node_drained|source|restore|jobs_file|node_output|setting|node_clone|node_flapping|node_returned|token|crontab|plugin
     health: HealthState or null - the health that this problem gives its job
     job_id: JobId or null
     job_name: text or null

@@ -337,6 +337,7 @@ enum status add_new_job(struct apply *a, struct job_put *put)
         return apply_refuse(a, STATUS_TOO_MANY);
     if (is_notifier(put->spec.name) && a->state->work.notifier_count >= NOTIFIERS_MAX)
         return apply_refuse(a, STATUS_TOO_MANY);
+    TRY(program_follow_edit(a, &put->spec));
     if (has_rule(a, RULE_CONSENT))
         TRY(consent_follow_edit(&a->view, NULL, put->document, &put->spec, a->err));
     if (has_rule(a, RULE_JOBS_STAY))
@@ -507,7 +508,7 @@ static bool gets_user(const struct job *job, const struct job_spec *after)
         return false;
 
     char user[JOB_USER_SIZE];
-    config_read_user(document_member(job->row.document, "config"), user);
+    config_read_user(after->executor, document_member(job->row.document, "config"), user);
     return strcmp(user, after->rules.user) != 0;
 }
 
@@ -517,6 +518,7 @@ static enum status edit_and_follow_source(struct apply *a, struct job_put *put, 
 {
     bool is_edit = brings_depends(a) || !texts_equal(job->row.document, put->document);
     TRY(source_prepare_put(a, MANAGED_JOB, job->spec.name, put->document, &is_edit));
+    TRY(program_follow_edit(a, &put->spec));
     if (has_rule(a, RULE_CONSENT))
         TRY(consent_follow_edit(&a->view, &job->spec, put->document, &put->spec, a->err));
     if (has_rule(a, RULE_JOBS_STAY))

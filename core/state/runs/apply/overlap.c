@@ -8,6 +8,7 @@
 
 #include "lib/base/time_order.h"
 #include "state/homes/apply/homes_internal.h"
+#include "state/homes/programs.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/hosts/match.h"
 #include "state/notices/notices.h"
@@ -367,6 +368,7 @@ static void describe_run(const struct apply *a, const struct job_spec *spec, con
         run->job_version = spec->version;
         memcpy(run->executor, spec->executor, sizeof run->executor);
     }
+    run_note_program(spec, run);
     memcpy(run->job_name, spec->name, sizeof run->job_name);
     run->created_ms = a->now_ms;
     run->previous = marks->newest;

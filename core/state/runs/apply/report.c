@@ -3,6 +3,7 @@
 #include <chronos/executor.h>
 
 #include "state/health/apply/senders.h"
+#include "state/homes/programs.h"
 #include "state/notices/notices.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/detach.h"
@@ -133,7 +134,7 @@ static enum status end_run(struct apply *a, struct open_run *run, struct job_mar
 static bool awaits_restart(const struct apply *a, const struct open_run *run)
 {
     const char *cause = run->history[run->history_count - 1].cause;
-    const bool is_other_version = strcmp(cause, "other_version") == 0 && strcmp(run->executor, "shell") == 0;
+    const bool is_other_version = strcmp(cause, "other_version") == 0 && run_is_command(run);
     const bool may_wait = run->cancel == REASON_NONE && run->attempt <= RESTART_ATTEMPTS_MAX;
     return has_rule(a, RULE_CONSENT) && is_other_version && may_wait;
 }
