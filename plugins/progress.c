@@ -54,20 +54,33 @@ static bool read_parts(struct progress *progress, enum part_state state, const c
     return true;
 }
 
+static bool is_of_same_list(const struct progress *progress, const char **at)
+{
+    const size_t list = skip(at, "; list ") ? read_number(at) : 0;
+
+    return list == progress->list;
+}
+
 static bool read_progress(struct progress *progress, const char *at)
 {
     return skip(&at, PLUGIN_PROGRESS_PREFIX "delivered ") && read_parts(progress, PART_DELIVERED, &at) &&
            skip(&at, " of ") && read_number(&at) == progress->count &&
-           (!skip(&at, "; refused ") || read_parts(progress, PART_REFUSED, &at)) && skip(&at, "]");
+           (!skip(&at, "; refused ") || read_parts(progress, PART_REFUSED, &at)) && is_of_same_list(progress, &at) &&
+           skip(&at, "]");
 }
 
 void progress_of_run_init(struct progress *progress, const struct chronos_run *run, size_t count)
 {
+    progress_of_list_init(progress, run, count, 0);
+}
+
+void progress_of_list_init(struct progress *progress, const struct chronos_run *run, size_t count, size_t list)
+{
     const char *earlier = plugin_context_get(run, "progress");
 
-    *progress = (struct progress){.count = count};
+    *progress = (struct progress){.count = count, .list = list};
     if (earlier != NULL && !read_progress(progress, earlier)) { /* of another version: better twice than never */
-        *progress = (struct progress){.count = count};
+        *progress = (struct progress){.count = count, .list = list};
     }
     if (progress_has(progress, PART_OPEN)) {
         return;
@@ -134,6 +147,9 @@ void progress_report(const struct progress *progress, struct chronos_result *res
     if (progress_has(progress, PART_REFUSED)) {
         append(out, "; refused ");
         append_parts(out, progress, PART_REFUSED);
+    }
+    if (progress->list != 0) {
+        append_number(out, "; list ", progress->list);
     }
     append(out, "] ");
     append(out, result->message != NULL ? result->message : "");

@@ -432,6 +432,9 @@ static void check_config(struct parsing *p, const struct plugin_component *compo
         json_get(config, "labels") != NULL)
         report_config(p, "/labels", JOB_NEEDS_LEVEL_4);
 
+    if (strcmp(component->id, "smtp") == 0 && job_has_hosts(p->input))
+        field_refuse(&p->fields, "executor", "\"smtp\" does not run on hosts; remove placement.hosts");
+
     const bool starts_at_home = strcmp(component->id, "shell") == 0 && json_has_string(config, "cwd", "~");
     if (starts_at_home && p->defaults->feature_level < LEVEL_MACHINES)
         report_config(p, "/cwd", "\"~\" needs feature level 7; upgrade all nodes, or write the absolute path");

@@ -47,4 +47,6 @@ void executor_check_level(const char *executor, const cJSON *config, uint32_t le
 
     if (strcmp(executor, "container") == 0)
         check_container(config, report, arg);
+    if (strcmp(executor, "smtp") == 0 && json_get_given(config, "subject") != NULL)
+        report(arg, "/subject", "an e-mail from a job " NEEDS_LEVEL_9);
 }

@@ -91,7 +91,7 @@ static void put_date(FILE *out, int64_t unix_s)
 static void put_head(FILE *out, const struct mail_head *head)
 {
     put_date(out, head->unix_s);
-    (void)fprintf(out, "From: Chronos <%s>\r\nTo: ", head->from);
+    (void)fprintf(out, "From: %s<%s>\r\nTo: ", head->names_chronos ? "Chronos " : "", head->from);
     for (const struct curl_slist *at = head->to; at != NULL; at = at->next) {
         (void)fprintf(out, "%s%s", at->data, at->next != NULL ? ",\r\n " : "\r\n");
     }

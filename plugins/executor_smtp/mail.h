@@ -2,6 +2,7 @@
 #ifndef EXECUTOR_SMTP_MAIL_H
 #define EXECUTOR_SMTP_MAIL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -13,6 +14,7 @@ struct mail_head {
     const char *subject;         /* any text */
     const char *id;              /* the same for each attempt, so that receivers can drop a second copy */
     int64_t unix_s;
+    bool names_chronos; /* as the sender */
 };
 
 /* Release the result with free(). NULL: out of memory. */

@@ -18,8 +18,12 @@ static const struct chronos_option smtp_options[] = {
     {"helo_name", CHRONOS_OPTION_STRING, 0, NULL, "1..253",
      "Name with which the node greets the server (EHLO). Default: its host name, with the domain from /etc/hosts."},
     {"from", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_REQUIRED, NULL, "1..254", "Address of the sender."},
-    {"to", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_REQUIRED, NULL, "1..50",
-     "Addresses that get the e-mail."},
+    {"to", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST | CHRONOS_OPTION_REQUIRED | CHRONOS_OPTION_VALUES_TEXT,
+     NULL, "1..50", "Addresses that get the e-mail."},
+    {"subject", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_VALUES_TEXT, NULL, "1..1000",
+     "Only for a job, which needs it: the subject. The e-mail has its first 240 bytes."},
+    {"body", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_CONTENT | CHRONOS_OPTION_VALUES_TEXT, NULL, NULL,
+     "Only for a job: the text of the e-mail."},
     {"oauth.token_url", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..2048",
      "HTTPS URL that gives out access tokens. With it, the user logs in with OAuth 2 instead of a password."},
     {"oauth.client_id", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..1024", "Id of the registered application."},
@@ -30,6 +34,6 @@ static const struct chronos_option smtp_options[] = {
     {"oauth.scope", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..1024", "Scope to ask for."},
 };
 
-#define SMTP_DESCRIPTION .id = "smtp", .summary = "Sends notifications by e-mail", BUNDLED_OPTIONS(smtp_options)
+#define SMTP_DESCRIPTION .id = "smtp", .summary = "Sends an e-mail", BUNDLED_OPTIONS(smtp_options)
 
 #endif

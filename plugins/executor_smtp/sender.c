@@ -8,6 +8,7 @@
 #include <chronos/plugin_error.h>
 
 #include "../curl_multi.h"
+#include "../run_params.h"
 #include "../system_authorities.h"
 #include "login.h"
 #include "recipients.h"
@@ -231,6 +232,12 @@ static void free_transfer(struct task *task)
     free(t);
 }
 
+/* True if the mail of a job has left in full, and the server has not refused it. */
+static bool may_have_arrived(const struct transfer *t)
+{
+    return !t->job.is_notification && t->sent == t->job.mail_size && t->refusal[0] == '\0';
+}
+
 /* Every run ends here. */
 static void complete(struct transfer *t, int32_t outcome, const char *message)
 {
@@ -239,6 +246,12 @@ static void complete(struct transfer *t, int32_t outcome, const char *message)
         .struct_size = sizeof(result), .outcome = outcome, .exit_code = -1, .message = message};
     char with_progress[PROGRESS_MESSAGE_SIZE];
 
+    /* An alert had better arrive twice than never, but a job's mail may be an invoice. So a person decides. */
+    const bool is_uncertain = outcome == CHRONOS_OUTCOME_LOST || outcome == CHRONOS_OUTCOME_CANCELLED;
+    if (is_uncertain && may_have_arrived(t)) {
+        result.retry = CHRONOS_RETRY_NO;
+        result.cause = outcome == CHRONOS_OUTCOME_CANCELLED ? CAUSE_STILL_RUNNING : NULL;
+    }
     progress_report(&t->job.progress, &result, with_progress);
     (void)s->host->ops->complete(s->host, t->task.token, &result); /* NOTFOUND: the host has given up the run */
     t->is_complete = true;
@@ -299,8 +312,12 @@ static void begin(struct sender *s, struct transfer *t)
 
 static void give_up(struct transfer *t)
 {
+    const bool is_unsent = !t->job.is_notification && !may_have_arrived(t);
+
     if (t->task.is_cancelled) {
-        complete(t, CHRONOS_OUTCOME_CANCELLED, "cancelled; the server may have accepted the e-mail");
+        complete(
+            t, CHRONOS_OUTCOME_CANCELLED,
+            is_unsent ? "cancelled; the e-mail was not sent" : "cancelled; the server may have accepted the e-mail");
     } else {
         complete(t, CHRONOS_OUTCOME_LOST, "the SMTP executor was stopped");
     }
@@ -452,6 +469,13 @@ static void end(struct transfer *t, CURLcode code)
         give_up(t);
         return;
     }
+    if (may_have_arrived(t)) {
+        (void)snprintf(message, sizeof(message),
+                       "%s got the e-mail, but did not confirm it (%s); it may be delivered, so check before you retry",
+                       t->job.server, curl_easy_strerror(code));
+        complete(t, CHRONOS_OUTCOME_LOST, message);
+        return;
+    }
     describe_failure(t, code, message);
     complete(t, code == CURLE_OPERATION_TIMEDOUT ? CHRONOS_OUTCOME_TIMEOUT : CHRONOS_OUTCOME_FAILED, message);
 }
@@ -520,6 +544,7 @@ int32_t sender_start(struct sender *s, uint64_t token, struct smtp_job *job, str
     t->task.server = t->job.server;
     t->sender = s;
     t->job = *job;
+    t->task.team = t->job.is_notification ? NULL : t->job.team;
     *job = (struct smtp_job){.from = NULL};
     t->send_by_s = monotonic_s(t) + SEND_S;
     if (!workers_add(&s->workers, &t->task)) {

@@ -18,6 +18,7 @@ enum { ADDRESS_MAX = 254 };
 /* The parameters, borrowed from the run. */
 struct view {
     const char *host, *port, *tls, *user, *password, *from, *ca_file; /* NULL: not set */
+    const char *subject, *body;                                       /* of a job */
     const char *oauth[OAUTH_SETTING_COUNT];
     struct server_name server; /* from `host` and `port` */
     uint32_t to_count;
@@ -46,6 +47,32 @@ static int32_t check_address(const char *option, const char *text, bool saving, 
                         option);
 }
 
+static bool has_value_reference(const char *text)
+{
+    return strstr(text, "${param:") != NULL || strstr(text, "${output:") != NULL;
+}
+
+/* Refuses an entry of `to` whose parameters or outputs give anything but one address. Mail servers take "%" and "!" for
+ * a route, with which a value could leave the domain that the job has fixed. */
+static int32_t check_inserted(const struct chronos_run *run, struct chronos_error *err)
+{
+    const uint64_t count = CHRONOS_HAS(run, struct chronos_run, n_inserted) ? run->n_inserted : 0;
+
+    for (uint64_t i = 0; i < count; i++) {
+        const struct chronos_span *span = &run->inserted[i];
+        const struct chronos_param *param = &run->params[span->param];
+        if (!param_is(param, "to")) {
+            continue;
+        }
+        const bool has_route = strcspn(param_text(param) + span->offset, "%!") < span->size;
+        if (has_route || !is_address(param_text(param))) {
+            return plugin_error(err, CHRONOS_INVALID, 0,
+                                "to: a parameter or output must give exactly one address, such as ops@example.com");
+        }
+    }
+    return CHRONOS_OK;
+}
+
 static int32_t read_param(struct view *view, const struct chronos_param *param, bool saving, struct chronos_error *err)
 {
     const struct {
@@ -59,6 +86,8 @@ static int32_t read_param(struct view *view, const struct chronos_param *param, 
         {"from", &view->from},
         {"password", &view->password},
         {"ca_file", &view->ca_file},
+        {"subject", &view->subject},
+        {"body", &view->body},
         {"oauth.token_url", &view->oauth[OAUTH_TOKEN_URL]},
         {"oauth.client_id", &view->oauth[OAUTH_CLIENT_ID]},
         {"oauth.client_secret", &view->oauth[OAUTH_CLIENT_SECRET]},
@@ -76,6 +105,9 @@ static int32_t read_param(struct view *view, const struct chronos_param *param, 
     }
     if (param_is(param, "to")) {
         view->to_count++;
+        if (saving && has_value_reference(param_text(param))) {
+            return CHRONOS_OK;
+        }
         return check_address("to", param_text(param), saving, err);
     }
     return param_is(param, "from") ? check_address("from", param_text(param), saving, err) : CHRONOS_OK;
@@ -180,11 +212,21 @@ int32_t smtp_job_check(const struct chronos_run *run, struct chronos_error *err)
 {
     struct view view;
 
-    if (!plugin_context_is_notifier(run)) {
-        return plugin_error(err, CHRONOS_INVALID, 0,
-                            "executor: smtp sends notifications only; create a notifier instead of a job");
+    const int32_t status = read_view(&view, run, true, err);
+    if (status != CHRONOS_OK) {
+        return status;
     }
-    return read_view(&view, run, true, err);
+
+    const bool is_notifier = plugin_context_is_notifier(run);
+    if (is_notifier && (view.subject != NULL || view.body != NULL)) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "%s: is only for jobs; a notifier writes its own text",
+                            view.subject != NULL ? "subject" : "body");
+    }
+    if (!is_notifier && view.subject == NULL) {
+        return plugin_error(err, CHRONOS_INVALID, 0,
+                            "subject: is missing; for alerts about other jobs, create a notifier instead of a job");
+    }
+    return CHRONOS_OK;
 }
 
 static bool copy_recipients(struct smtp_job *job, const struct chronos_run *run)
@@ -204,6 +246,19 @@ static bool copy_recipients(struct smtp_job *job, const struct chronos_run *run)
     return true;
 }
 
+/* Returns a hash of the addresses that is not 0 (FNV-1a). */
+static uint32_t hash_recipients(const struct curl_slist *to)
+{
+    uint32_t hash = 2166136261U;
+
+    for (; to != NULL; to = to->next) {
+        for (const char *at = to->data; *at != '\0'; at++) {
+            hash = (hash ^ (unsigned char)*at) * 16777619U;
+        }
+    }
+    return hash % PROGRESS_LIST_MAX + 1;
+}
+
 /* Leaves out the addresses for which an earlier attempt got a final answer. */
 static bool choose_recipients(struct smtp_job *job, const struct chronos_run *run)
 {
@@ -212,7 +267,8 @@ static bool choose_recipients(struct smtp_job *job, const struct chronos_run *ru
     for (const struct curl_slist *at = job->to; at != NULL; at = at->next) {
         count++;
     }
-    progress_of_run_init(&job->progress, run, count); /* the option has a lower limit than PROGRESS_PARTS_MAX */
+    /* The option has a lower limit than PROGRESS_PARTS_MAX. A later attempt of a job may have an edited list. */
+    progress_of_list_init(&job->progress, run, count, job->is_notification ? 0 : hash_recipients(job->to));
     for (const struct curl_slist *at = job->to; at != NULL; at = at->next) {
         if (job->progress.parts[index++] != PART_OPEN) {
             continue;
@@ -252,10 +308,21 @@ static void set_server(struct smtp_job *job, const struct view *view, const char
     (void)snprintf(job->url, sizeof(job->url), "%s://%s/%s", implicit ? "smtps" : "smtp", job->server, helo);
 }
 
-static bool write_mail(struct smtp_job *job, const struct chronos_run *run, int64_t now_s)
+static bool write_mail(struct smtp_job *job, const struct view *view, const struct chronos_run *run, int64_t now_s)
 {
+    struct mail_head head = {.from = job->from,
+                             .to = job->to,
+                             .subject = view->subject,
+                             .id = run->execution_id,
+                             .unix_s = now_s,
+                             .names_chronos = job->is_notification};
+
+    if (!job->is_notification) {
+        job->mail = mail_write(&head, view->body != NULL ? view->body : "", &job->mail_size);
+        return job->mail != NULL;
+    }
+
     const char *subject = plugin_context_get(run, "subject"), *text = plugin_context_get(run, "text");
-    struct mail_head head = {.from = job->from, .to = job->to, .id = run->execution_id, .unix_s = now_s};
     size_t size = strlen(subject) + sizeof("[Chronos] ");
     char *line = malloc(size);
 
@@ -274,13 +341,21 @@ int32_t smtp_job_init(struct smtp_job *job, const struct chronos_run *run, const
 {
     struct view view;
     struct smtp_job made = {.from = NULL};
-    int32_t status = read_view(&view, run, false, err);
+    int32_t status = check_inserted(run, err);
 
+    if (status == CHRONOS_OK) {
+        status = read_view(&view, run, false, err);
+    }
     if (status != CHRONOS_OK) {
         return status;
     }
-    if (plugin_context_get(run, "subject") == NULL || plugin_context_get(run, "text") == NULL) {
-        return plugin_error(err, CHRONOS_INVALID, 0, "this run is not a notification, so there is nothing to send");
+    made.is_notification = view.subject == NULL;
+    const bool has_message = plugin_context_get(run, "subject") != NULL && plugin_context_get(run, "text") != NULL;
+    if (made.is_notification && !has_message) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "subject: is missing, and this run is not a notification");
+    }
+    if (CHRONOS_HAS(run, struct chronos_run, team) && run->team != NULL) {
+        (void)snprintf(made.team, sizeof(made.team), "%s", run->team);
     }
     set_server(&made, &view, helo_name);
     bool is_copied = true;
@@ -289,7 +364,7 @@ int32_t smtp_job_init(struct smtp_job *job, const struct chronos_run *run, const
     }
     if (!is_copied || !text_copy(&made.from, view.from) || !text_copy(&made.user, view.user) ||
         !text_copy(&made.password, view.password) || !text_copy(&made.ca_file, view.ca_file) ||
-        !copy_recipients(&made, run) || !choose_recipients(&made, run) || !write_mail(&made, run, now_s)) {
+        !copy_recipients(&made, run) || !choose_recipients(&made, run) || !write_mail(&made, &view, run, now_s)) {
         smtp_job_deinit(&made);
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for an e-mail");
     }

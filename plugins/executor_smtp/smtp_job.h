@@ -1,4 +1,4 @@
-/* The checked parameters of a notifier that sends e-mail, and the mail of one run. */
+/* The checked parameters of a job or notifier that sends e-mail, and the mail of one run. */
 #ifndef EXECUTOR_SMTP_SMTP_JOB_H
 #define EXECUTOR_SMTP_SMTP_JOB_H
 
@@ -10,13 +10,15 @@
 #include "../progress.h"
 #include "helo.h"
 
-enum { SERVER_SIZE = 280 };
+enum { SERVER_SIZE = 280, TEAM_SIZE = 256 };
 enum { OAUTH_TOKEN_URL, OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_REFRESH_TOKEN, OAUTH_SCOPE, OAUTH_SETTING_COUNT };
 
 struct smtp_job {
     char server[SERVER_SIZE];               /* "mail.example.com:587" */
     char url[SERVER_SIZE + HELO_SIZE + 16]; /* its path is the name for EHLO */
     bool starttls;
+    bool is_notification;
+    char team[TEAM_SIZE];                   /* "": none */
     char *from, *user, *password, *ca_file; /* the last three may be NULL */
     char *oauth[OAUTH_SETTING_COUNT];       /* NULL: not set */
     struct curl_slist *to;                  /* "<address>" */
@@ -26,7 +28,7 @@ struct smtp_job {
     size_t mail_size;
 };
 
-/* Checks the parameters when a notifier is saved. INVALID with a message. */
+/* Checks the parameters when a job or notifier is saved. INVALID with a message. */
 int32_t smtp_job_check(const struct chronos_run *run, struct chronos_error *err);
 /* Prepares one attempt; free it with smtp_job_deinit. `helo_name` NULL: the host name. */
 int32_t smtp_job_init(struct smtp_job *job, const struct chronos_run *run, const char *helo_name, int64_t now_s,

@@ -1,34 +1,66 @@
 /* A task waits only while a worker is busy, and each worker looks for a waiting task before it ends. */
 #include "workers.h"
 
+#include <limits.h>
+#include <string.h>
 #include <strings.h>
 
 #include "../plugin_thread.h"
 
-/* Returns the number of threads that the task's server has, or WORKERS_PER_SERVER if the task must wait. */
-static int server_load(const struct workers *workers, const struct task *task)
-{
-    int total = 0, of_server = 0;
-    for (const struct worker *worker = workers->slots; worker < workers->slots + WORKERS_MAX; worker++) {
-        if (worker->task == NULL)
-            continue;
-        total++;
-        of_server += strcasecmp(worker->task->server, task->server) == 0;
-    }
+enum { MUST_WAIT = INT_MAX };
 
-    const int limit = of_server == 0 ? WORKERS_MAX : WORKERS_SHARED;
-    return total < limit ? of_server : WORKERS_PER_SERVER;
+/* The threads that have something in common with a task. Its kind is job or notification. */
+struct load {
+    int of_server, of_kind, of_kind_and_server, of_team;
+};
+
+static struct load count_load(const struct workers *workers, const struct task *task)
+{
+    struct load load = {.of_server = 0};
+    for (const struct worker *worker = workers->slots; worker < workers->slots + WORKERS_MAX; worker++) {
+        const struct task *other = worker->task;
+        if (other == NULL)
+            continue;
+        const bool has_same_server = strcasecmp(other->server, task->server) == 0;
+        load.of_server += has_same_server;
+        if ((other->team == NULL) != (task->team == NULL))
+            continue;
+        load.of_kind++;
+        load.of_kind_and_server += has_same_server;
+        if (task->team != NULL)
+            load.of_team += strcmp(other->team, task->team) == 0;
+    }
+    return load;
 }
 
-/* Takes the oldest task of the server with the fewest threads. NULL: no task may begin. */
+/* Returns MUST_WAIT, or a number that is lower for a task that should begin earlier: first the notifications, by the
+ * threads of their server, and then the jobs, by the threads of their team. */
+static int rank_task(const struct workers *workers, const struct task *task)
+{
+    const struct load load = count_load(workers, task);
+    if (load.of_server >= WORKERS_PER_SERVER)
+        return MUST_WAIT;
+
+    if (task->team == NULL) {
+        const int limit = load.of_kind_and_server == 0 ? WORKERS_OF_NOTIFIERS : WORKERS_SHARED;
+        return load.of_kind < limit ? load.of_server : MUST_WAIT;
+    }
+
+    const int limit = load.of_team == 0 ? WORKERS_OF_JOBS : WORKERS_SHARED;
+    if (load.of_kind >= limit || load.of_kind_and_server >= WORKERS_PER_SERVER - 1)
+        return MUST_WAIT;
+    return WORKERS_PER_SERVER + load.of_team;
+}
+
+/* Takes the oldest task of the lowest rank. NULL: no task may begin. */
 static struct task *take_waiting(struct workers *workers)
 {
     struct task **best = NULL;
-    int lowest = WORKERS_PER_SERVER;
+    int lowest = MUST_WAIT;
     for (struct task **at = &workers->waiting; *at != NULL; at = &(*at)->next) {
-        const int load = server_load(workers, *at);
-        if (load < lowest) {
-            lowest = load;
+        const int rank = rank_task(workers, *at);
+        if (rank < lowest) {
+            lowest = rank;
             best = at;
         }
     }
@@ -94,7 +126,7 @@ bool workers_add(struct workers *workers, struct task *task)
 {
     bool is_added = true;
     (void)pthread_mutex_lock(&workers->lock);
-    if (server_load(workers, task) < WORKERS_PER_SERVER)
+    if (rank_task(workers, task) != MUST_WAIT)
         is_added = start_worker(workers, task);
     else
         *find_waiting(workers, task->token) = task;

@@ -1,4 +1,5 @@
-/* Gives each mail a thread, within limits that keep a hanging server from holding up another. A thread ends when no
+/* Gives each mail a thread, within limits that keep a hanging server from holding up another. Jobs have
+ * threads of their own, and leave one connection to each server for notifications. A thread ends when no
  * waiting mail may begin. The calls of these functions never overlap. */
 #ifndef EXECUTOR_SMTP_WORKERS_H
 #define EXECUTOR_SMTP_WORKERS_H
@@ -9,15 +10,18 @@
 #include <stdint.h>
 
 enum {
-    WORKERS_PER_SERVER = 3,             /* Microsoft 365 refuses more connections for a mailbox */
-    WORKERS_SHARED = 32,                /* from this number on, only a server without a thread gets one */
-    WORKERS_MAX = WORKERS_SHARED + 100, /* a cluster has at most 100 notifiers */
+    WORKERS_PER_SERVER = 3,                      /* Microsoft 365 refuses more connections for a mailbox */
+    WORKERS_SHARED = 32,                         /* from this number on, only a server without a thread gets one */
+    WORKERS_OF_NOTIFIERS = WORKERS_SHARED + 100, /* a cluster has at most 100 notifiers */
+    WORKERS_OF_JOBS = WORKERS_SHARED + 32,       /* beyond the shared ones, only a team without a thread gets one */
+    WORKERS_MAX = WORKERS_OF_NOTIFIERS + WORKERS_OF_JOBS,
 };
 
 struct task {
     struct task *next;
     uint64_t token;
     const char *server;
+    const char *team; /* of a job, or ""; NULL: a notification */
     atomic_bool is_cancelled;
 };
 

@@ -19,7 +19,8 @@ size_t run_progress_size(const char *error)
 /* An attempt that was lost with its node has none, so an older one counts. */
 struct bytes run_progress_find(const struct open_run *run)
 {
-    for (uint32_t i = run->trigger == TRIGGER_NOTIFICATION ? run->history_count : 0; i > 0; i--) {
+    const bool has_parts = run->trigger == TRIGGER_NOTIFICATION || strcmp(run->executor, "smtp") == 0;
+    for (uint32_t i = has_parts ? run->history_count : 0; i > 0; i--) {
         const char *error = run->history[i - 1].error;
         if (run_progress_size(error) > 0)
             return (struct bytes){error, run_progress_size(error)};

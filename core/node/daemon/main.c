@@ -127,15 +127,9 @@ static void print_plugins(const struct config *config)
 {
     const cJSON *executors = config->executors.options, *executor;
     (void)fprintf(stderr, "chronos: storage: %s; executors:", config->storage.backend);
-    bool has_mail = false;
-    cJSON_ArrayForEach(executor, executors) {
-        if (strcmp(executor->string, "smtp") == 0)
-            has_mail = true;
-        else
-            (void)fprintf(stderr, " %s,", executor->string);
-    }
-    (void)fprintf(stderr, " systemd (built in, only on hosts)%s; \"executors: {NAME: false}\" turns a plugin off\n",
-                  has_mail ? "; for notifiers only: smtp" : "");
+    cJSON_ArrayForEach(executor, executors)
+        (void)fprintf(stderr, " %s,", executor->string);
+    (void)fputs(" systemd (built in, only on hosts); \"executors: {NAME: false}\" turns a plugin off\n", stderr);
 }
 
 static int validate(const struct options *options, const struct config *config)

@@ -69,7 +69,8 @@ enum { MAIL_TIMEOUT_MS = 16 * 60 * 1000 };
 static int64_t read_timeout(const cJSON *document, const struct job_spec *spec)
 {
     /* Each notifier is stored with one minute, after which a slow mail server would get the mail again. */
-    if (json_has_string(document, "executor", "smtp"))
+    const bool is_notifier = strncmp(json_get_text(document, "name"), NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
+    if (is_notifier && json_has_string(document, "executor", "smtp"))
         return MAIL_TIMEOUT_MS;
 
     const cJSON *timeout = json_get(document, "timeout");

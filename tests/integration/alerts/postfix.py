@@ -1,6 +1,7 @@
 # ctest: tier=long part=peers peers needs=long
 """Sends e-mail to Postfix with Cyrus SASL, which refuses a greeting without a domain. Needs root, so this test is part of
 `tests/run.sh long`. Postfix discards what it takes."""
+import re
 import unittest
 
 from support.harness import Node, wait_for
@@ -30,6 +31,15 @@ class Postfix(PostfixCase):
                 self.assertRegex(wait_for(lambda: "status=sent" in self.log()[begin:] and self.log()[begin:], "the delivery"), f"sasl_method={mechanism},")
             self.assertIn('only "SCRAM-SHA-256"', self.send(node, "scram", "scram"))
             self.assertIn("refused user and password: 535", self.send(node, "wrong", "all", password="guess"))
+
+    def test_a_job(self):
+        config = {"host": "127.0.0.1", "port": self.ports["all"], "ca_file": str(self.work / "cert.pem"), "user": "ops@example.com", "password": "secret",
+                  "from": "cron@example.com", "to": ["${param:contact}"], "subject": "Report", "body": "Total: 42"}
+        with NamedNode("cron.example.com") as node:
+            node.create(name="report", schedule="@manually", executor="smtp", config=config, params={"contact": {"default": "finance@example.org"}})
+            run = node.ended(node.trigger("report")["id"])
+            self.assertEqual(run["status"], "success", run)
+            wait_for(lambda: re.search("to=<finance@example.org>.*status=sent", self.log()), "the delivery")
 
     def test_a_host_without_a_domain(self):
         with NamedNode("cron-without-domain") as node:

@@ -15,7 +15,4 @@ void cluster_member_write(struct json_writer *w, const struct cluster_member *me
 void cluster_node_write(struct json_writer *w, const struct cluster_member *member, bool has_match,
                         struct state_view *view, const struct scheduler *scheduler);
 
-/* False: lists of what jobs can use leave it out. */
-bool executor_is_for_jobs(const char *name);
-
 #endif
