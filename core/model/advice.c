@@ -11,6 +11,9 @@
 #define OPPOSITE_OF_ENABLED                                                                                            \
     "enabled", "write \"enabled\" with the opposite value: \"enabled\": false stops the schedule"
 
+#define STORE_SECRET "`chronosctl variable set TOKEN --secret`"
+#define SECRET_IN(example) "store a secret with " STORE_SECRET ", and write " example
+
 static const struct {
     const char *name, *field,
         *text; /* `field`: the hint holds only if the job can have this field; NULL: the hint names none */
@@ -21,6 +24,25 @@ static const struct {
     {"hosts", "placement", "write \"placement\": {\"hosts\": [\"web-*\"]}"},
     {"node", "placement", "write \"placement\": {\"node\": \"NAME\"}"},
     {"retries", "retry_policy", "write \"retry_policy\": {\"max_attempts\": N}, where N includes the first attempt"},
+    {"steps", "depends_on",
+     "each step is a job of its own, as in a file with \"jobs\": [{\"name\": \"extract\", \"schedule\": \"@daily\", "
+     "\"command\": \"echo one\"}, {\"name\": \"load\", \"depends_on\": [\"extract\"], \"command\": \"echo two\"}]"},
+    {"needs", "depends_on", "to run after another job, write \"depends_on\": [\"extract\"]"},
+    {"matrix", "each",
+     "to run once for each value, write \"params\": {\"region\": {}} and "
+     "\"each\": [{\"region\": \"eu\"}, {\"region\": \"us\"}]"},
+    {"heartbeat", "ping",
+     "for work that runs elsewhere and reports to Chronos, leave out the command, and write \"ping\": {\"grace\": \"10m\"}"},
+    {"http", "webhook", "write \"webhook\": {\"url\": \"https://example.com/run\", \"method\": \"POST\"}"},
+    {"smtp", "executor",
+     "write \"executor\": \"smtp\" and \"config\": {\"host\": \"mail.example.com\", \"from\": \"cron@example.com\", "
+     "\"to\": [\"ops@example.com\"], \"subject\": \"Report\"}"},
+    {"secrets", "env", SECRET_IN("\"env\": {\"TOKEN\": \"${var:TOKEN}\"}")},
+    {"secrets", "environment", SECRET_IN("\"environment\": {\"TOKEN\": \"${var:TOKEN}\"}")},
+    {"secrets", "headers", SECRET_IN("\"headers\": {\"Authorization\": \"Bearer ${var:TOKEN}\"}")},
+    {"secrets", "password", SECRET_IN("\"password\": \"${var:TOKEN}\"")},
+    {"secrets", NULL, "store a secret with " STORE_SECRET ", and use it in an option as ${var:TOKEN}"},
+    {"owner", "tags", "write \"tags\": {\"team\": \"billing\"}"},
     {"suspend", OPPOSITE_OF_ENABLED},
     {"suspended", OPPOSITE_OF_ENABLED},
     {"paused", OPPOSITE_OF_ENABLED},
@@ -47,4 +69,10 @@ const char *job_advice(const char *name, const char *const *known, const char *c
             (advice[i].field == NULL || is_among(advice[i].field, known) || is_among(advice[i].field, more)))
             return advice[i].text;
     return NULL;
+}
+
+bool job_advice_replaces_executor(const char *name)
+{
+    static const char *const names[] = {"steps", "heartbeat", "http", "smtp", NULL};
+    return is_among(name, names);
 }

@@ -288,9 +288,21 @@ static bool has_misnamed_command(const struct parsing *p)
     return false;
 }
 
+/* Such a field has an error of its own, which has the advice. */
+static bool has_misnamed_work(const struct parsing *p)
+{
+    const cJSON *member;
+    cJSON_ArrayForEach(member, p->input)
+        if (!cJSON_IsNull(member) && job_advice_replaces_executor(member->string))
+            return true;
+    return false;
+}
+
 static void refuse_missing_executor(struct parsing *p)
 {
     char known[LISTED_MAX], keys[LISTED_MAX] = "";
+    if (p->meant == NULL && has_misnamed_work(p))
+        return;
     if (p->meant != NULL && field_get(&p->fields, p->hint) == NULL) {
         field_refuse(&p->fields, p->hint, "is empty; give it a value");
         return;

@@ -9,7 +9,7 @@
 #include "lib/base/text/synonyms.h"
 #include "model/fields.h"
 
-enum { QUOTED_MAX = 60, CHOICES_TEXT = 200, ADVICE_SIZE = 120 };
+enum { QUOTED_MAX = 60, CHOICES_TEXT = 200, ADVICE_SIZE = 240 };
 
 static uint64_t filter_bit(const char *name)
 {

@@ -34,7 +34,9 @@ static void read_schedule_texts(const struct fields *fields, struct schedule_fie
 {
     cJSON *value = json_get(fields->object, "schedule"), *member;
     value = cJSON_IsNull(value) ? NULL : value;
-    if (value == NULL && field_get(fields, "depends_on") != NULL) {
+    /* "needs" is refused with the advice to write depends_on, after which no schedule is missing. */
+    const bool has_parents = field_get(fields, "depends_on") != NULL || field_get(fields, "needs") != NULL;
+    if (value == NULL && has_parents) {
         ret->texts[ret->count++] = "@manually"; /* a job after others needs no times of its own */
         return;
     }
