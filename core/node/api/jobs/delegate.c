@@ -282,7 +282,7 @@ static bool has_our_executors(const struct api *api, const char *name)
 
     runner_node(api->config.runner, &own);
     for (uint32_t i = 0; i < own.executor_count; i++)
-        if (executor_is_for_jobs(own.executors[i]) && !has_executor(&other, own.executors[i]))
+        if (!has_executor(&other, own.executors[i]))
             return false;
     return true;
 }

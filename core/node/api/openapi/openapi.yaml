@@ -3497,7 +3497,6 @@ rules:
               - pattern: '#([06-9]|[0-9]{2,}\b)|^\s*[Rr]0+/|^\s*@(every|after|reboot)\s+[0-9]*[^0-9\sPpdhms.]'
               - pattern: '^\s*@(every|after)\s+[^0-9\sPp]|^\s*@at\s+(?![0-9]{4}-)\S'
         timezone: &zone {pattern: '^[A-Za-z][A-Za-z0-9_+-]*(/[A-Za-z0-9_+-]+)*$'}
-        executor: {not: {const: smtp}}
         tags: &tags {propertyNames: &tag_key {pattern: '^[A-Za-z0-9._/-]{1,63}$'}, maxProperties: 64, additionalProperties: {maxLength: 255, pattern: '^[^\x00-\x1f\x7f]*$'}}
         params: {propertyNames: &value_name {pattern: '^[A-Za-z_][A-Za-z0-9_]{0,63}$'}}
         each: {items: {propertyNames: *value_name}}

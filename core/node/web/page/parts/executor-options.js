@@ -9,6 +9,7 @@ import {Options} from "./form.js";
 const COMMON = {
   shell: ["command", "strict", "env", "cwd", "user"],
   http: ["url", "method", "headers", "body"],
+  smtp: ["host", "from", "to", "subject", "body"],
   kubernetes: ["image", "command", "namespace", "env"],
 };
 const FIRST = 6;
@@ -82,11 +83,12 @@ function Described({executor, described, config, errorOf, notesOf = (_path) => n
   );
 }
 
-/** `onChange` gets the new config and the name of the option. `errorOf` and `notesOf` take a path such as "config/env". */
+/** `onChange` gets the new config and the name of the option. `errorOf` and `notesOf` take a path such as "config/env". `without` lists options to leave out. */
 export function ExecutorOptions(props) {
-  const {executor, config, errorOf, onChange} = props;
+  const {executor, config, errorOf, onChange, without = []} = props;
   const {data, error} = useApi(`executors/${encodeURIComponent(executor)}?cluster=true`, {topics: [], everyMs: 600000});
-  if (data) return h(Described, {key: executor, described: data.config.options, ...props});
+  const described = data?.config.options.filter(({name}) => !without.includes(name));
+  if (data) return h(Described, {key: executor, described, ...props});
   if (!error) return h("p", {className: "field quiet", "aria-busy": true}, "Loading the options");
   return h(Options, {config, error: errorOf("config"), onChange}); // this node lacks the plugin
 }
