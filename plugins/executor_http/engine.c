@@ -36,6 +36,7 @@ struct engine {
     int64_t review_ns;   /* monotonic: when the next of them may continue */
     struct line probes;  /* requests in flight that probe a host */
     struct line streams; /* see stream.h */
+    struct single_uses single_uses;
     struct lookups lookups;
     struct handles handles;
 
@@ -640,6 +641,7 @@ int32_t engine_new(const struct chronos_host *host, const struct engine_options 
                                              .proxy = options->proxy == NULL ? "" : options->proxy,
                                              .no_proxy = options->no_proxy == NULL ? "" : options->no_proxy,
                                              .streams = &e->streams,
+                                             .single_uses = &e->single_uses,
                                              .networks = options->networks,
                                              .defer = host->ops->get_extension(host, CHRONOS_DEFER)};
     e->settings.watch_fd = stale_connection_open_watch();

@@ -189,6 +189,21 @@ static bool take_header(const char *line, size_t line_size, const char *name, ch
     return true;
 }
 
+static bool is_https(const char *origin)
+{
+    return strncmp(origin, "https://", 8) == 0;
+}
+
+/* Closes the connection after this response if single_use.h asks for that. */
+static void limit_reuse(struct transfer *t, const char *status_line, size_t size)
+{
+    const bool is_http_1 = size >= 6 && status_line[5] == '1';
+    if (!is_http_1 || !is_https(t->origin))
+        return;
+    if (single_use_take(t->settings->single_uses, transfer_now_ns(t)))
+        (void)curl_easy_setopt(t->easy, CURLOPT_FORBID_REUSE, 1L); /* needs no memory */
+}
+
 static size_t on_header(char *data, size_t one, size_t size, void *arg)
 {
     struct transfer *t = arg;
@@ -201,6 +216,7 @@ static size_t on_header(char *data, size_t one, size_t size, void *arg)
         t->has_location = false;
         t->doubt = t->url != NULL ? doubt_of_target(t->url) : NULL;
         t->retry_after_ms = 0;
+        limit_reuse(t, data, size);
     } else if (take_header(data, size, "Retry-After", value, sizeof(value))) {
         t->retry_after_ms = parse_retry_after(t, value);
     } else if (take_header(data, size, "Location", value, sizeof(value))) {
@@ -388,6 +404,25 @@ static bool set_method(struct transfer *t)
     return ok;
 }
 
+/* libcurl caches the system's file of CAs only if it has no directory of CAs, and reading that file costs 30 ms for
+ * each connection. So the directory is used only after the file has failed to verify the server. */
+static bool set_system_cas(struct transfer *t)
+{
+    bool ok = true;
+
+#if LIBCURL_VERSION_NUM >= 0x075700
+    const char *file = NULL, *directory = NULL;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_CAINFO, &file);
+    (void)curl_easy_getinfo(t->easy, CURLINFO_CAPATH, &directory);
+    t->skips_ca_directory = file != NULL && directory != NULL && !t->needs_ca_directory;
+    if (t->skips_ca_directory) {
+        SET(CURLOPT_CAPATH, NULL);
+    }
+#endif
+    curl_keep_authorities_briefly(t->easy);
+    return ok;
+}
+
 static bool set_tls(struct transfer *t, bool own_origin)
 {
     bool ok = true;
@@ -399,9 +434,9 @@ static bool set_tls(struct transfer *t, bool own_origin)
         SET(CURLOPT_SSL_VERIFYPEER, 0L);
         SET(CURLOPT_SSL_VERIFYHOST, 0L);
     }
-    curl_keep_authorities_briefly(t->easy);
-    /* Replaces the system's certificates, which libcurl may have as a file and as a directory. */
-    if (t->job.ca_file != NULL) {
+    if (t->job.ca_file == NULL) {
+        ok = ok && set_system_cas(t);
+    } else { /* Replaces the system's certificates, which libcurl may have as a file and as a directory. */
         SET(CURLOPT_CAINFO, t->job.ca_file);
         SET(CURLOPT_CAPATH, NULL);
 #if LIBCURL_VERSION_NUM >= 0x075700
@@ -462,11 +497,6 @@ static bool set_limits(struct transfer *t)
     SET(CURLOPT_TCP_KEEPIDLE, (long)KEEPALIVE_S);
     SET(CURLOPT_TCP_KEEPINTVL, (long)KEEPALIVE_S);
     return ok;
-}
-
-static bool is_https(const char *origin)
-{
-    return strncmp(origin, "https://", 8) == 0;
 }
 
 /* Only TLS connections use HTTP/2. Before 7.80, nothing keeps libcurl from repeating a refused request itself. */
@@ -569,9 +599,13 @@ bool transfer_repeat(struct transfer *t, CURLcode code)
     stream_unwatch(&t->stream);
     t->is_handle_clean = code == CURLE_OK;
 
+    const bool tries_ca_directory = code == CURLE_PEER_FAILED_VERIFICATION && t->skips_ca_directory && !t->sent;
+    t->needs_ca_directory |= tries_ca_directory;
+
     const bool has_failed = code != CURLE_OK && code != CURLE_OPERATION_TIMEDOUT;
     const bool may_repeat = has_failed && t->repeats < REPEATS_MAX;
-    if (!may_repeat || !transfer_is_unprocessed(t)) {
+    const bool is_unprocessed = tries_ca_directory || transfer_is_unprocessed(t);
+    if (!may_repeat || !is_unprocessed) {
         t->repeats = 0;
         t->needs_new_connection = false;
         return false;

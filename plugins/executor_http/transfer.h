@@ -8,6 +8,7 @@
 #include "groups.h"
 #include "http_job.h"
 #include "networks.h"
+#include "single_use.h"
 #include "stream.h"
 
 enum {
@@ -31,6 +32,7 @@ struct transfer_settings {
     const char *ignored_proxy; /* the name of a proxy variable that is set while `proxy` is not; or NULL */
     struct line *streams;      /* see stream.h */
     int watch_fd;              /* see stale_connection.h */
+    struct single_uses *single_uses;
     struct networks networks;
     const struct chronos_defer *defer; /* NULL: the host does not have it */
 };
@@ -83,8 +85,9 @@ struct transfer {
     struct stream stream;
     int repeats;
     bool has_response, needs_new_connection;
-    bool needs_http_1_1;  /* stays for later hops */
-    bool is_handle_clean; /* `easy` may serve another request; see stream_watch */
+    bool needs_http_1_1;                         /* stays for later hops */
+    bool skips_ca_directory, needs_ca_directory; /* see set_system_cas; the second stays for later hops */
+    bool is_handle_clean;                        /* `easy` may serve another request; see stream_watch */
     int64_t retry_after_ms;
     char curl_error[CURL_ERROR_SIZE];
     char denied[ADDRESS_TEXT_SIZE]; /* the last address that the hop may not reach; "": none */

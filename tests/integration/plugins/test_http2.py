@@ -28,7 +28,7 @@ pid pid;
 events {{ worker_connections 1000; }}
 http {{
     client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
-    log_format short '$http_idempotency_key $request_method $server_protocol';
+    log_format short '$http_idempotency_key $request_method $server_protocol $connection';
     access_log requests short;
     keepalive_requests {limit};
     server {{
@@ -170,8 +170,9 @@ class Http2Test(TestCase):
         self.send_to_nginx(limit=100, reloads=False)
 
     def test_nginx_without_http_2_gets_each_request_once_through_reloads(self):
-        """Each burst finds connections that nginx has just closed. HTTP/1.1 has no proof for a request that crosses the close."""
-        self.send_to_nginx(limit=100000, reloads=False, http2=False)
+        """HTTP/1.1 has no proof for a request that crosses the close of an idle connection, so each request has its own."""
+        connections = self.send_to_nginx(limit=100000, reloads=True, http2=False)
+        self.assertEqual(len(set(connections)), len(connections))
 
     def send_to_nginx(self, limit, reloads, http2=True):
         if not NGINX:
@@ -201,15 +202,13 @@ class Http2Test(TestCase):
                 wait_for(lambda count=burst: errors.read_text().count("gracefully shutting down") > count, "the reload")
             runs = wait_for(ended_runs, "the burst to end")
             self.assertEqual([run["error"] for run in runs if run["status"] != "success"], [])
-            if not http2:
-                nginx.send_signal(signal.SIGHUP)
-                wait_for(lambda count=burst: errors.read_text().count("exited with code") > count, "the old worker to end")
 
         nginx.terminate()
         nginx.wait(DEADLINE_S)
-        keys, methods, protocols = zip(*(line.split() for line in log.read_text().splitlines()), strict=True)
+        keys, methods, protocols, connections = zip(*(line.split() for line in log.read_text().splitlines()), strict=True)
         self.assertEqual(collections.Counter(collections.Counter(keys).values()), {1: size * bursts})
         self.assertEqual({*methods, *protocols}, {"POST", "HTTP/2.0" if http2 else "HTTP/1.1"})
+        return connections
 
 
 if __name__ == "__main__":
