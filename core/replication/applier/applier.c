@@ -20,6 +20,7 @@
 struct stored_state {
     struct store *store;
     struct state *state; /* NULL: none */
+    struct resident_files resident;
     uint32_t readers;
     char path[DATA_DIR_PATH_SIZE];
 };
@@ -59,6 +60,7 @@ static void close_state(struct stored_state *stored)
 {
     state_free(stored->state);
     store_close(stored->store);
+    resident_files_close(&stored->resident);
     stored->state = NULL;
     stored->store = NULL;
 }
@@ -139,6 +141,7 @@ bool applier_is_synced(const struct applier *applier)
 enum status applier_start(struct applier *applier, void (*notify)(void *arg), void *arg, struct error *err)
 {
     struct apply_worker_config worker = {.directory = applier->used.path,
+                                         .resident = &applier->used.resident,
                                          .state = applier->used.state,
                                          .clock = applier->store.clock,
                                          .notify = notify,

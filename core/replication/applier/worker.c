@@ -82,9 +82,13 @@ static void set_running_write(struct apply_worker *worker, uint64_t number)
     wake_unlock(&worker->wake);
 }
 
-/* Measures the files of the state. The loop must not do that, because it would stop with a disk that hangs. */
-static void measure_files(struct apply_worker *worker)
+/* Measures and locks the files of the state. The loop must not do that, because it would stop with a disk that hangs.
+ */
+static void follow_files(struct apply_worker *worker)
 {
+    if (worker->config.resident != NULL)
+        resident_files_update(worker->config.resident, worker->config.directory);
+
     const int64_t now_ms = clock_read_monotonic_ms(worker->config.clock);
     if (now_ms < worker->measure_at_ms)
         return;
@@ -105,7 +109,7 @@ static bool apply_entries(struct apply_worker *worker, struct applied *applied, 
         set_running_write(worker, ++worker->writes);
         enum status status =
             state_apply(worker->config.state, worker->entries, count, applied->results, &applied->changes, &err);
-        measure_files(worker);
+        follow_files(worker);
         set_running_write(worker, 0);
         if (status == STATUS_OK) {
             applied->count = count;
@@ -208,7 +212,7 @@ static void *run(void *arg)
     struct batch_queue queue;
     (void)pthread_setname_np(pthread_self(), "applier");
     batch_queue_init(&queue);
-    measure_files(worker);
+    follow_files(worker);
     for (;;) {
         wake_lock(&worker->wake);
         while (worker->submitted.head == NULL && !worker->stopping)

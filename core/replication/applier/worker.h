@@ -3,12 +3,14 @@
 #define CHRONOS_REPLICATION_APPLIER_WORKER_H
 
 #include "replication/applier/applier.h"
+#include "replication/applier/resident.h"
 
 struct apply_worker;
 
 struct apply_worker_config {
     struct state *state;
-    const char *directory; /* of the state; borrowed */
+    const char *directory;           /* of the state; borrowed */
+    struct resident_files *resident; /* of that directory; borrowed; may be NULL */
     const struct clock *clock;
     void (*notify)(void *arg); /* any thread */
     void *notify_arg;

@@ -15,6 +15,7 @@ from support.network import libc, run
 
 SIZE = 2 << 30  # an image uses memory only for its content
 CLONE_NEWNS = 0x00020000
+SYS_PROCESS_MADVISE, MADV_PAGEOUT = 440, 21
 EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH = 0x8004587D, 2
 # By default ext4 would hide missing syncs: it commits every 5 s, and writes a file when it replaces another.
 MOUNT_OPTIONS = "loop,commit=600,noauto_da_alloc,noinit_itable"
@@ -57,6 +58,17 @@ class Disk:
 
     def sync(self):
         run("sync", "--file-system", self.path)
+
+    def evict(self, pid):
+        """Drops what the kernel can drop of this disk from its cache, as under memory pressure, also from the mappings of the process."""
+        self.sync()
+        process = os.pidfd_open(pid)
+        for line in Path(f"/proc/{pid}/maps").read_text().splitlines():
+            if f" {self.path}/" in line:
+                start, end = (int(address, 16) for address in line.split()[0].split("-"))
+                libc.syscall(SYS_PROCESS_MADVISE, process, (ctypes.c_size_t * 2)(start, end - start), ctypes.c_size_t(1), MADV_PAGEOUT, 0)
+        os.close(process)
+        run("find", self.path, "-ignore_readdir_race", "-type", "f", "-path", "*/state-*", "-exec", "dd", "if={}", "iflag=nocache", "count=0", "status=none", ";")
 
     def cut_power(self):
         """Nothing more reaches the image, not even the journal. On any other file system, this call would take the real machine down."""

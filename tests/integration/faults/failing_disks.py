@@ -58,6 +58,7 @@ class Stall(TestCase):
         wait_for(lambda: min(map(len, starts())) >= 3, "the first runs")
 
         title = f"node {name} has a disk that does not respond"
+        disk.evict(node.process.pid)
         with contextlib.ExitStack() as later, disk.stalled():
             later.enter_context(subprocess.Popen(["sync", "--file-system", disk.path]))  # puts each dirty page under writeback
             self.assertIn(f"the disk of {node.data_dir}", wait_for(lambda: alerts(receiver).get(title), "the alert", ALERT_S))
