@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdatomic.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,7 +46,8 @@ struct notes {
     struct noted_run runs[RUN_ATTEMPTS_MAX];
 };
 
-static struct notes *notes;                                           /* NULL: there is no file */
+static struct notes *notes; /* NULL: there is no file */
+static int notes_fd = -1;
 static const struct plugin_component *components[NODE_EXECUTORS_MAX]; /* in the order of notes->plugins */
 static char told_path[FILE_PATH_SIZE]; /* the notes of a crash, until the cluster knows of it */
 
@@ -159,20 +161,29 @@ void crash_notes_forget(void)
 
 /* --- the own file --- */
 
-/* Every byte gets its block now: a write into a hole of a full disk would be a bus error. */
-static void *make_file(const char *path, struct error *err)
+/* Returns the descriptor, or -1. Every byte gets its block now, because the disk may be full at the crash. */
+static int make_file(const char *path, struct error *err)
 {
-    int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         (void)error_set_errno(err, STATUS_IO, errno, "create %s", path); /* the caller logs it */
-        return NULL;
+        return -1;
     }
-    int failed = posix_fallocate(fd, 0, sizeof(struct notes));
-    void *made = failed == 0 ? mmap(NULL, sizeof(struct notes), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0) : MAP_FAILED;
-    if (made == MAP_FAILED)
-        (void)error_set_errno(err, STATUS_IO, failed != 0 ? failed : errno, "map %s", path); /* likewise */
-    (void)close(fd);                                                                         /* the mapping stays */
-    return made != MAP_FAILED ? made : NULL;
+
+    const int failed = posix_fallocate(fd, 0, sizeof(struct notes));
+    if (failed == 0)
+        return fd;
+    (void)error_set_errno(err, STATUS_IO, failed, "allocate %s", path); /* likewise */
+    (void)close(fd);
+    return -1;
+}
+
+/* For signal handlers. The part with `is_there` comes last. */
+static void write_file(void)
+{
+    const size_t head = offsetof(struct notes, plugins), rest = sizeof *notes - head;
+    if (pwrite(notes_fd, (const char *)notes + head, rest, (off_t)head) == (ssize_t)rest)
+        (void)!pwrite(notes_fd, notes, head, 0); /* the process ends anyway */
 }
 
 void crash_notes_open(const char *data_dir)
@@ -185,17 +196,29 @@ void crash_notes_open(const char *data_dir)
         return; /* the path of the data directory is too long for its other files, too */
     }
     look_back(path);
-    struct notes *made = make_file(path, &err);
-    if (made == NULL) {
+    const int fd = make_file(path, &err);
+    if (fd < 0) {
         LOG_WARN("cannot record which job crashed an executor in this node", LOG_ERROR_FIELD(&err));
         return;
     }
+
+    /* Only the pages that are used take memory. */
+    struct notes *made = mmap(NULL, sizeof *made, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (made == MAP_FAILED) {
+        (void)close(fd);
+        return;
+    }
+    (void)madvise(made, sizeof *made, MADV_NOHUGEPAGE);
+
     memcpy(made->magic, NOTES_MAGIC, sizeof made->magic);
     made->format = NOTES_FORMAT;
     random_bytes_secure(made->id.bytes, sizeof made->id.bytes);
-    if (notes != NULL) /* a test opens several */
+    if (notes != NULL) { /* a test opens several */
         (void)munmap(notes, sizeof *notes);
+        (void)close(notes_fd);
+    }
     notes = made;
+    notes_fd = fd;
 }
 
 /* The place of the component in the file; NODE_EXECUTORS_MAX: there is none left. Only the dispatcher of an executor
@@ -264,6 +287,6 @@ void crash_notes_write(const struct plugin_component *component, const char *fun
     cut_text(notes->crash.function, sizeof notes->crash.function, function);
     if (execution != NULL)
         notes->crash.execution = *execution;
-    atomic_signal_fence(memory_order_seq_cst);
     notes->crash.is_there = 1;
+    write_file();
 }

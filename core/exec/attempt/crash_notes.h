@@ -1,6 +1,7 @@
 /* The file <data_dir>/plugin-calls: which runs the executors have that run in the daemon. A plugin that crashes there
- * ends the process; the next one reads the file and reports the affected runs to the cluster (strikes.h). The file is
- * mapped and never synced: a power cut is not a plugin's fault. docs/internals/formats.md has the layout. */
+ * ends the process; the next one reads the file and reports the affected runs to the cluster (strikes.h). The notes
+ * stay in memory until the crash, so that no run or alert waits for the disk. The file is never synced, because a power
+ * cut is not a plugin's fault. docs/internals/formats.md has the layout. */
 #ifndef CHRONOS_EXEC_ATTEMPT_CRASH_NOTES_H
 #define CHRONOS_EXEC_ATTEMPT_CRASH_NOTES_H
 
