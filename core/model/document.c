@@ -179,7 +179,7 @@ static void read_when(struct parsing *p)
     if (p->stored != NULL && p->defaults->set == NULL && !is_schedule_unchanged(p, &from)) /* a patch has each field */
         from.has_dst_rule = from.options.dst_gap != DST_GAP_FIRE || from.options.dst_overlap != DST_OVERLAP_FIRST;
     if (p->schedule != NULL)
-        schedule_warn(p->schedule, &from, &p->job->warnings);
+        schedule_warn(p->schedule, &from, p->defaults->now_ms, &p->job->warnings);
     if (p->fields.errors->count != before)
         return;
     memcpy(spec->timezone, from.timezone, strlen(from.timezone) + 1);

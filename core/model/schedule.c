@@ -136,6 +136,9 @@ struct schedule *schedule_fields_compile(const struct fields *fields, const stru
             field_errors_add(fields->errors, pointer, "@after " JOB_NEEDS_LEVEL_4);
         if (member != NULL && defaults->feature_level < LEVEL_POLICY && schedule_reboot_delay_ms(member) > 0)
             field_errors_add(fields->errors, pointer, "@reboot with a delay " JOB_NEEDS_LEVEL_4);
+        if (member != NULL && defaults->feature_level < LEVEL_ALERTS && schedule_has_local_start(member))
+            field_errors_add(fields->errors, pointer,
+                             "a start without an offset needs feature level 9; add the offset, or upgrade all nodes");
         if (from->count == 1)
             return member; /* the only member */
         complete = complete && member != NULL;
@@ -178,7 +181,7 @@ struct schedule *job_document_schedule(const cJSON *object, const struct job_def
     if (errors->count == before) {
         if (schedule_has_reboot(schedule))
             warnings_add(warnings, "reboot_needs_autonomous", "", "only an autonomous job can have @reboot");
-        schedule_warn(schedule, &from, warnings);
+        schedule_warn(schedule, &from, defaults->now_ms, warnings);
         return schedule;
     }
     schedule_free(schedule);
@@ -191,7 +194,8 @@ enum status job_spec_compile(const struct job_spec *spec, struct scheduler *sche
     return scheduler_compile(scheduler, spec, ret, err);
 }
 
-void schedule_warn(const struct schedule *schedule, const struct schedule_fields *from, struct warnings *warnings)
+void schedule_warn(const struct schedule *schedule, const struct schedule_fields *from, int64_t now_ms,
+                   struct warnings *warnings)
 {
     struct buffer days;
     buffer_init(&days, SENTENCE_MAX);
@@ -203,6 +207,7 @@ void schedule_warn(const struct schedule *schedule, const struct schedule_fields
     }
     buffer_deinit(&days);
     schedule_lint(schedule, from->has_dst_rule, warnings);
+    schedule_advise_on_weeks(schedule, from->start_ms > now_ms ? from->start_ms - 1 : now_ms, warnings);
 }
 
 void schedule_write_next(struct json_writer *w, const char *key, const struct schedule *schedule, int64_t from_ms,

@@ -23,7 +23,8 @@ struct schedule *schedule_fields_compile(const struct fields *fields, const stru
                                          const struct job_defaults *defaults, bool reachable);
 
 /* Warns of schedules that are valid but often not intended. `schedule` was compiled from these fields. */
-void schedule_warn(const struct schedule *schedule, const struct schedule_fields *from, struct warnings *warnings);
+void schedule_warn(const struct schedule *schedule, const struct schedule_fields *from, int64_t now_ms,
+                   struct warnings *warnings);
 
 /* Writes "<key>" with these times, and "<key>_local" with the same in the schedule's zone. */
 void schedule_write_times(struct json_writer *w, const char *key, const struct schedule *schedule,

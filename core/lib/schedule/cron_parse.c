@@ -32,6 +32,7 @@ struct field {
     uint64_t bits;
     uint32_t days_from_last, nearest_weekdays; /* for day-of-month */
     uint64_t nth_weekdays;                     /* for day-of-week */
+    int stepped_value, step;                   /* of a form "a/n" with n above 1; otherwise 0 */
     bool interval, restricted, star_first, uneven, picked;
 };
 
@@ -195,6 +196,10 @@ static enum status parse_range(struct field *field, struct text item, struct err
     if (s != STATUS_OK)
         return s;
     field->interval = field->interval || star || slash != NULL;
+    if (step > 1 && !star && dash == NULL) {
+        field->stepped_value = first;
+        field->step = step;
+    }
     set_range(field, first, last, step);
     return STATUS_OK;
 }
@@ -405,6 +410,11 @@ static bool days_either(const struct field *day, const struct field *weekday, en
     return day->restricted && weekday->restricted;
 }
 
+static bool is_year(struct text word)
+{
+    return word.size == strlen("2027") && word.at[0] == '2' && word.at[1] == '0';
+}
+
 enum status cron_parse(const char *text, size_t size, enum day_match day_match, const struct id *job, struct cron *ret,
                        struct error *err)
 {
@@ -414,10 +424,11 @@ enum status cron_parse(const char *text, size_t size, enum day_match day_match, 
     uint8_t uneven = 0;
     bool picked = false;
     const struct field *day = &fields[FIELD_DAY], *weekday = &fields[FIELD_WEEKDAY];
-    if (count == 7)
+    if (count == 7 || (count == 6 && is_year(words[5])))
         return error_set(err, STATUS_INVALID,
-                         "7 fields: the last one, a year, is not supported; leave it out, or use "
-                         "@at for a single instant");
+                         "%zu fields: the last one, a year, is not supported; leave it out, or use "
+                         "@at for a single instant",
+                         count);
     if (count != 5 && count != 6)
         return error_set(err, STATUS_INVALID,
                          "%zu field%s where 5 (minute hour day-of-month month day-of-week) or 6 "
@@ -438,6 +449,8 @@ enum status cron_parse(const char *text, size_t size, enum day_match day_match, 
                            (days_either(day, weekday, day_match) ? CRON_DAYS_EITHER : 0)),
         .weekdays = (uint8_t)weekday->bits,
         .uneven = uneven,
+        .stepped_weekday = (uint8_t)(weekday->stepped_value % 7),
+        .week_step = (uint8_t)weekday->step,
         .months = (uint16_t)fields[FIELD_MONTH].bits,
         .hours = (uint32_t)fields[FIELD_HOUR].bits,
         .seconds = fields[FIELD_SECOND].bits,

@@ -60,7 +60,8 @@ bool schedule_texts_repeat_within(const char *const *texts, uint32_t count, cons
 
         union member member = {.cron = {.kind = MEMBER_MANUAL}};
         struct error ignored; /* such a job is held, and says why */
-        if (schedule_parse_member(texts[i], 0, (struct schedule_options){.job = job}, &member, &ignored) != STATUS_OK)
+        if (schedule_parse_member(texts[i], NULL, 0, (struct schedule_options){.job = job}, &member, &ignored) !=
+            STATUS_OK)
             continue;
         if (member_repeats_within(&member, minutes))
             return true;

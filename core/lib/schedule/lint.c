@@ -86,7 +86,8 @@ static void lint_zone_sign(const struct zone *zone, struct warnings *warnings)
     if (strncmp(zone_name(zone), "Etc/GMT", strlen("Etc/GMT")) != 0 || hours == 0)
         return;
 
-    const struct warning warning = {.code = "zone_sign_reversed", .field = "/schedule", .has_no_prefix = true};
+    const struct warning warning = {
+        .code = "zone_sign_reversed", .field = "/schedule", .is_advice = true, .has_no_prefix = true};
     warnings_put(warnings, &warning,
                  "the time zone %s is %d h %s UTC (UTC%+03d:00), because its sign is reversed, and it has no daylight "
                  "saving time; the zone of a city avoids both",
@@ -107,10 +108,10 @@ static void lint_cron(const struct schedule *schedule, const struct cron *cron, 
         [FIELD_SECOND] = UNEVEN("minute") "; @every keeps a constant one",
         [FIELD_MINUTE] = UNEVEN("hour") "; @every keeps a constant one",
         [FIELD_HOUR] = UNEVEN("day") "; @every keeps a constant one",
-        [FIELD_DAY] = "the step does not divide months evenly, so the last interval of a month can be shorter; @every "
-                      "keeps a constant one",
+        [FIELD_DAY] =
+            "the step does not divide months evenly, so the last interval of a month can be shorter; a repeating interval such as R/2027-03-15T18:00/P2W keeps a constant one",
         [FIELD_MONTH] = UNEVEN("year"),
-        [FIELD_WEEKDAY] = UNEVEN("week") "; @every keeps a constant one",
+        [FIELD_WEEKDAY] = UNEVEN("week") "; a repeating interval such as R/2027-03-15T18:00/P2W keeps a constant one",
     };
 #undef UNEVEN
     lint_zone(schedule->zone, warnings);

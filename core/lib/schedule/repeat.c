@@ -2,12 +2,14 @@
 #include "lib/schedule/schedule_internal.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "lib/schedule/local_time.h"
+#include "lib/schedule/when.h"
 #include "lib/schedule/zone_internal.h"
 
 enum { SECOND_MS = 1000, COUNT_MAX = 1000000000, YEARS_MAX = 10 };
@@ -86,7 +88,39 @@ static enum status parse_period(const char *text, size_t size, struct repeat *re
     return has_unit ? check_period(ret, err) : fail_with_form("the period ends in T", err);
 }
 
-enum status repeat_parse(const char *text, size_t size, struct repeat *ret, struct error *err)
+/* Reads an instant, or a date with or without a time on the clock of the zone. */
+static enum status parse_start(const char *text, size_t size, const struct zone *zone, struct repeat *ret,
+                               struct error *err)
+{
+    const enum status status = time_parse(text, size, &ret->start_ms, err);
+    const bool has_date = size >= strlen("2027-03-15") && text[strlen("2027")] == '-';
+    if (status == STATUS_OK || !has_date)
+        return status;
+
+    ret->has_local_start = true;
+    if (zone == NULL)
+        return STATUS_OK;
+
+    char local[JOB_SCHEDULE_TEXT_MAX + 1];
+    struct when when = {.is_local = false};
+    struct error ignored; /* the first error shows a valid form */
+    (void)snprintf(local, sizeof local, "%.*s", (int)size, text);
+    if (when_parse(local, zone, 0, WHEN_FUTURE, &when, &ignored) != STATUS_OK || !when.is_local)
+        return status;
+
+    ret->start_ms = when.at_ms;
+    return STATUS_OK;
+}
+
+bool schedule_has_local_start(const struct schedule *schedule)
+{
+    for (uint8_t i = 0; i < schedule->count; i++)
+        if (schedule->members[i].kind == MEMBER_REPEAT && schedule->members[i].repeat.has_local_start)
+            return true;
+    return false;
+}
+
+enum status repeat_parse(const char *text, size_t size, const struct zone *zone, struct repeat *ret, struct error *err)
 {
     const char *start = memchr(text, '/', size), *end = text + size;
     const char *period = start != NULL ? memchr(start + 1, '/', (size_t)(end - start - 1)) : NULL;
@@ -100,7 +134,7 @@ enum status repeat_parse(const char *text, size_t size, struct repeat *ret, stru
         return fail_with_form("the number after R is from 1 to 1000000000", err);
     if (ascii_upper(start[1]) == 'P')
         return fail_with_form("an end is not supported; write the start first", err);
-    enum status s = time_parse(start + 1, (size_t)(period - start - 1), &repeat.start_ms, err);
+    enum status s = parse_start(start + 1, (size_t)(period - start - 1), zone, &repeat, err);
     if (s != STATUS_OK)
         return error_wrap(err, "repeating interval: start");
     if (repeat.start_ms < INSTANT_MS_MIN || repeat.start_ms > INSTANT_MS_MAX)

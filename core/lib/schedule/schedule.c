@@ -129,7 +129,7 @@ static bool every_next(const struct every *every, int64_t from_ms, int64_t *ret_
     return true;
 }
 
-static bool member_next(const struct schedule *schedule, const union member *member, int64_t from_ms, int64_t *ret_ms)
+bool schedule_member_next(const struct schedule *schedule, const union member *member, int64_t from_ms, int64_t *ret_ms)
 {
     bool found = false;
     int64_t next = 0;
@@ -166,7 +166,7 @@ bool schedule_next_original(const struct schedule *schedule, int64_t from_ms, in
     if (from_ms < INSTANT_MS_MIN)
         from_ms = INSTANT_MS_MIN - 1;
     for (uint8_t i = 0; i < schedule->count; i++) {
-        if (!member_next(schedule, &schedule->members[i], from_ms, &next))
+        if (!schedule_member_next(schedule, &schedule->members[i], from_ms, &next))
             continue;
         if (!any || next < earliest)
             earliest = next;
@@ -208,7 +208,7 @@ bool schedule_cursor_next(struct schedule_cursor *cursor, int64_t from_ms, int64
     for (uint8_t i = 0; i < schedule->count; i++) {
         int64_t *next = &cursor->next_ms[i];
         cursor->steps += *next <= from_ms;
-        if (*next > from_ms || member_next(schedule, &schedule->members[i], from_ms, next))
+        if (*next > from_ms || schedule_member_next(schedule, &schedule->members[i], from_ms, next))
             earliest = *next < earliest ? *next : earliest;
     }
     if (earliest != INT64_MAX)
@@ -343,7 +343,7 @@ static enum status check_member(const struct schedule *schedule, const union mem
     char now_text[TIME_TEXT_SIZE], at_text[TIME_TEXT_SIZE];
     int64_t next;
     int day;
-    if (member->kind == MEMBER_MANUAL || member_next(schedule, member, now_ms, &next))
+    if (member->kind == MEMBER_MANUAL || schedule_member_next(schedule, member, now_ms, &next))
         return STATUS_OK;
     time_format(now_ms, now_text);
     if (member->kind == MEMBER_AT) {

@@ -68,6 +68,7 @@ int64_t schedule_reboot_delay_ms(const struct schedule *schedule); /* the longes
 bool schedule_is_once(const struct schedule *schedule);            /* only @at */
 bool schedule_has_end(const struct schedule *schedule);            /* only @at and R<n>/: there is a last due time */
 bool schedule_is_repeat(const struct schedule *schedule);          /* only R<n>/ */
+bool schedule_has_local_start(const struct schedule *schedule);    /* contains R/ with a start without an offset */
 bool schedule_has_picked(const struct schedule *schedule);         /* contains H: each job has its own values */
 
 /* The duration of @after, which is always the only member; 0: another schedule. Its times are those of @every, until
@@ -110,6 +111,8 @@ struct warnings;
 /* Warns about valid schedules that are often mistakes. `has_dst_rule`: the user has chosen what happens at a clock
  * change. */
 void schedule_lint(const struct schedule *schedule, bool has_dst_rule, struct warnings *warnings);
+/* Advises a repeating interval, beginning after now_ms, for FRI/2 and for @every with whole days. */
+void schedule_advise_on_weeks(const struct schedule *schedule, int64_t now_ms, struct warnings *warnings);
 
 /* cron(8) and Kubernetes differ if both day fields are restricted and one begins with "*". If cron has other days
  * for this text than day_match "any", appends a message that says what to write for each meaning. */

@@ -28,16 +28,16 @@ enum { WEEKDAYS_ALL = 0x7f };
 struct cron {
     uint8_t kind; /* enum member_kind; first in every member */
     uint8_t flags;
-    uint8_t weekdays;          /* bit 0 is Sunday */
-    uint8_t uneven;            /* bits of enum field_index: fields whose step does not divide their range */
-    uint16_t months;           /* bits 1 to 12 */
-    uint16_t unused;           /* 0: equal expressions have equal bytes */
-    uint32_t hours;            /* bits 0 to 23 */
-    uint32_t days;             /* bits 1 to 31 */
-    uint32_t days_from_last;   /* bit n: L-n; bit 0: L */
-    uint32_t nearest_weekdays; /* bit n: nW; bit 0: LW */
-    uint64_t seconds, minutes; /* bits 0 to 59 */
-    uint64_t nth_weekdays;     /* bit (k - 1) * 7 + weekday: n#k; k of 6 is nL */
+    uint8_t weekdays;                   /* bit 0 is Sunday */
+    uint8_t uneven;                     /* bits of enum field_index: fields whose step does not divide their range */
+    uint16_t months;                    /* bits 1 to 12 */
+    uint8_t stepped_weekday, week_step; /* of a form such as FRI/2, for advice; otherwise 0 */
+    uint32_t hours;                     /* bits 0 to 23 */
+    uint32_t days;                      /* bits 1 to 31 */
+    uint32_t days_from_last;            /* bit n: L-n; bit 0: L */
+    uint32_t nearest_weekdays;          /* bit n: nW; bit 0: LW */
+    uint64_t seconds, minutes;          /* bits 0 to 59 */
+    uint64_t nth_weekdays;              /* bit (k - 1) * 7 + weekday: n#k; k of 6 is nL */
 };
 
 /* Also of @after. */
@@ -55,7 +55,8 @@ struct at {
  * elapsed time. */
 struct repeat {
     uint8_t kind;
-    uint32_t count; /* due times; 0: no end */
+    bool has_local_start; /* the text has no offset */
+    uint32_t count;       /* due times; 0: no end */
     int32_t months, days;
     int64_t elapsed_ms, start_ms;
 };
@@ -90,9 +91,15 @@ static_assert(sizeof(struct schedule) + sizeof(union member) <= 64, "a compiled 
 #define INSTANT_MS_MIN INT64_C(-62135596800000)
 #define INSTANT_MS_MAX INT64_C(253402300799999)
 
-/* schedule_parse.c: one text. */
-must_use enum status schedule_parse_member(const char *text, int64_t anchor_ms, struct schedule_options options,
-                                           union member *ret, struct error *err);
+/* schedule_parse.c: one text. `zone` NULL: the caller needs no start of a repeating interval. */
+must_use enum status schedule_parse_member(const char *text, const struct zone *zone, int64_t anchor_ms,
+                                           struct schedule_options options, union member *ret, struct error *err);
+/* schedule.c: the first time of one member after from_ms. */
+bool schedule_member_next(const struct schedule *schedule, const union member *member, int64_t from_ms,
+                          int64_t *ret_ms);
+
+/* week_advice.c: whether a text that is no schedule seems to ask for every second week, or the like. */
+bool text_means_weeks(const char *text, size_t size);
 
 /* cron_parse.c: the 5 or 6 fields. */
 must_use enum status cron_parse(const char *text, size_t size, enum day_match day_match, const struct id *job,
@@ -104,7 +111,8 @@ must_use enum status weekdays_parse(const char *text, size_t size, uint8_t *ret,
 must_use enum status characters_check(const char *text, size_t size, struct error *err);
 
 /* repeat.c: R5/2027-01-01T00:00:00Z/PT1H */
-must_use enum status repeat_parse(const char *text, size_t size, struct repeat *ret, struct error *err);
+must_use enum status repeat_parse(const char *text, size_t size, const struct zone *zone, struct repeat *ret,
+                                  struct error *err);
 bool repeat_next(const struct schedule *schedule, const struct repeat *repeat, int64_t from_ms, int64_t *ret_ms);
 void repeat_describe(const struct repeat *repeat, struct buffer *out);
 

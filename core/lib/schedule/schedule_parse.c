@@ -56,6 +56,10 @@ static const char *nearest_macro(const char *text, size_t size)
          at++)
         word[length++] = text[at];
     word[length] = '\0';
+
+    /* These only look like a macro. */
+    if (text_begins(word, length, "WEEKDAY") || text_begins(word, length, "WEEKEND") || text_begins(word, length, "BI"))
+        return NULL;
     return strcmp(word, "nightly") == 0 ? "daily" : nearest_word(word, names);
 }
 
@@ -152,18 +156,43 @@ static bool is_iso_interval(const char *text, size_t size)
     return at < size && text[at] == '/';
 }
 
-/* For a text that is no cron expression, such as "daily" or "every 5m". Otherwise it keeps the error. */
+static enum status refuse_weeks(const char *text, size_t size, struct error *err)
+{
+    char shown[QUOTED_SIZE];
+    return error_set(err, STATUS_INVALID,
+                     "\"%s\" is not a schedule; for every second week, write the first run and the period, as in "
+                     "\"R/2027-03-15T18:00/P2W\"",
+                     quoted(text, size, shown));
+}
+
+/* Returns what follows the macro in a suggestion, or NULL if the macro does not fit the rest of the text. */
+static const char *value_of_macro(const char *macro, const char *text, size_t size)
+{
+    const char *blank = memchr(text, ' ', size);
+    const bool has_number = blank == NULL || (blank[1] >= '0' && blank[1] <= '9');
+    if (strcmp(macro, "every") == 0 || strcmp(macro, "after") == 0)
+        return has_number ? " DURATION" : NULL;
+    if (strcmp(macro, "at") == 0)
+        return " TIME";
+    return blank == NULL ? "" : NULL; /* "daily at 3am" is not midnight */
+}
+
+/* For a text in words, such as "daily" or "every 5m". Otherwise it keeps the error of the cron expression. */
 static enum status suggest_macro(const char *text, size_t size, enum status status, struct error *err)
 {
     char shown[QUOTED_SIZE];
     const char first = ascii_upper(text[0]);
     const bool is_word = first >= 'A' && first <= 'Z' && size > 1 && ascii_upper(text[1]) >= 'A';
-    const char *macro = is_word ? nearest_macro(text, size) : NULL;
-    if (macro == NULL)
+    if (!is_word || memchr(text, '*', size) != NULL)
         return status;
-    const char *value = strcmp(macro, "every") == 0 || strcmp(macro, "after") == 0 ? " DURATION"
-                        : strcmp(macro, "at") == 0                                 ? " TIME"
-                                                                                   : "";
+
+    const char *macro = nearest_macro(text, size);
+    const char *value = macro != NULL ? value_of_macro(macro, text, size) : NULL;
+    if (value == NULL)
+        return error_set(
+            err, STATUS_INVALID,
+            "\"%s\" is not a schedule; write a cron expression, such as \"0 9 * * MON-FRI\" for weekdays at 09:00",
+            quoted(text, size, shown));
     return error_set(err, STATUS_INVALID, "\"%s\" is not a schedule; did you mean \"@%s%s\"?",
                      quoted(text, size, shown), macro, value);
 }
@@ -183,8 +212,8 @@ static bool ends_with_zone(const char *text, size_t size)
     return strcmp(word, "UTC") == 0 || fnmatch("[[:upper:]]*/[[:upper:]][[:lower:]]*", word, 0) == 0;
 }
 
-enum status schedule_parse_member(const char *written, int64_t anchor_ms, struct schedule_options options,
-                                  union member *ret, struct error *err)
+enum status schedule_parse_member(const char *written, const struct zone *zone, int64_t anchor_ms,
+                                  struct schedule_options options, union member *ret, struct error *err)
 {
     char canonical[JOB_SCHEDULE_TEXT_MAX + 1];
     const char *text = canonical;
@@ -206,7 +235,9 @@ enum status schedule_parse_member(const char *written, int64_t anchor_ms, struct
     if (text[0] != '@' && ends_with_zone(text, size))
         return error_set(err, STATUS_INVALID, "a time zone is not part of the schedule; use the job's timezone field");
     if (is_iso_interval(text, size))
-        return repeat_parse(text, size, &ret->repeat, err);
+        return repeat_parse(text, size, zone, &ret->repeat, err);
+    if (text_means_weeks(text, size))
+        return refuse_weeks(text, size, err);
     if (text[0] == '@')
         return parse_macro(text, size, anchor_ms, options, ret, err);
     const enum status status = cron_parse(text, size, options.day_match, options.job, &ret->cron, err);
@@ -232,7 +263,7 @@ enum status schedule_parse(const char *const *texts, size_t text_count, const st
     schedule->dst_gap = (uint8_t)options.dst_gap;
     schedule->dst_overlap = (uint8_t)options.dst_overlap;
     for (size_t i = 0; i < text_count; i++) {
-        enum status s = schedule_parse_member(texts[i], anchor_ms, options, &schedule->members[i], err);
+        enum status s = schedule_parse_member(texts[i], zone, anchor_ms, options, &schedule->members[i], err);
         if (s == STATUS_OK && text_count > 1 && schedule->members[i].kind == MEMBER_AFTER)
             s = error_set(err, STATUS_INVALID, "@after must be the only schedule of a job");
         if (s != STATUS_OK) {

@@ -193,6 +193,9 @@ static bool is_code(const char *text)
     if (strcmp(text, "cleanup_skipped") == 0) /* released versions had this check */
         return true;
 
+    if (strcmp(text, "use_repeating_interval") == 0 || strcmp(text, "zone_sign_reversed") == 0) /* lib/schedule */
+        return true;
+
     /* model/effects/values.c gives this advice, because it knows the values and the other jobs. */
     return strcmp(text, "value_not_expanded") == 0 || strcmp(text, "output_may_be_missing") == 0;
 }
