@@ -8,8 +8,9 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
+#include "lib/schedule/calendar_end.h"
 
-enum { TEXT_SIZE = 64, DATE_SIZE = 10 };
+enum { TEXT_SIZE = 64 };
 
 /* Appends an entry unless the list has it; takes `entry`. */
 static enum status append(cJSON *calendar, const char *list_name, cJSON *entry, struct error *err)
@@ -151,34 +152,16 @@ void calendar_describe(const cJSON *calendar, char *out, size_t out_size)
     }
 }
 
-/* Keeps the later one of *last and the date at the start of `text`. */
-static void keep_later(const char *text, const char **last)
-{
-    if (text != NULL && strlen(text) >= DATE_SIZE && text[4] == '-' && strncmp(text, *last, DATE_SIZE) > 0)
-        *last = text;
-}
-
 bool calendar_last_date(const cJSON *calendar, int64_t now_ms, char out[CALENDAR_LAST_DATE_SIZE])
 {
-    enum { NEAR_DAYS = 60, DAY_MS = 86400000 };
-    const char *last = "";
-    const cJSON *entry;
-    struct error ignored;
-    int64_t last_ms;
-    cJSON_ArrayForEach(entry, json_get(calendar, "days")) {
-        const char *text = cJSON_IsString(entry) ? entry->valuestring : "", *slash = strchr(text, '/');
-        keep_later(slash != NULL ? slash + 1 : text, &last);
-    }
-    cJSON_ArrayForEach(entry, json_get(calendar, "periods"))
-        keep_later(json_get_string(entry, "to"), &last);
-    (void)snprintf(out, CALENDAR_LAST_DATE_SIZE, "%.*sT00:00:00Z", DATE_SIZE, last);
-    const bool has_date = time_parse(out, strlen(out), &last_ms, &ignored) == STATUS_OK;
-    const int days = has_date ? (int)(last_ms / DAY_MS - now_ms / DAY_MS) : NEAR_DAYS + 1;
-    out[has_date ? DATE_SIZE : 0] = '\0';
-    if (days <= 0)
-        (void)snprintf(out + DATE_SIZE, CALENDAR_LAST_DATE_SIZE - DATE_SIZE, " (%s)", days < 0 ? "past" : "today");
-    else if (days <= NEAR_DAYS)
-        (void)snprintf(out + DATE_SIZE, CALENDAR_LAST_DATE_SIZE - DATE_SIZE, " (in %d day%s)", days,
-                       days == 1 ? "" : "s");
-    return days <= NEAR_DAYS;
+    const struct calendar_end end = calendar_end_of(calendar);
+    const bool is_near = calendar_end_is_near(&end, now_ms);
+    const int days = (int)calendar_end_days_left(&end, now_ms);
+    if (!is_near)
+        (void)snprintf(out, CALENDAR_LAST_DATE_SIZE, "%s", end.date);
+    else if (days <= 0)
+        (void)snprintf(out, CALENDAR_LAST_DATE_SIZE, "%s (%s)", end.date, days < 0 ? "past" : "today");
+    else
+        (void)snprintf(out, CALENDAR_LAST_DATE_SIZE, "%s (in %d day%s)", end.date, days, days == 1 ? "" : "s");
+    return is_near;
 }

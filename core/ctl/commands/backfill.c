@@ -57,7 +57,7 @@ static void show_preview(struct invocation *invocation, const cJSON *answer, con
     const cJSON *due_time, *due_times = json_get(answer, "slots");
     int64_t total = json_get_int(answer, "total", 0), left_out = json_get_int(answer, "left_out", 0);
     struct buffer *out = &invocation->out;
-    int64_t at_ms;
+    int64_t at_ms = 0;
     struct error err;
     int shown = 0;
     buffer_appendf(out, "%" PRId64 " run%s would start", total, total == 1 ? "" : "s");
@@ -78,8 +78,27 @@ static void show_preview(struct invocation *invocation, const cJSON *answer, con
         append_zone_time(invocation, at_ms, zone, out);
         buffer_append_char(out, '\n');
     }
-    if (shown > DUE_TIMES_SHOWN)
-        buffer_appendf(out, "  ... and %d more; -o json shows all\n", shown - DUE_TIMES_SHOWN);
+    if (shown > DUE_TIMES_SHOWN) {
+        buffer_appendf(out, "  ... and %d more; -o json shows all. The last one is ", shown - DUE_TIMES_SHOWN);
+        append_zone_time(invocation, at_ms, zone, out);
+        buffer_append_char(out, '\n');
+    }
+}
+
+/* A date in --until means the start of that day, so people need to see where the range really ends. */
+static void show_range(struct invocation *invocation, const cJSON *answer, const struct zone *zone)
+{
+    int64_t first_ms = 0, last_ms = 0;
+    if (!json_get_time(answer, "first_due_time", &first_ms) || !json_get_time(answer, "last_due_time", &last_ms))
+        return;
+
+    auto_buffer struct buffer text = {.limit = TABLE_BYTES_MAX};
+    buffer_append_string(&text, "the first due time is ");
+    append_zone_time(invocation, first_ms, zone, &text);
+    buffer_append_string(&text, ", and the last one ");
+    append_zone_time(invocation, last_ms, zone, &text);
+    if (text.failed == STATUS_OK)
+        complain(NULL, "%s", text.data);
 }
 
 static int show_begun(struct invocation *invocation, const cJSON *answer)
@@ -132,6 +151,8 @@ static int send(struct invocation *invocation, const char *reference, const stru
         show_preview(invocation, answer, zone);
     else
         code = show_begun(invocation, answer);
+    if (invocation->format == FORMAT_TABLE)
+        show_range(invocation, answer, zone);
     show_warnings(NULL, json_get(answer, "warnings"));
     advise_failed(answer);
     if ((json_get_int(answer, "left_out", 0) > 0 || json_get_int(answer, "total", 0) == 0) &&

@@ -649,10 +649,13 @@ static void append_counts(const struct invocation *invocation, const struct over
     const int64_t cannot_start = json_get_int(json_get(counts, "shown"), "cannot_start", 0);
     if (cannot_start > 0)
         buffer_appendf(&text, "; %" PRId64 " cannot start", cannot_start);
+    const int64_t ended = json_get_int(json_get(counts, "shown"), "ended", 0);
+    if (ended > 0)
+        buffer_appendf(&text, "; %" PRId64 " ended", ended);
     if (problems > 0)
         buffer_appendf(&text, "; %" PRId64 " %s attention", problems,
                        problems == 1 ? "problem needs" : "problems need");
-    else if (cannot_start == 0)
+    else if (cannot_start + ended == 0)
         buffer_append_string(&text, jobs > 0 ? "; none needs attention" : ""); /* scripts look for these words */
 
     /* People have these counts in the headline. */
@@ -681,6 +684,10 @@ static void append_headline(const struct invocation *invocation, const struct ov
     if (cannot_start > 0)
         buffer_appendf(&verdict, "%s%" PRId64 " job%s cannot start", verdict.size > 0 ? "; " : "", cannot_start,
                        cannot_start == 1 ? "" : "s");
+    const int64_t ended = json_get_int(json_get(counts, "shown"), "ended", 0);
+    if (ended > 0)
+        buffer_appendf(&verdict, "%s%" PRId64 " %s ended", verdict.size > 0 ? "; " : "", ended,
+                       ended == 1 ? "job has" : "jobs have");
     const int notifiers = count_notifiers_that_cannot_start(overview->attention);
     if (notifiers > 0)
         buffer_appendf(&verdict, "%s%d notifier%s cannot send", verdict.size > 0 ? "; " : "", notifiers,

@@ -11,6 +11,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -82,6 +83,44 @@ static int fill(struct invocation *invocation, cJSON *pause)
     return code;
 }
 
+static bool names_job(const cJSON *pause, const char *name)
+{
+    const cJSON *jobs = json_get(pause, "jobs"), *job = NULL;
+    cJSON_ArrayForEach(job, jobs)
+        if (cJSON_IsString(job) && strcmp(job->valuestring, name) == 0)
+            return true;
+    return cJSON_GetArraySize(jobs) == 0;
+}
+
+/* Says how many jobs the pause covers now, so that a misspelt tag does not pass in silence. */
+static void show_coverage(struct invocation *invocation, const cJSON *pause)
+{
+    const bool has_tags = cJSON_GetArraySize(json_get(pause, "tags")) > 0;
+    if (!has_tags && cJSON_GetArraySize(json_get(pause, "jobs")) > 0)
+        return;
+
+    auto_buffer struct buffer path;
+    api_path(&path, "jobs", NULL, NULL);
+    query_append(&path, "fields", "name");
+    query_append(&path, "watched", "false");
+    query_append(&path, "limit", "1000");
+    if (append_tag_filters(invocation, &path) != EXIT_CODE_OK)
+        return;
+    auto_json cJSON *list = rest_try(invocation, &(struct request){.method = "GET", .path = path.data});
+    if (list == NULL)
+        return;
+
+    int count = 0;
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach(item, json_get(list, "jobs"))
+        count += names_job(pause, json_get_text(item, "name"));
+    const bool has_more = json_get_string(list, "next_cursor") != NULL;
+    if (count > 0)
+        complain(NULL, "the pause covers %s%d job%s now", has_more ? "at least " : "", count, count == 1 ? "" : "s");
+    else if (!has_more && has_tags)
+        warn_user(NULL, "the pause covers no job now; check its tags with chronosctl job list --tag KEY=VALUE");
+}
+
 static int send(struct invocation *invocation, const cJSON *pause)
 {
     bool dry_run = arguments_switch(&invocation->arguments, "dry-run", false);
@@ -95,6 +134,7 @@ static int send(struct invocation *invocation, const cJSON *pause)
         return code;
     show_warnings(NULL, json_get(answer, "warnings"));
     code = show_pause(invocation, answer, dry_run ? "is valid and would be created" : "created");
+    show_coverage(invocation, answer);
     if (!dry_run)
         open_runs_tell_of_pause(invocation, answer);
     cJSON_Delete(answer);

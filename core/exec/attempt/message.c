@@ -26,6 +26,7 @@ enum {
     WHOLE_ITEMS = 5,         /* subject, text, total, json, notifier */
 };
 
+#define CALENDAR "calendar"   /* the event `early_warning` with this reason has a heading of its own */
 #define LOST_LINE "no_line"   /* the event `unusual` with this reason has a heading of its own */
 #define UNWATCHED "unwatched" /* stands for `recovered` with that reason: the alert ends, but nothing has succeeded */
 
@@ -59,6 +60,7 @@ static const struct {
     {INTERRUPTED, "run was interrupted", "runs were interrupted"},
     {MOVED, "job moved", "jobs moved"},
     {"early_warning", "job cannot start", "jobs cannot start"},
+    {CALENDAR, "calendar runs out", "calendars run out"},
     {LOST_LINE, "crontab line is gone", "crontab lines are gone"},
     {"approval", "run waits for approval", "runs wait for approval"},
     {"warning", "job has a warning", "jobs have warnings"},
@@ -284,6 +286,11 @@ static void append_miss(struct buffer *out, const cJSON *event)
         append_places(out, event);
 }
 
+static bool is_about_calendar(const cJSON *event)
+{
+    return json_has_string(event, "event", "early_warning") && json_has_string(event, "reason", CALENDAR);
+}
+
 static bool is_about_cron(const cJSON *event)
 {
     return json_has_string(event, "problem_kind", problem_kind_name(PROBLEM_CRON_DAEMON));
@@ -345,6 +352,10 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         /* The hosts may be back, or deleted. */
         buffer_append_string(
             out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost" : "The alert about lost hosts is closed");
+        return;
+    }
+    if (is_about_calendar(event)) {
+        buffer_appendf(out, "Calendar %s of %s runs out", json_get_text(event, "about"), json_get_text(event, "job"));
         return;
     }
     if (strcmp(kind, "early_warning") == 0) {
@@ -675,6 +686,8 @@ static int kind_of(const cJSON *event)
         name = is_end(event) ? NOTIFIER_ENDED : NOTIFIER;
     if (is_interruption(event))
         name = is_move(event) ? MOVED : INTERRUPTED;
+    if (is_about_calendar(event))
+        name = CALENDAR;
     if (is_dismissal(event))
         name = DISMISSED;
     if (have_hosts_left(event))

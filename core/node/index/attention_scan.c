@@ -121,13 +121,13 @@ static enum status add_warned(struct attention_scan *scan, uint64_t serial, stru
     return add_candidate(scan, serial) ? STATUS_OK : error_no_memory(err);
 }
 
-/* Leaves the jobs that cannot start to judge_warned_jobs, because most of them are no candidates. */
+/* Leaves the jobs with early warnings to judge_warned_jobs, because most of them are no candidates. */
 static enum status judge_healthy(struct attention_scan *scan, struct state_view *view, uint64_t serial,
                                  struct error *err)
 {
     enum shown_state trouble;
     TRY(shown_trouble_read(&scan->reader.health, view, serial, &trouble, err));
-    if (trouble == SHOWN_AS_HEALTH || trouble == SHOWN_CANNOT_START)
+    if (trouble == SHOWN_AS_HEALTH || trouble == SHOWN_CANNOT_START || trouble == SHOWN_ENDED)
         return STATUS_OK;
     return add_warned(scan, serial, err);
 }
@@ -142,9 +142,10 @@ static enum status judge_warned_job(struct attention_scan *scan, struct state_vi
 
     enum shown_state trouble;
     TRY(shown_trouble_read(&scan->reader.health, view, serial, &trouble, err));
-    if (trouble != SHOWN_CANNOT_START)
+    if (trouble != SHOWN_CANNOT_START && trouble != SHOWN_ENDED)
         return STATUS_OK;
-    scan->counts.cannot_start++;
+    scan->counts.cannot_start += trouble == SHOWN_CANNOT_START;
+    scan->counts.ended += trouble == SHOWN_ENDED;
     return add_warned(scan, serial, err);
 }
 
@@ -273,6 +274,8 @@ void attention_scan_append_health(const struct attention_scan *scan, struct buff
                        scan->counts.health[state]);
     buffer_appendf(out, "},\"shown\":{\"attention\":%u,\"cannot_start\":%u",
                    scan->counts.attention + scan->counts.warned, scan->counts.cannot_start);
+    if (scan->counts.ended > 0)
+        buffer_appendf(out, ",\"ended\":%u", scan->counts.ended);
     if (scan->is_of_list)
         buffer_appendf(out, ",\"running\":%u", scan->counts.at_work);
     buffer_append_char(out, '}');

@@ -34,6 +34,7 @@ static const struct {
     [SHOWN_RUNNING] = {"running", "busy", false},         [SHOWN_WAITING] = {"waiting", "busy", false},
     [SHOWN_UNUSUAL] = {"unusual", "warning", false},      [SHOWN_CANCELLED] = {"cancelled", "neutral", false},
     [SHOWN_NO_RUNS] = {"no_runs", "neutral", false},      [SHOWN_WARNING] = {"warning", "warning", false},
+    [SHOWN_ENDED] = {"ended", "warning", true},
 };
 
 const char *shown_name(enum shown_state state)
@@ -79,8 +80,12 @@ static enum status judge_warnings(struct verdict *v)
             return rows_end(&rows, status);
 
         const bool is_current = job.enabled && job.version == warning.job_version;
-        if (is_current && offer(v, SHOWN_CANNOT_START))
+        if (!is_current)
+            continue;
+        if (warning.kind == EARLY_WARNING_CANNOT_START && offer(v, SHOWN_CANNOT_START))
             (void)snprintf(v->reason, sizeof v->reason, "on %s: %s", warning.place, warning.cause);
+        if (warning.kind == EARLY_WARNING_ENDED && offer(v, SHOWN_ENDED))
+            (void)snprintf(v->reason, sizeof v->reason, "%s", warning.cause);
     }
     return rows_end(&rows, STATUS_OK);
 }

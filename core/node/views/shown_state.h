@@ -8,6 +8,7 @@
 /* The first one that fits is the job's. */
 enum shown_state {
     SHOWN_AS_HEALTH,
+    SHOWN_ENDED,
     SHOWN_CANNOT_START,
     SHOWN_LATE,
     SHOWN_ALWAYS_SLOW,

@@ -13,15 +13,20 @@ static enum status tell(struct apply *a, uint64_t job, uint64_t notifier, const 
 
     char places[sizeof warning->place + 1];
     (void)snprintf(places, sizeof places, "%s ", warning->place);
-    const struct event_row event = {.kind = EVENT_EARLY_WARNING,
-                                    .serial = (int64_t)job,
-                                    .notifier = (int64_t)notifier,
-                                    .at_ms = a->wall_ms,
-                                    .scheduled_ms = warning->due_ms,
-                                    .count = 1,
-                                    .about = texts_one(warning->when),
-                                    .nodes = texts_one(places),
-                                    .error = texts_one(warning->cause)};
+    struct event_row event = {.kind = EVENT_EARLY_WARNING,
+                              .serial = (int64_t)job,
+                              .notifier = (int64_t)notifier,
+                              .at_ms = a->wall_ms,
+                              .scheduled_ms = warning->due_ms,
+                              .count = 1,
+                              .about = texts_one(warning->when),
+                              .nodes = texts_one(places),
+                              .error = texts_one(warning->cause)};
+    if (warning->kind == EARLY_WARNING_CALENDAR) {
+        event.reason = REASON_CALENDAR;
+        event.about = texts_one(warning->place);
+        event.nodes = NO_BYTES;
+    }
     return add_event(a, &event);
 }
 
@@ -33,9 +38,11 @@ enum status early_warning_find_newest(struct apply *a, uint64_t job, struct earl
     struct early_warning warning;
     struct rows rows = apply_rows(a, KEY(&early_warnings_table, job));
     *ret = (struct early_warning){.since_ms = 0};
-    while (rows_next(&rows, &warning))
-        if (warning.job_version == spec.version && warning.since_ms > ret->since_ms)
+    while (rows_next(&rows, &warning)) {
+        const bool is_sent = warning.job_version == spec.version && warning.kind != EARLY_WARNING_ENDED;
+        if (is_sent && warning.since_ms > ret->since_ms)
             *ret = warning;
+    }
     TRY(rows_end(&rows, STATUS_OK));
     return ret->since_ms != 0 ? STATUS_OK : STATUS_NOT_FOUND;
 }
@@ -95,7 +102,7 @@ static enum status set_warning(struct apply *a, const struct job_spec *job, stru
         return apply_refuse(a, STATUS_TOO_MANY);
 
     warning.since_ms = is_new ? a->wall_ms : before.since_ms;
-    if (has_rule(a, RULE_OWED_WARNINGS))
+    if (has_rule(a, RULE_OWED_WARNINGS) && warning.kind != EARLY_WARNING_ENDED)
         TRY(owe_if_news(a, job->serial, &warning));
     TRY(apply_put(a, key, &warning));
     if (has_rule(a, RULE_OWED_WARNINGS)) {

@@ -1,6 +1,6 @@
 /* What checks have found (docs/guides/preflight.md). No rule of runs, health or problems reads it. Feature level 5.
  *
- *   early_warnings_table  job, place: the job cannot start there
+ *   early_warnings_table  job, place: the job cannot start there, or its calendar runs out
  *   script_changes_table  job: its script was modified before a failure */
 #ifndef CHRONOS_STATE_PREFLIGHT_PREFLIGHT_H
 #define CHRONOS_STATE_PREFLIGHT_PREFLIGHT_H
@@ -11,9 +11,13 @@
 
 enum { EARLY_WARNINGS_OF_JOB_MAX = 10, EARLY_WARNING_WHEN_SIZE = 32, SCRIPT_PATH_SIZE = 256 };
 
+/* On disk. The last two need feature level 9; see state/scheduler/index/calendar_warnings.h. */
+enum early_warning_kind { EARLY_WARNING_CANNOT_START, EARLY_WARNING_CALENDAR, EARLY_WARNING_ENDED };
+
 struct early_warning {
+    int64_t kind;        /* enum early_warning_kind */
     int64_t job_version; /* that was checked */
-    int64_t host;        /* serial; 0: `place` is a node */
+    int64_t host;        /* serial; 0: `place` is a node, or a calendar */
     char place[HOST_NAME_TEXT_SIZE];
     int64_t since_ms;                   /* apply sets it */
     int64_t due_ms;                     /* 0: the job has no schedule of its own */

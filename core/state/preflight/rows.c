@@ -9,7 +9,7 @@
 static const struct member_field warning_fields[] = {
     INT(1, early_warning, job_version), INT(2, early_warning, host),   STRING(3, early_warning, place),
     INT(4, early_warning, since_ms),    INT(5, early_warning, due_ms), STRING(6, early_warning, when),
-    STRING(7, early_warning, cause)};
+    STRING(7, early_warning, cause),    INT(8, early_warning, kind)};
 static const struct member_field script_fields[] = {INT(1, script_change, modified_ms), STRING(2, script_change, path)};
 
 const struct row_table early_warnings_table = {
@@ -34,7 +34,9 @@ uint64_t early_warning_place(const struct early_warning *warning)
 {
     if (warning->host != 0)
         return (uint64_t)warning->host;
-    return hash64(0, warning->place, strlen(warning->place)) | UINT64_C(1) << 63;
+    if (warning->kind == EARLY_WARNING_ENDED)
+        return UINT64_MAX;
+    return hash64((uint64_t)warning->kind, warning->place, strlen(warning->place)) | UINT64_C(1) << 63;
 }
 
 static void put_item(enum preflight_item item, uint64_t job, const struct buffer *row, struct buffer *out)
@@ -64,8 +66,13 @@ void script_change_encode(uint64_t job, const struct script_change *change, stru
 
 void early_warning_describe(const char *job_name, const struct early_warning *warning, struct buffer *out)
 {
-    buffer_appendf(out, "%s cannot start %s%son %s: %s", job_name, warning->when, warning->when[0] != '\0' ? " " : "",
-                   warning->place, warning->cause);
+    if (warning->kind == EARLY_WARNING_CALENDAR)
+        buffer_appendf(out, "calendar %s of %s runs out: %s", warning->place, job_name, warning->cause);
+    else if (warning->kind == EARLY_WARNING_ENDED)
+        buffer_appendf(out, "%s has ended: %s", job_name, warning->cause);
+    else
+        buffer_appendf(out, "%s cannot start %s%son %s: %s", job_name, warning->when,
+                       warning->when[0] != '\0' ? " " : "", warning->place, warning->cause);
 }
 
 enum status state_walk_early_warnings(struct state_view *view, early_warning_walk walk, void *arg, struct error *err)

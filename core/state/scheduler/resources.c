@@ -4,17 +4,13 @@
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "state/scheduler/index/named_calendar.h"
 #include "state/scheduler/pause_table.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 #include "state/scheduler/messages/withhold.h"
 
 #define SEARCH_MS ((int64_t)SCHEDULE_YEARS_MAX * 366 * 86400 * 1000)
-
-struct named_calendar {
-    struct calendar *calendar;
-    char name[];
-};
 
 void resources_init(struct scheduler *s)
 {
@@ -72,6 +68,7 @@ static enum status put_calendar(struct scheduler *s, const char *name, const cJS
     if (calendar == NULL)
         return STATUS_NO_MEMORY;
     memcpy(calendar->name, name, strlen(name) + 1);
+    calendar->end = calendar_end_of(document);
     enum status status = calendar_parse(document, zone_of(s, document), &calendar->calendar, &ignored);
     remove_calendar(s, name);
     if (status == STATUS_OK)
@@ -211,6 +208,12 @@ static bool skip_calendars(struct scheduler *s, struct job *job, struct schedule
     const struct calendar_rules *calendars = job->rules != NULL ? calendars_of(s, job->rules) : NULL;
     return calendars == NULL || calendars->exclude_count + calendars->only_count == 0 ||
            rules_skip_refused(job->rules, cursor, due_time_ms);
+}
+
+bool job_has_allowed_time(struct scheduler *s, struct job *job, int64_t due_time_ms)
+{
+    struct schedule_cursor cursor = schedule_cursor_of(job->schedule);
+    return skip_calendars(s, job, &cursor, &due_time_ms);
 }
 
 /* Times must not go back between calls. */

@@ -158,6 +158,9 @@ struct id scheduler_new_id(struct scheduler *scheduler, int64_t now_ms);
  * held).
  */
 bool scheduler_job_next(struct scheduler *scheduler, uint64_t serial, int64_t *ret_ms);
+/* The last due time before `end_at` that the job's calendars allow. False: it has no `end_at`, or no such time after
+ * now_ms. */
+bool scheduler_job_last(struct scheduler *scheduler, uint64_t serial, int64_t now_ms, int64_t *ret_ms);
 /* The answer holds until *ret_until_ms; INT64_MAX: without end. */
 bool scheduler_job_is_paused(struct scheduler *scheduler, uint64_t serial, int64_t at_ms, int64_t *ret_until_ms);
 /* Whether this is the next due time of SCHEDULER_CROWD jobs or more. A large cluster looks only at a part of them. */

@@ -19,7 +19,9 @@ static enum cell_style style_of(const cJSON *shown)
 struct shown_health shown_health_of(const cJSON *health, bool is_for_people)
 {
     const cJSON *shown = json_get(health, "shown");
-    const bool is_refined = shown != NULL && (is_for_people || json_has_string(shown, "state", "cannot_start"));
+    const bool will_not_run =
+        json_has_string(shown, "state", "cannot_start") || json_has_string(shown, "state", "ended");
+    const bool is_refined = shown != NULL && (is_for_people || will_not_run);
     const cJSON *source = is_refined ? shown : health;
     const char *state = json_get_text(source, "state");
     struct shown_health result = {.reason = json_get_text(source, "reason")};

@@ -71,6 +71,7 @@ struct filling {
     struct done_due_times unsuccessful; /* work_hash of the scheduled runs that have not succeeded */
     struct id job_id, id;
     int64_t total, left;          /* due times of the schedule; those that get a run */
+    int64_t first_ms, last_ms;    /* of those that get a run */
     struct buffer left_out, text; /* text: the answer to a preview */
     bool is_join;
     struct buffer joined; /* then: as in struct backfill_row */
@@ -442,6 +443,16 @@ static enum status find_forgotten_sets(struct filling *filling, const struct era
 }
 
 /* `list` NULL: only counts. */
+/* Notes a due time that gets a run. They come in ascending order. */
+static void note_due_time(struct filling *filling, int64_t due_ms, struct json_writer *list)
+{
+    if (filling->first_ms == 0)
+        filling->first_ms = due_ms;
+    filling->last_ms = due_ms;
+    if (list != NULL)
+        json_time(list, due_ms);
+}
+
 static enum status walk_due_times(struct filling *filling, const struct era *era, const struct era_calendars *calendars,
                                   const struct done_due_times *done, struct json_writer *list, struct error *err)
 {
@@ -465,8 +476,7 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
             continue;
         }
         filling->left++;
-        if (list != NULL)
-            json_time(list, at_ms);
+        note_due_time(filling, at_ms, list);
     }
     if (filling->left < filling->total)
         buffer_append(
@@ -524,9 +534,8 @@ static enum status find_joined_times(struct filling *filling, const struct timet
     const enum status status = join_backfill_plan(&plan, timetable->view, timetable->spec.serial, err);
     filling->left = plan.count;
     filling->total = plan.count + plan.left_out;
-    for (int64_t i = 0; status == STATUS_OK && list != NULL && joined_run_at(buffer_bytes(&filling->joined), i, &run);
-         i++)
-        json_time(list, run.due_ms);
+    for (int64_t i = 0; status == STATUS_OK && joined_run_at(buffer_bytes(&filling->joined), i, &run); i++)
+        note_due_time(filling, run.due_ms, list);
     return status;
 }
 
@@ -663,6 +672,10 @@ static void write_backfill(struct json_writer *w, const struct id *id, const str
     json_member_int(w, "ended", row->ended);
     json_member_int(w, "failed", row->failed);
     visible_params_write(reader, w, "params", row->params);
+    if (begun != NULL && begun->first_ms != 0) {
+        json_member_time(w, "first_due_time", begun->first_ms);
+        json_member_time(w, "last_due_time", begun->last_ms);
+    }
     write_failed(w, begun);
     if (row->stopped_ms != 0)
         write_stop(w, row);

@@ -159,6 +159,22 @@ static enum status describe_sandbox(const struct api *api, struct state_view *vi
     return STATUS_OK;
 }
 
+/* Writes nothing for a job without `end_at`. */
+static enum status describe_end(const struct api *api, const struct job_spec *spec, struct buffer *out,
+                                struct error *err)
+{
+    int64_t last_ms = 0;
+    if (!scheduler_job_last(api->config.scheduler, spec->serial, cluster_wall_ms(api->config.cluster), &last_ms))
+        return STATUS_OK;
+
+    const struct zone *zone = NULL;
+    char time[TIME_TEXT_SIZE];
+    TRY(scheduler_zone(api->config.scheduler, spec->timezone, &zone, err));
+    time_format_local(last_ms, zone_offset(zone, last_ms / 1000), time);
+    buffer_appendf(out, "its last due time before end_at is %.10s %.5s", time, time + strlen("2027-01-31T"));
+    return STATUS_OK;
+}
+
 static void end_sentence(struct json_writer *w, struct buffer *sentence)
 {
     json_string_bytes(w, sentence->data, sentence->size);
@@ -183,6 +199,10 @@ enum status job_summary_append(const struct api *api, struct state_view *view, u
         describe_limits(&spec, &sentence);
         end_sentence(&w, &sentence);
     }
+
+    TRY(describe_end(api, &spec, &sentence, err));
+    if (sentence.size > 0)
+        end_sentence(&w, &sentence);
 
     TRY(home_describe_failover(view, &spec, &sentence, err));
     if (sentence.size > 0)

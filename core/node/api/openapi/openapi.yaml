@@ -1916,6 +1916,8 @@ types:
     ended?: integer
     failed?: integer - runs that ended without success
     params?: map of any
+    first_due_time?: time - that gets a run; only in the response that starts the backfill
+    last_due_time?: time - likewise
     failed_rounds?: list of RunId - as in BackfillPreview; only in the response that starts the backfill
     warnings?: list of text - as in BackfillPreview; only in the response that starts the backfill
     warning_details?: list of Warning
@@ -3156,6 +3158,8 @@ types:
     job_name: text
     host?: text
     node_id?: text
+    calendar?: text - the calendar that runs out, instead of a machine. One of its jobs has the warning for all of them
+    ended?: boolean - that calendar leaves the job no due time
     since: time
     scheduled_time: time or null - the next due time
     cause: text
@@ -3191,7 +3195,7 @@ types:
     attention: list of Attention
     notifiers: list of FailingNotifier - those that can't deliver
     approvals?: list of AskedApproval - the oldest 10
-    early_warnings?: list 1..100 of EarlyWarning - jobs that cannot start
+    early_warnings?: list 1..100 of EarlyWarning - jobs that cannot start or have ended, and calendars that run out
     run_warnings?: list 1..100 of RunWarning - jobs whose newest success has a warning
     left_out?: list 1..100 of LeftOut - jobs with placement all whose newest runs have left out a node
     notices?: list 1..100 of Notice - each job's newest move, repeated start and late result in the last 36 hours, the newest first
@@ -3225,9 +3229,10 @@ types:
   ShownCounts:
     attention: integer - jobs whose shown state needs attention
     cannot_start: integer - jobs with this shown state
+    ended?: integer - likewise
     running?: integer - in the list of jobs, those whose activity is running
   ShownState:
-    state: text - a HealthState, or cannot_start, late, warning, skipping, running, waiting, unusual, cancelled or no_runs, or untested for a notifier; later versions may add states
+    state: text - a HealthState, or ended, cannot_start, late, warning, skipping, running, waiting, unusual, cancelled or no_runs, or untested for a notifier; later versions may add states
     reason: text - text for people to read; it can be empty
     tone: good|busy|neutral|warning|bad - chooses the colour
     needs_attention?: boolean

@@ -129,6 +129,9 @@ enum status findings_prune(struct api *api, struct state_view *view, uint64_t jo
     struct early_warning warning;
     enum status status = STATUS_OK;
     while (status == STATUS_OK && rows_next(&rows, &warning)) {
+        if (warning.kind != EARLY_WARNING_CANNOT_START)
+            continue;
+
         struct job_place place = {.host = (uint32_t)warning.host};
         memcpy(place.name, warning.place, sizeof place.name);
         if (checked != NULL)
@@ -214,12 +217,19 @@ static bool list_warning(void *arg, const struct job_spec *job, const struct ear
     json_object_begin(&w);
     json_member_string(&w, "job_id", id);
     json_member_string(&w, "job_name", job->name);
-    json_member_string(&w, warning->host != 0 ? "host" : "node_id", warning->place);
+    if (warning->kind == EARLY_WARNING_CANNOT_START)
+        json_member_string(&w, warning->host != 0 ? "host" : "node_id", warning->place);
+    else
+        json_member_string(&w, "calendar", warning->place);
     json_member_time(&w, "since", warning->since_ms);
     json_member_time(&w, "scheduled_time", warning->due_ms);
     json_member_string(&w, "cause", warning->cause);
     json_member_string(&w, "summary", summary.failed ? warning->cause : summary.data);
-    listing->status = delivery_write_of_warning(listing->reader, listing->view, job->serial, warning, &w, listing->err);
+    if (warning->kind == EARLY_WARNING_ENDED)
+        json_member_bool(&w, "ended", true);
+    else
+        listing->status =
+            delivery_write_of_warning(listing->reader, listing->view, job->serial, warning, &w, listing->err);
     json_object_end(&w);
     listing->count++;
     return listing->status == STATUS_OK && listing->count < LISTED_MAX;

@@ -370,7 +370,8 @@ static enum status watch_warnings(struct patrol *patrol, struct state_view *view
             patrol->next_watched = key_number(&rows.key, 0);
             break;
         }
-        appoint(patrol, key_number(&rows.key, 0), (uint32_t)warning.host, FOR_WATCH, 0);
+        if (warning.kind == EARLY_WARNING_CANNOT_START)
+            appoint(patrol, key_number(&rows.key, 0), (uint32_t)warning.host, FOR_WATCH, 0);
     }
     return rows_end(&rows, STATUS_OK);
 }

@@ -251,7 +251,8 @@ static enum status look_at(struct condition_watch *watch, const struct condition
     struct look look = {watch, facts, findings};
     follow_upgrade(&look);
     broken_plugins_follow_alert(&watch->plugin, facts, &watch->node->plugins, watch->node->runner);
-    return follow_problems(&look, err);
+    TRY(follow_problems(&look, err));
+    return calendar_watch_look(&watch->calendars, watch->node->cluster, facts, err);
 }
 
 static bool blocks_consent(const struct node *node)

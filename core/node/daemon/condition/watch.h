@@ -5,6 +5,7 @@
 
 #include <uv.h>
 
+#include "node/daemon/condition/calendars.h"
 #include "node/daemon/condition/local_alert.h"
 #include "node/daemon/condition/own_disk.h"
 
@@ -21,6 +22,7 @@ struct condition_watch {
     uint32_t looks_without_leader, looks_with_full_disk;
     struct own_disk disk;
     struct local_alert quorum, full_disk, upgrade, plugin;
+    struct calendar_watch calendars;
     struct local_alert disk_faults[DISK_FAULT_COUNT]; /* DISK_FAULT_NONE is not used */
 };
 

@@ -1,6 +1,8 @@
 /* What the API and the metrics read from the index. */
 #include <stddef.h>
 
+#include "lib/base/array.h"
+#include "state/scheduler/index/named_calendar.h"
 #include "state/scheduler/index/index_internal.h"
 
 enum status scheduler_due(struct scheduler *s, uint64_t serial, int64_t now_ms, struct decision *ret_decision,
@@ -29,6 +31,23 @@ bool scheduler_job_next(struct scheduler *s, uint64_t serial, int64_t *ret_ms)
         return false;
     *ret_ms = job->next_ms;
     return !job_is_filtered(s, job) || job_next_running(s, job, job->next_ms, ret_ms);
+}
+
+static bool has_due_time_after(struct scheduler *s, struct job *job, int64_t from_ms)
+{
+    int64_t due_ms = 0;
+    return job_next_due_time(job, from_ms, &due_ms) && job_has_allowed_time(s, job, due_ms);
+}
+
+bool scheduler_job_last(struct scheduler *s, uint64_t serial, int64_t now_ms, int64_t *ret_ms)
+{
+    struct job *job = scheduler_job(s, serial);
+    const bool has_end = job != NULL && job->schedule != NULL && job->rules != NULL && job->rules->given.end_ms > 0;
+    if (!has_end || job_counts_from_end(job) || !has_due_time_after(s, job, now_ms))
+        return false;
+
+    BINARY_SEARCH(*ret_ms, now_ms, job->rules->given.end_ms, !has_due_time_after(s, job, *ret_ms));
+    return true;
 }
 
 bool scheduler_job_is_paused(struct scheduler *s, uint64_t serial, int64_t at_ms, int64_t *ret_until_ms)

@@ -91,7 +91,8 @@ static enum status add_early_warnings(struct search *search)
     struct rows rows = rows_of(&search->view, KEY(&early_warnings_table, search->job), &search->ignored);
     while (status == STATUS_OK && rows_next(&rows, &warning)) {
         has_warning = true;
-        if (job->enabled && warning.job_version == job->version)
+        const bool is_current = job->enabled && warning.job_version == job->version;
+        if (is_current && warning.kind != EARLY_WARNING_ENDED)
             status = add_warning(search, search->job, warning.host != 0 ? warning.place : NULL, 0);
     }
     TRY(rows_end(&rows, status));

@@ -1,0 +1,166 @@
+# ctest: tier=main
+"""A calendar that runs out is announced, every second week works as people write it, and a response says what it covers."""
+import re
+import shlex
+import unittest
+
+from support.world import START
+
+from support.world_cases import on_call
+from support.ctl import DONE, REFUSED
+from support.world_cases.problems import DAY_S
+
+
+class Case(on_call.Case):
+    """The world begins on Monday, 2035-01-01."""
+
+    def create(self, name, schedule="0 9 * * *", **fields):
+        return self.node.create(name=name, schedule=schedule, command="true", **fields)
+
+    def notes(self, *words):
+        return self.ctl(*words)[1]
+
+    def on_day(self, day):
+        self.node.clock.set(START + day * DAY_S)
+        self.node.clock.step(120)
+
+
+class RunsOut(Case):
+    def setUp(self):
+        super().setUp()
+        self.notifier("chat", on=["recommended"])
+
+    def warnings(self):
+        self.node.clock.step(15)
+        return [(one["job_name"], one["calendar"], one.get("ended", False)) for one in self.api("GET", "/attention").get("early_warnings", [])]
+
+    def sent(self, notifier="chat"):
+        self.node.clock.step(120)
+        return [(event["about"], event["reason"]) for event in self.events(notifier) if event["event"] == "early_warning"]
+
+    def test_one_warning_for_all_jobs_and_its_advice(self):
+        self.out("calendar", "set", "holidays", "2035-01-02", "2035-04-01")
+        for name in "abc":
+            self.create(name, exclude=["holidays"])
+        self.on_day(29)
+        self.assertEqual((self.warnings(), self.sent()), ([], []))
+
+        self.on_day(30)
+        self.assertEqual(self.warnings(), [("a", "holidays", False)])
+        self.assertEqual(self.sent(), [("holidays", "calendar")])
+        self.assertIn("Calendar holidays of a runs out", str(self.messages()))
+        self.assertIn("none needs attention", self.out("status", "--check"))
+
+        self.out("job", "update", "a", "--timeout", "5m")
+        self.restart()
+        self.on_day(120)
+        self.assertEqual((len(self.warnings()), len(self.sent())), (1, 1))
+
+        advice = re.search(r"`chronosctl (calendar set .*?)`", self.out("status"))[1]
+        self.out(*shlex.split(advice.replace("DATE", "2035-12-25")))
+        self.assertEqual(self.warnings(), [])
+        self.on_day(320)
+        self.assertEqual(len(self.sent()), 2)
+
+    def test_the_warning_follows_the_jobs(self):
+        self.out("calendar", "set", "holidays", "2035-01-02", "2035-02-01")
+        self.assertEqual(self.warnings(), [])
+        self.create("a", exclude=["holidays"])
+        self.create("b", exclude=["holidays"])
+        self.out("job", "disable", "a")
+        self.assertEqual(self.warnings(), [("b", "holidays", False)])
+        self.out("job", "delete", "b")
+        self.assertEqual(self.warnings(), [])
+
+    def test_the_warning_finds_the_job_that_has_a_notifier(self):
+        self.out("notifier", "delete", "chat")
+        self.out("calendar", "set", "holidays", "2035-01-02", "2035-02-01")
+        self.create("a", exclude=["holidays"])
+        self.create("b", exclude=["holidays"], tags={"team": "b"})
+        self.assertEqual(self.warnings(), [("a", "holidays", False)])
+        self.notifier("team", on=["recommended"], tags={"team": "b"})
+        self.assertEqual(self.sent("team"), [("holidays", "calendar")])
+
+    def test_a_single_date_a_freeze_and_yearly_days_are_quiet(self):
+        for name, entry in ("once", "2035-01-20"), ("freeze", "2035-01-10/2035-01-20"), ("yearly", "01-20"):
+            self.out("calendar", "set", name, entry)
+            self.create(name, exclude=[name])
+        self.assertEqual((self.warnings(), self.sent()), ([], []))
+
+    def test_a_job_without_a_due_time_has_ended(self):
+        self.out("calendar", "set", "term", "2035-01-01/2035-01-05")
+        for name, schedule in ("roster", "0 9 * * *"), ("poll", "@after 6h"):
+            self.create(name, schedule, only=["term"])
+        self.assertEqual(self.warnings(), [("roster", "term", False)])
+        self.out("job", "pause", "roster")
+        self.assertEqual(len(self.warnings()), 1)
+        self.out("job", "resume", "roster")
+
+        self.on_day(6)
+        self.assertEqual({name for name, _, has_ended in self.warnings() if has_ended}, {"roster", "poll"})
+        self.assertEqual(self.api("GET", "/jobs/roster")["health"]["shown"]["state"], "ended")
+        self.assertRegex(self.out("job", "list"), "roster .*ended")
+        self.assertRegex(self.out("status"), r"(?s)roster has ended: the calendar term.*2 ended")
+        self.assertEqual(self.sent(), [("term", "calendar")])
+
+        self.out("job", "disable", "poll")
+        self.out("calendar", "set", "term", "--add", "2035-01-08/2035-12-31")
+        self.assertEqual(self.warnings(), [])
+        self.node.clock.step(2 * 3600)
+        self.on_day(8.349)
+        self.node.clock.step(600)
+        self.assertEqual(self.node.executions("roster")[0]["scheduled_time"], "2035-01-09T09:00:00.000Z")
+
+
+class EverySecondWeek(Case):
+    def times(self, name):
+        return re.findall(r"\d{4}-\d\d-\d\dT\d\d:\d\d", str(self.api("GET", f"/jobs/{name}/upcoming?count=9")["upcoming_local"]))
+
+    def test_a_start_without_an_offset_follows_the_zone(self):
+        self.create("a", "R/2035-03-16T18:00/P2W")
+        self.out("job", "update", "a", "--timezone", "Europe/Berlin")
+        self.restart()
+        self.assertEqual(self.times("a")[:3], ["2035-03-16T18:00", "2035-03-30T18:00", "2035-04-13T18:00"])
+
+    def test_the_advice_gives_the_right_times(self):
+        for name, schedule in ("a", "0 18 * * FRI/2"), ("b", "@every 14d"):
+            job = self.create(name, schedule, timezone="Europe/Berlin", start_at="2035-01-05T18:00:00+01:00")
+            advice, = (one for one in job["warning_details"] if one["code"] == "use_repeating_interval")
+            self.assertEqual(advice["fix"], "R/2035-01-05T18:00/P2W")
+            self.assertNotIn("warning", self.notes("job", "update", name, "--schedule", advice["fix"]))
+            self.assertEqual(self.times(name)[::8], ["2035-01-05T18:00", "2035-04-27T18:00"])
+
+    def test_the_advice_fails_no_check_and_can_be_ignored(self):
+        file = self.file("jobs.yaml", "name: a\nschedule: '@every 14d'\ntimezone: Europe/Berlin\ncommand: echo a\n")
+        self.ctl("validate", file, "--fail-on", "warning", code=DONE)
+        job = self.create("b", "@every 14d", timezone="Europe/Berlin", ignore_advice=["use_repeating_interval"])
+        self.assertNotIn("use_repeating_interval", str(job.get("warning_details")))
+        self.assertNotIn("use_repeating_interval", str(self.create("c", "@every 14d").get("warning_details")))
+
+    def test_words_lead_to_no_wrong_macro(self):
+        def refusal(text):
+            return self.err("job", "create", "a", "--schedule", text, "--command", "true", code=REFUSED)
+        for text in "every 2 weeks", "@biweekly", "@every 2w", "fortnightly", "every other friday":
+            self.assertIn("R/2027-03-15T18:00/P2W", refusal(text))
+        for text in "weekdays at 9am", "weekdays", "@weekdays", "daily at 3am", "monthly on the 15th", "every day at noon":
+            self.assertNotIn("did you mean", refusal(text))
+
+
+class Coverage(Case):
+    def test_a_pause_counts_its_jobs(self):
+        for name, app in ("a", "db"), ("b", "db"), ("c", "web"):
+            self.create(name, tags={"app": app})
+        self.assertIn("covers 2 jobs", self.notes("pause", "create", "--tag", "app=db", "--for", "1h"))
+        self.assertIn("covers 1 job ", self.notes("pause", "create", "a", "c", "--tag", "app=db", "--for", "1h"))
+        self.assertIn("covers 3 jobs", self.notes("pause", "create", "--all", "--dry-run"))
+        self.assertRegex(self.notes("pause", "create", "--tag", "app=bd", "--for", "1h"), "warning.* covers no job")
+
+    def test_a_backfill_and_an_end_name_the_last_due_time(self):
+        self.out("calendar", "set", "sundays", "SUN")
+        created = self.notes("job", "create", "a", "--schedule", "0 2 * * *", "--exclude", "sundays", "--end-at", "2035-01-08", "--command", "true")
+        self.assertIn("last due time before end_at is 2035-01-06 02:00", created)
+        self.assertRegex(self.notes("job", "backfill", "a", "--since", "2034-12-01", "--until", "2034-12-07"), "first .*2034-12-01.02:00.* last .*2034-12-06.02:00")
+
+
+if __name__ == "__main__":
+    unittest.main()
