@@ -188,6 +188,8 @@ static enum status suggest_macro(const char *text, size_t size, enum status stat
 
     const char *macro = nearest_macro(text, size);
     const char *value = macro != NULL ? value_of_macro(macro, text, size) : NULL;
+    if (value == NULL && memchr(text, ' ', size) == NULL)
+        return status;
     if (value == NULL)
         return error_set(
             err, STATUS_INVALID,
