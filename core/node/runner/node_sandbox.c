@@ -15,6 +15,7 @@
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
 #include "lib/base/messages/released.h"
+#include "lib/plugin/program.h"
 #include "lib/sandbox/probe.h"
 #include "lib/shell/command_uses.h"
 #include "node/runner/consent/consent.h"
@@ -94,10 +95,16 @@ static char *read_jobs_user(void)
 
 struct node_sandbox *node_sandbox_new(struct runner *runner, const struct runner_config *config)
 {
-    uint32_t at = 0;
-    while (at < config->executor_count && !executor_runs_commands(config->executors[at]))
-        at++;
-    struct node_sandbox *node = at < config->executor_count ? calloc(1, sizeof *node) : NULL;
+    bool has_commands = false;
+    const cJSON *options = NULL; /* of the shell executor */
+    for (uint32_t i = 0; i < config->executor_count; i++) {
+        const bool is_shell = executor_runs_commands(config->executors[i]);
+        has_commands |= is_shell || program_of(config->executors[i]) != NULL;
+        if (is_shell && options == NULL && config->executor_options != NULL)
+            options = config->executor_options[i];
+    }
+
+    struct node_sandbox *node = has_commands ? calloc(1, sizeof *node) : NULL;
     if (node == NULL)
         return NULL;
     node->runner = runner;
@@ -107,7 +114,6 @@ struct node_sandbox *node_sandbox_new(struct runner *runner, const struct runner
         node_sandbox_free(node);
         return NULL;
     }
-    const cJSON *options = config->executor_options != NULL ? config->executor_options[at] : NULL;
     node->defaults = cJSON_Duplicate(json_get(options, "defaults"), true);
     read_homes(node, options);
     read_host_name(node);
@@ -299,7 +305,8 @@ const struct sandbox *runner_find_obstacles(const struct runner *runner, const s
     struct node_sandbox *node = runner->sandbox;
     const struct sandbox *sandbox = present(node);
     struct buffer command;
-    if (sandbox == NULL || !has_tags(runner, spec))
+    const bool may_run_here = sandbox != NULL && instance_find(runner, "shell") != NULL;
+    if (!may_run_here || !has_tags(runner, spec))
         return NULL;
 
     struct subject subject = {.job = spec->name, .is_on_all_nodes = spec->placement == PLACEMENT_ALL, .config = config};

@@ -1,7 +1,6 @@
 #include "node/runner/boot/hold.h"
 #include "node/runner/check_here.h"
 #include "node/runner/consent/consent.h"
-#include "node/runner/consent/job_user.h"
 #include "node/runner/node_sandbox.h"
 #include "node/runner/runner_internal.h"
 
@@ -438,10 +437,12 @@ static struct chronos_run run_to_check(const struct runner *runner, const struct
                                 .idempotency_key = ""};
 }
 
-/* `instance` may be NULL. */
-static enum status validate(const struct runner *runner, const struct instance *instance, const char *executor,
-                            const struct chronos_param *params, uint32_t count, const char *job_name, struct error *err)
+enum status runner_validate(const struct runner *runner, const char *executor, const struct chronos_param *params,
+                            uint32_t count, const char *job_name, struct error *err)
 {
+    /* The shell executor judges the user of a program, even if this node offers it to no job. */
+    const bool is_shell = strcmp(executor, "shell") == 0;
+    const struct instance *instance = is_shell ? instance_of_shell(runner) : instance_find(runner, executor);
     if (instance == NULL)
         return error_set(err, STATUS_EXECUTOR_UNKNOWN, "this node has no executor \"%.64s\"", executor);
     const struct plugin_component *component = instance_component(instance, executor);
@@ -460,18 +461,6 @@ static enum status validate(const struct runner *runner, const struct instance *
         LOG_WARN("slow plugin call", LOG_STRING("executor", executor), LOG_STRING("call", "validate"),
                  LOG_STRING("job", job_name), LOG_STRING("plugin", component->plugin_name), LOG_MS("took", took_ms));
     return plugin_status(code, &from, err);
-}
-
-enum status runner_validate(const struct runner *runner, const char *executor, const struct chronos_param *params,
-                            uint32_t count, const char *job_name, struct error *err)
-{
-    return validate(runner, instance_find(runner, executor), executor, params, count, job_name, err);
-}
-
-enum status runner_validate_command(const struct runner *runner, const struct chronos_param *params, uint32_t count,
-                                    const char *job_name, struct error *err)
-{
-    return validate(runner, instance_of_shell(runner), "shell", params, count, job_name, err);
 }
 
 bool runner_refuses_here(const struct runner *runner, const char *executor, const struct plugin_params *params,

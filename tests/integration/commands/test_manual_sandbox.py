@@ -138,6 +138,23 @@ class Remedy(ManualCase):
         self.assertEqual(commands.split()[-1], user, said)
         return self.host.shell(SUDO + commands)
 
+    def test_a_program_on_a_node_without_a_shell(self):
+        folder = self.host.path("/opt/chronos-plugins")
+        folder.mkdir(mode=0o755, parents=True)
+        (folder / "dump").write_text("#!/bin/sh\nid -un >/var/backups/dump\n")
+        (folder / "dump.yaml").write_text("id: dump\nsummary: A dump\nprogram: dump\nerror: last_line\noptions: {user: {}}\n")
+        config = self.host.path("/etc/chronos/chronos.yaml")
+        others = "".join(line for line in config.read_text().splitlines(True) if not line.startswith("executors:"))
+        config.write_text(others + "executors: {shell: false, dump: {}}\nplugins: {load: [{path: /opt/chronos-plugins/dump.yaml}]}\n")
+        self.host.shell("chmod 755 /opt/chronos-plugins/dump; systemctl restart chronos")
+        wait_for(lambda: self.host.is_ready() and self.host.get("cluster/status")["feature_level"] >= 9, "the node to be ready")
+
+        said = self.host.shell("chronosctl job create --name backup --schedule @manually --executor dump --config '{\"user\": \"data\"}'")
+        self.assertRegex(said, "(?s)as chronos-jobs.*sandbox")
+        self.follow(self.failure())
+        self.host.shell("chronosctl job trigger backup --wait")
+        self.assertEqual(self.host.shell("cat /var/backups/dump"), "root\n")
+
     def check_backup(self):
         self.host.shell("chronosctl job trigger backup --wait; tar -C / --compare -f /var/backups/etc.tgz etc/shadow")
         self.create("touch /var/backups/other", name="other")

@@ -36,7 +36,7 @@ static const char *user_field(const struct job_spec *spec)
 
 static enum status validate_inside(const struct api *api, const struct validated_job *job, struct error *err)
 {
-    return runner_validate_command(api->config.runner, job->params->items, job->params->count, job->spec->name, err);
+    return runner_validate(api->config.runner, "shell", job->params->items, job->params->count, job->spec->name, err);
 }
 
 static enum status validate_outside(const struct api *api, const struct validated_job *job, const struct job_user *user,
@@ -52,7 +52,7 @@ static enum status validate_outside(const struct api *api, const struct validate
     params[count] = (struct chronos_param){.name = user->is_inherited ? AS_CRON_INHERITED : AS_CRON_NAMED,
                                            .type = CHRONOS_OPTION_STRING,
                                            .value = {user->name, strlen(user->name)}};
-    return runner_validate_command(api->config.runner, params, count + 1, job->spec->name, err);
+    return runner_validate(api->config.runner, "shell", params, count + 1, job->spec->name, err);
 }
 
 /* Of the nodes that the job's placement selects. */

@@ -30,7 +30,7 @@ bool sandbox_has_user(const struct runner *runner, const char *user)
         {.name = "command", .type = CHRONOS_OPTION_STRING, .value = {":", 1}},
         {.name = "user", .type = CHRONOS_OPTION_STRING, .value = {user, strlen(user)}}};
     struct error ignored; /* the caller has a better message */
-    return runner_validate_command(runner, params, 2, "", &ignored) == STATUS_OK;
+    return runner_validate(runner, "shell", params, 2, "", &ignored) == STATUS_OK;
 }
 
 /* OK: the executor's own refusal has the right remedy. */

@@ -5,7 +5,6 @@
 
 #include "lib/base/error.h"
 
-struct chronos_param;
 struct runner;
 struct team;
 
@@ -20,9 +19,6 @@ struct job_user runner_job_user(const struct runner *runner, const char *own, co
 /* INVALID: the list is unusable, or it has the user and the feature level is too low. `allow-user` would not help. */
 must_use enum status runner_check_consent_works(const struct runner *runner, const struct job_user *user,
                                                 struct error *err);
-/* runner_validate for the shell executor, even if this node has it only for programs. */
-must_use enum status runner_validate_command(const struct runner *runner, const struct chronos_param *params,
-                                             uint32_t count, const char *job_name, struct error *err);
 bool sandbox_has_user(const struct runner *runner, const char *user); /* its jobs can run here without a consent */
 bool runner_takes_consent(const struct runner *runner); /* the node is an installed service; accepts NULL */
 bool runner_has_consent(const struct runner *runner);   /* root has allowed a user here; accepts NULL */
