@@ -157,7 +157,8 @@ const struct command command_executor_list = {
     .run = run_executor_list,
     .summary = "List the executors of the node you ask",
     .examples = "chronosctl executor list\n",
-    .details = "SHORTHAND is the job field that selects the executor and sets its first option, such as command.\n",
+    .details = "SHORTHAND is the job field that selects the executor and sets its first option, such as command.\n"
+               "The table also has the executors of the other nodes.\n",
 };
 
 const struct command command_executor_get = {
