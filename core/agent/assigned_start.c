@@ -62,6 +62,7 @@ static struct supervisor_executor describe_executor(const char *name, const cJSO
         .options = json_get(options, name),
         .file = json_get_string(plugin, "path"),
         .sha256 = json_get_string(plugin, "sha256"),
+        .is_unconfined = cJSON_IsFalse(json_get(plugin, "confine")),
     };
 }
 
@@ -83,6 +84,7 @@ enum status assigned_launch(struct keeper *keeper, struct supervisor_slot slot, 
         .name = keeper->identity.name,
         .config_path = keeper->paths->settings,
         .plugin_directory = keeper->paths->plugins,
+        .data_dir = keeper->paths->data,
         .executors = executors,
         .executor_count = settings->executors.count,
         .units = settings->units,

@@ -62,12 +62,21 @@ static bool is_text(const struct tree *value)
     return value != NULL && value->kind == TREE_SCALAR && !tree_is_null(value);
 }
 
+static bool is_boolean(const struct tree *value)
+{
+    if (!is_text(value) || value->quoted)
+        return false;
+    const enum yaml_meaning meaning = yaml_plain_meaning(value->text);
+    return meaning == YAML_TRUE || meaning == YAML_FALSE;
+}
+
 enum status executor_plugins_read(const struct tree *value, char out[EXECUTOR_SETTINGS_SIZE], struct error *err)
 {
     for (const struct tree *plugin = value->first; value->kind == TREE_MAPPING && plugin != NULL; plugin = plugin->next)
         if (plugin->kind != TREE_MAPPING || !is_text(tree_member(plugin, "path")) ||
-            plugin->count != 1u + is_text(tree_member(plugin, "sha256")))
-            return error_set(err, STATUS_INVALID, "%.64s: write {path: FILE}, or {path: FILE, sha256: DIGEST}",
+            plugin->count != 1u + is_text(tree_member(plugin, "sha256")) + is_boolean(tree_member(plugin, "confine")))
+            return error_set(err, STATUS_INVALID,
+                             "%.64s: write {path: FILE}, or {path: FILE, sha256: DIGEST}; `confine: false` may follow",
                              plugin->key);
     return executor_options_read(value, out, err);
 }

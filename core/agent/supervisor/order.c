@@ -7,7 +7,9 @@
 #include "lib/base/codec.h"
 
 #define HOST_TEXTS(X)                                                                                                  \
-    X(name) X(config_path) X(plugin_directory) X(units) X(default_user) X(crontabs_root) X(cgroup) X(failed_output)
+    X(name)                                                                                                            \
+    X(config_path) X(plugin_directory) X(data_dir) X(units) X(default_user) X(crontabs_root) X(cgroup)                 \
+        X(failed_output)
 #define ASSIGNMENT_BYTES(X) X(config) X(overrides) X(variables) X(values)
 
 static void put_optional(struct buffer *out, const char *text)
@@ -35,6 +37,7 @@ static void put_executor(struct buffer *out, const struct supervisor_executor *e
     put_optional(out, executor->name);
     put_optional(out, executor->file);
     put_optional(out, executor->sha256);
+    put_u8(out, executor->is_unconfined);
     put_optional(out, options.data);
 }
 
@@ -43,6 +46,7 @@ static void take_executor(struct reader *r, struct supervisor_executor *ret)
     ret->name = take_optional(r);
     ret->file = take_optional(r);
     ret->sha256 = take_optional(r);
+    ret->is_unconfined = take_u8(r) != 0;
 
     const char *options = take_optional(r);
     if (options == NULL)

@@ -12,11 +12,14 @@
 #include "exec/attempt/check/check.h"
 #include "exec/attempt/params.h"
 #include "exec/attempt/unit.h"
+#include "exec/isolation/confinement.h"
 #include "exec/isolation/isolated.h"
+#include "exec/isolation/landlock.h"
 #include "lib/base/file.h"
 #include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
+#include "lib/base/logging.h"
 #include "lib/base/process/start.h"
 #include "lib/base/secret_reference.h"
 #include "lib/plugin/absence.h"
@@ -212,6 +215,19 @@ static enum status prepare_unit(const struct supervisor_host *host, struct setup
 
 /* --- other executors --- */
 
+static void confine_plugin(const struct supervisor_host *host, const struct supervisor_executor *executor)
+{
+    if (executor->file == NULL || executor->is_unconfined)
+        return;
+
+    const struct bytes settings = {host->config_path, strlen(host->config_path) + 1};
+    confinement_setup(&(struct confinement_settings){.data_dir = host->data_dir, .private_paths = settings});
+    const bool can_enter = host->data_dir != NULL && access(host->data_dir, X_OK) == 0;
+    if (can_enter && !landlock_is_available())
+        LOG_WARN("a plugin can read the agent's key and data, because Landlock is unavailable",
+                 LOG_STRING("executor", executor->name));
+}
+
 /* A third-party plugin runs code when it is read, so that happens as the user. */
 static enum status prepare_other(const struct supervisor_host *host, const struct supervisor_executor *executor,
                                  const char *team_user, struct setup *setup, struct error *err)
@@ -224,6 +240,7 @@ static enum status prepare_other(const struct supervisor_host *host, const struc
         account_become(&account, err) != STATUS_OK)
         return err->code;
     account_guard_references(&account);
+    confine_plugin(host, executor);
     return executor->file != NULL ? load(host, executor, setup, err) : STATUS_OK;
 }
 

@@ -41,6 +41,7 @@ struct supervisor_executor {
     const cJSON *options; /* as executors.NAME of chronos.yaml; NULL: {}. For shell, the users come from the host. */
     const char *file;     /* of a third-party plugin, which gets its own process; NULL: the bundled executor_NAME.so */
     const char *sha256;   /* of `file`; NULL: not checked */
+    bool is_unconfined;   /* `confine: false` */
 };
 
 /* What the owner of the machine allows. */
@@ -48,6 +49,7 @@ struct supervisor_host {
     const char *name;             /* jobs get it as CHRONOS_NODE_ID; at most 253 bytes */
     const char *config_path;      /* of agent.yaml, for messages that say how to allow a user or an executor */
     const char *plugin_directory; /* absolute */
+    const char *data_dir;         /* third-party plugins can read neither it nor agent.yaml; NULL: there is none */
     const struct supervisor_executor *executors;
     uint32_t executor_count;
     const char *units; /* with commas; the executor "systemd" starts these, and needs no place in `executors` */

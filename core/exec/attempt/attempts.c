@@ -15,6 +15,7 @@
 #include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
+#include "lib/plugin/instance.h"
 #include "state/calls/calls.h"
 
 /* A token has a generation, which always increases, and the index in the table, so it never repeats. */
@@ -465,23 +466,27 @@ static void lose(struct attempts *attempts, struct attempt *attempt, const char 
     post(attempts, attempt);
 }
 
-uint32_t attempts_lose(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t suspect,
-                       const char *message, struct id **ret_suspects)
+static bool is_suspect(const struct attempt *attempt, const struct plugin_end *end)
+{
+    if (attempt->tried != NULL)
+        return false;
+    return end->run_token == 0 ? attempt->detaching == NULL : end->run_token == attempt->token;
+}
+
+uint32_t attempts_lose(struct attempts *attempts, const struct dispatcher *dispatcher, const struct plugin_end *end,
+                       struct id **ret_suspects)
 {
     uint64_t now = clock_read_monotonic_ns(attempts->clock);
-    uint32_t active = 0, count = 0;
+    uint32_t count = 0;
+    struct id *suspects = calloc(end->runs->count + 1, sizeof *suspects);
     lock(attempts);
-    for (uint32_t i = 0; i < attempts->capacity; i++)
-        active += is_active(attempts->slots[i], dispatcher);
-    struct id *suspects = calloc(active + 1, sizeof *suspects);
     for (uint32_t i = 0; i < attempts->capacity; i++) {
         struct attempt *attempt = attempts->slots[i];
-        if (!is_active(attempt, dispatcher))
+        if (!is_active(attempt, dispatcher) || map_get(end->runs, &attempt->token, sizeof attempt->token) == NULL)
             continue;
-        if (suspects != NULL && attempt->tried == NULL &&
-            (suspect == 0 ? attempt->detaching == NULL : suspect == attempt->token))
+        if (suspects != NULL && is_suspect(attempt, end))
             suspects[count++] = attempt->execution;
-        lose(attempts, attempt, message, now);
+        lose(attempts, attempt, end->message, now);
     }
     unlock(attempts);
     *ret_suspects = suspects;

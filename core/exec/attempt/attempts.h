@@ -27,6 +27,7 @@ struct attempt_queue;
 struct dispatcher;
 struct job;
 struct output_watch;
+struct plugin_end;
 struct prepared_run;
 struct supervised_run;
 struct supervisor_link;
@@ -77,6 +78,7 @@ struct attempt {
     bool is_bound;                 /* likewise, because no other node may take it (state/runs/binding.h) */
     int64_t lease_extra_ms;        /* it continues for so long, even if it is bound (state/runs/leases.h) */
     uint32_t places;               /* see chronos_run */
+    bool runs_alone;               /* an isolated executor gives it a process of its own */
     bool logs_output;              /* see exec/attempt/jobs_file/echo.h */
     bool has_teams;                /* the cluster has any */
     /* It survived a restart of this node (reattach.h). An attempt that attaches uses `found`, its version and time. */
@@ -108,6 +110,8 @@ struct attempt {
     bool given_up;
     struct heap_node deadline; /* monotonic ms */
     bool deadline_is_last;     /* at this deadline the loop stops waiting for the executor */
+    bool is_abandoned;         /* its isolated executor has not ended it in time (dispatcher_abandon) */
+    bool ends_with_lease;      /* at its last deadline the process is killed, even with other runs in it */
     struct run_report report;  /* FINISHED: the report; its texts are borrowed from this struct and the capture */
     bool report_queued, is_outboxed;
     struct attempt *next_report;
@@ -248,11 +252,11 @@ bool attempts_call_failed(struct attempts *attempts, struct attempt *attempt, en
 /* start() was not called after all. */
 void attempts_call_given_back(struct attempts *attempts, struct attempt *attempt);
 
-/* [any] The process of the executor has ended: completes its runs as lost. *ret_suspects gets the runs that may have
- * caused it: the one with the token `suspect`, or all if it is 0. Returns their number; without memory 0. Free the
- * list. Runs without a job do not count, and runs that can be detached only as `suspect`. */
-uint32_t attempts_lose(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t suspect,
-                       const char *message, struct id **ret_suspects);
+/* [any] A process of the executor has ended: completes its runs as lost. *ret_suspects gets the runs that may have
+ * caused it: the one with end->run_token, or all if that is 0. Returns their number; without memory 0. Free the list.
+ * Runs without a job do not count, and runs that can be detached only by their token. */
+uint32_t attempts_lose(struct attempts *attempts, const struct dispatcher *dispatcher, const struct plugin_end *end,
+                       struct id **ret_suspects);
 /* "" if the run is unknown. */
 void attempts_name_job(struct attempts *attempts, uint64_t token, char *out, size_t out_size);
 

@@ -351,15 +351,21 @@ static void sink_ended(void *arg, const struct plugin_end *end)
 {
     struct dispatcher *dispatcher = arg;
     bool is_of_run = end->function == NULL || end->run_token != 0;
-    struct id *suspects;
+    struct dispatcher_end ended = {.count = 0};
+    (void)snprintf(ended.function, sizeof ended.function, "%s", end->function != NULL ? end->function : "");
+
     wake_lock(&dispatcher->wake);
-    uint32_t count = attempts_lose(dispatcher->config.attempts, dispatcher, end->run_token, end->message, &suspects);
-    free(dispatcher->end.suspects);
-    dispatcher->end = (struct dispatcher_end){.suspects = suspects, .count = end->is_fault && is_of_run ? count : 0};
-    (void)snprintf(dispatcher->end.function, sizeof dispatcher->end.function, "%s",
-                   end->function != NULL ? end->function : "");
-    set_failed_message(dispatcher, end->message);
-    dispatcher->is_down = dispatcher->has_ended = true;
+    const uint32_t count = attempts_lose(dispatcher->config.attempts, dispatcher, end, &ended.suspects);
+    ended.count = end->is_fault && is_of_run ? count : 0;
+    const bool is_news = end->is_shared || ended.count > 0;
+    if (is_news && ARRAY_RESERVE(&dispatcher->ends, &dispatcher->end_capacity, dispatcher->end_count + 1))
+        dispatcher->ends[dispatcher->end_count++] = ended;
+    else
+        free(ended.suspects);
+    if (end->is_shared) {
+        set_failed_message(dispatcher, end->message);
+        dispatcher->is_down = true;
+    }
     wake_unlock(&dispatcher->wake);
     attempts_wake(dispatcher->config.attempts);
 }
@@ -476,7 +482,9 @@ bool dispatcher_free(struct dispatcher *dispatcher)
     }
     (void)pthread_join(dispatcher->thread, NULL); /* cannot fail: the thread is joined only here */
     wake_deinit(&dispatcher->wake);
-    free(dispatcher->end.suspects);
+    for (uint32_t i = 0; i < dispatcher->end_count; i++)
+        free(dispatcher->ends[i].suspects);
+    free(dispatcher->ends);
     for (uint32_t i = 0; i < dispatcher->cancel_count; i++)
         free(dispatcher->cancels[dispatcher->cancel_first + i].found);
     free(dispatcher->cancels);
@@ -676,6 +684,21 @@ bool dispatcher_failed(struct dispatcher *dispatcher, char message[ERROR_TEXT_SI
     return failed;
 }
 
+bool dispatcher_can_abandon(const struct attempt *attempt)
+{
+    const bool is_isolated = attempt->dispatcher != NULL && attempt->dispatcher->config.component->isolated != NULL;
+    return is_isolated && attempt->detaching == NULL;
+}
+
+enum abandon_result dispatcher_abandon(struct attempt *attempt, bool at_once)
+{
+    const struct dispatcher *dispatcher = attempt->dispatcher;
+    const enum abandon_result result =
+        dispatcher_processes(dispatcher)->abandon(dispatcher->instance->self, attempt->token, at_once);
+    attempt->is_abandoned |= result != ABANDON_UNKNOWN;
+    return result;
+}
+
 bool dispatcher_is_down(struct dispatcher *dispatcher)
 {
     wake_lock(&dispatcher->wake);
@@ -687,12 +710,9 @@ bool dispatcher_is_down(struct dispatcher *dispatcher)
 bool dispatcher_take_end(struct dispatcher *dispatcher, struct dispatcher_end *ret)
 {
     wake_lock(&dispatcher->wake);
-    bool has_ended = dispatcher->has_ended;
-    if (has_ended) {
-        *ret = dispatcher->end;
-        dispatcher->end = (struct dispatcher_end){.count = 0};
-    }
-    dispatcher->has_ended = false;
+    const bool has_ended = dispatcher->end_count > 0;
+    if (has_ended)
+        *ret = dispatcher->ends[--dispatcher->end_count];
     wake_unlock(&dispatcher->wake);
     return has_ended;
 }

@@ -4,6 +4,7 @@
 #define CHRONOS_EXEC_ATTEMPT_DISPATCHER_H
 
 #include "lib/plugin/instance.h"
+#include "lib/plugin/processes.h"
 #include "exec/attempt/attempts.h"
 
 enum { SLOW_CALL_MS = 50 }; /* slower calls into a plugin are logged */
@@ -84,14 +85,19 @@ struct dispatcher_look dispatcher_look(struct dispatcher *dispatcher);
  * last process. */
 bool dispatcher_failed(struct dispatcher *dispatcher, char message[ERROR_TEXT_SIZE]);
 
-/* For isolated plugins. Down: the process has ended, or has not started yet; the dispatcher starts no run. */
+/* Whether the attempt works in a process of its plugin, and ends with that process. */
+bool dispatcher_can_abandon(const struct attempt *attempt);
+/* Gives up such an attempt, which the plugin does not end (plugin_processes). It completes when its work has ended. */
+enum abandon_result dispatcher_abandon(struct attempt *attempt, bool at_once);
+
+/* For isolated plugins. Down: the shared process has ended, or has not started yet; the dispatcher starts no run. */
 bool dispatcher_is_down(struct dispatcher *dispatcher);
 struct dispatcher_end {
     char function[16];   /* that has ended the process; "": not known */
     struct id *suspects; /* runs that may have caused the end; free() */
     uint32_t count;
 };
-/* True if the process has ended since the last call. */
+/* Takes the next end of a process that was shared or had suspects. False: there is none. */
 bool dispatcher_take_end(struct dispatcher *dispatcher, struct dispatcher_end *ret);
 
 #endif

@@ -31,9 +31,10 @@ struct dispatcher {
     uint64_t drain_grace_ms;
     uint64_t busy_since_ns; /* 0: no call is running */
     const char *call;
-    uint64_t starting;       /* token; 0: none */
-    bool is_down, has_ended; /* the process of an isolated plugin */
-    struct dispatcher_end end;
+    uint64_t starting;           /* token; 0: none */
+    bool is_down;                /* the shared process of an isolated plugin */
+    struct dispatcher_end *ends; /* that the loop has not taken yet */
+    uint32_t end_count, end_capacity;
     bool failed;
     char failed_message[ERROR_TEXT_SIZE];
 };
@@ -42,6 +43,12 @@ static inline const struct chronos_detach *dispatcher_detach_table(const struct 
 {
     return dispatcher->config.component->isolated != NULL ? plugin_instance_detach(dispatcher->instance)
                                                           : dispatcher->detach;
+}
+
+/* Needs an isolated plugin. */
+static inline const struct plugin_processes *dispatcher_processes(const struct dispatcher *dispatcher)
+{
+    return dispatcher->config.component->get_extension(dispatcher->instance->self, PLUGIN_PROCESSES);
 }
 
 static inline bool attempt_attaches(const struct attempt *attempt)

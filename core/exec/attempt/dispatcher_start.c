@@ -34,6 +34,8 @@ static int32_t start_or_find(const struct dispatcher *dispatcher, const struct a
     const struct chronos_bytes data = {attempt->found.data, attempt->found.size};
     if (attempt_attaches(attempt))
         return dispatcher_detach_table(dispatcher)->attach(self, run, attempt->found_version, &data, err);
+    if (attempt->runs_alone)
+        return dispatcher_processes(dispatcher)->start_alone(self, run, err);
     return attempt->is_found ? dispatcher_reattach(dispatcher)->reattach(self, run, attempt->found_version, &data, err)
                              : dispatcher->ops->start(self, run, err);
 }

@@ -391,6 +391,11 @@ static struct run_usage usage_of(const struct chronos_result *result)
 void verdict_of_result(struct attempt *attempt, const struct attempt_times *times)
 {
     const struct chronos_result *result = &attempt->result;
+    if (attempt->is_abandoned && result->outcome == CHRONOS_OUTCOME_LOST) { /* it has ended with its process */
+        const enum run_status outcome = attempt->cancel == REASON_TIMEOUT ? RUN_TIMEOUT : RUN_CANCELLED;
+        verdict_without_result(attempt, times, times->ended_ns, outcome, attempt->cancel, VERDICT_NOT_ENDED);
+        return;
+    }
     attempt->report.started_ms = times->called ? times->started_ms : 0;
     attempt->report.duration_ms = times->called ? duration_ms(times->started_ns, times->ended_ns) : 0;
     attempt->report.retry = (uint8_t)result->retry;

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "exec/isolation/confinement.h"
 #include "exec/isolation/plugin_process.h"
+#include "exec/isolation/pool.h"
 #include "exec/isolation/process_note.h"
 #include "exec/isolation/remote.h"
 #include "lib/base/clock.h"
@@ -21,6 +23,8 @@ struct isolated_file {
 
 struct question {
     enum wire_kind kind;
+    const struct wire_file *file;
+    const struct plugin_params *options;                 /* NULL: none */
     bool (*answer)(void *arg, struct wire_frame *frame); /* a frame before the return; false: invalid */
     void *arg;
     bool has_returned;
@@ -75,12 +79,23 @@ static enum status say_why(const struct question *question, enum process_state s
                      separator, question->printed);
 }
 
+static enum status start_confined(const char *name, const struct question *question, struct plugin_process *ret)
+{
+    const struct wire_file *file = question->file;
+    struct confinement *confinement = NULL;
+    TRY(confinement_new(file->directory, file->path, question->options, &confinement, question->err));
+
+    const enum status status = plugin_process_start(name, confinement_ruleset(confinement), ret, question->err);
+    confinement_free(confinement);
+    return status;
+}
+
 /* `frame` is complete. */
 static enum status ask(const char *name, const struct buffer *frame, struct question *question)
 {
     struct plugin_process process;
     const struct process_watcher watcher = {.frame = take_frame, .line = take_line, .arg = question};
-    enum status status = plugin_process_start(name, &process, question->err);
+    enum status status = start_confined(name, question, &process);
     if (status != STATUS_OK)
         return status;
     uint64_t now_ns = clock_monotonic_ns(), until_ns = now_ns + (uint64_t)REMOTE_CALL_MS * NS_PER_MS;
@@ -116,7 +131,6 @@ static void remote_check(const struct chronos_host *host, chronos_refuse refuse,
     const struct isolated_component *isolated = view.component->isolated;
     struct refusals refusals = {refuse, arg};
     struct error err;
-    struct question question = {.kind = WIRE_CHECK, .answer = take_refusal, .arg = &refusals, .err = &err};
     const struct wire_instance instance = {
         .file = {.path = view.component->path, .sha256 = isolated_file_sha256(isolated->file)},
         .kind = view.component->kind,
@@ -126,6 +140,12 @@ static void remote_check(const struct chronos_host *host, chronos_refuse refuse,
         .process_start = *process_start_get(),
         .log_level = log_lowest(),
     };
+    struct question question = {.kind = WIRE_CHECK,
+                                .file = &instance.file,
+                                .options = view.params,
+                                .answer = take_refusal,
+                                .arg = &refusals,
+                                .err = &err};
     struct buffer frame;
     buffer_init(&frame, PLUGIN_FRAME_MAX);
     wire_begin(&frame, WIRE_CHECK);
@@ -148,16 +168,16 @@ static bool is_word(const char *text)
 
 static void set_functions(struct plugin_component *component, uint32_t flags)
 {
-    component->create = remote_create;
-    component->destroy = remote_destroy;
-    component->get_extension = remote_get_extension;
+    component->create = pool_create;
+    component->destroy = pool_destroy;
+    component->get_extension = pool_get_extension;
     component->check = (flags & WIRE_HAS_CHECK) != 0 ? remote_check : NULL;
     component->ops.executor = (struct chronos_executor_ops){
         .struct_size = sizeof component->ops.executor,
-        .validate = (flags & WIRE_HAS_VALIDATE) != 0 ? remote_validate : NULL,
-        .start = remote_start,
-        .cancel = remote_cancel,
-        .drain = (flags & WIRE_HAS_DRAIN) != 0 ? remote_drain : NULL,
+        .validate = (flags & WIRE_HAS_VALIDATE) != 0 ? pool_validate : NULL,
+        .start = pool_start,
+        .cancel = pool_cancel,
+        .drain = (flags & WIRE_HAS_DRAIN) != 0 ? pool_drain : NULL,
     };
 }
 
@@ -201,7 +221,8 @@ static bool take_component(void *arg, struct wire_frame *frame)
 static enum status describe(struct isolated_file *file, const struct wire_file *given, struct error *err)
 {
     const char *slash = strrchr(given->path, '/');
-    struct question question = {.kind = WIRE_DESCRIBE, .answer = take_component, .arg = file, .err = err};
+    struct question question = {
+        .kind = WIRE_DESCRIBE, .file = given, .answer = take_component, .arg = file, .err = err};
     struct buffer frame;
     buffer_init(&frame, PLUGIN_FRAME_MAX);
     wire_begin(&frame, WIRE_DESCRIBE);

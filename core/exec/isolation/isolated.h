@@ -1,5 +1,5 @@
 /* Plugins whose code runs in a process of their own: the node never maps their files. The components look like those of
- * plugin_load, and their functions pass the calls on (remote.h). */
+ * plugin_load, and their functions pass the calls on (pool.h). */
 #ifndef CHRONOS_EXEC_ISOLATION_ISOLATED_H
 #define CHRONOS_EXEC_ISOLATION_ISOLATED_H
 

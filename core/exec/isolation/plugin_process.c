@@ -78,7 +78,7 @@ static char **make_environment(void)
 }
 
 /* The process is the leader of its own group, so that the signals of a terminal do not reach it. */
-static int spawn(const char *program, char *const *arguments, int socket, int printed, pid_t *ret)
+static int spawn(const char *program, char *const *arguments, int socket, int printed, int ruleset, pid_t *ret)
 {
     char **environment = make_environment();
     posix_spawn_file_actions_t files;
@@ -99,6 +99,8 @@ static int spawn(const char *program, char *const *arguments, int socket, int pr
     failed = failed != 0 ? failed : posix_spawn_file_actions_adddup2(&files, printed, STDOUT_FILENO);
     failed = failed != 0 ? failed : posix_spawn_file_actions_adddup2(&files, printed, STDERR_FILENO);
     failed = failed != 0 ? failed : posix_spawn_file_actions_adddup2(&files, socket, SOCKET_IN_HOST);
+    if (failed == 0 && ruleset >= 0)
+        failed = posix_spawn_file_actions_adddup2(&files, ruleset, PROCESS_RULESET);
     failed = failed != 0 ? failed : posix_spawn(ret, program, &files, &attributes, arguments, environment);
     (void)posix_spawn_file_actions_destroy(&files);
     (void)posix_spawnattr_destroy(&attributes);
@@ -113,7 +115,8 @@ static void close_all(const int *fds, size_t count)
             (void)close(fds[i]);
 }
 
-enum status helper_process_start(const char *program, const char *argument, int printed, pid_t *ret_pid,
+/* `ruleset` is -1, or above the descriptors that the process gets. */
+static enum status start_program(const char *program, const char *argument, int printed, int ruleset, pid_t *ret_pid,
                                  int *ret_socket, struct error *err)
 {
     char path[PATH_MAX];
@@ -123,8 +126,8 @@ enum status helper_process_start(const char *program, const char *argument, int 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return error_set_errno(err, STATUS_IO, errno, "make a socket for %s", program);
 
-    char *const arguments[] = {(char *)program, (char *)argument, NULL};
-    const int failed = spawn(path, arguments, ends[1], printed, ret_pid);
+    char *const arguments[] = {(char *)program, (char *)argument, ruleset >= 0 ? (char *)PROCESS_CONFINED : NULL, NULL};
+    const int failed = spawn(path, arguments, ends[1], printed, ruleset, ret_pid);
     (void)close(ends[1]);
     if (failed != 0) {
         (void)close(ends[0]);
@@ -132,6 +135,24 @@ enum status helper_process_start(const char *program, const char *argument, int 
     }
     *ret_socket = ends[0];
     return STATUS_OK;
+}
+
+enum status helper_process_start(const char *program, const char *argument, int printed, pid_t *ret_pid,
+                                 int *ret_socket, struct error *err)
+{
+    return start_program(program, argument, printed, -1, ret_pid, ret_socket, err);
+}
+
+static enum status start_host(const char *name, int printed, int ruleset, pid_t *ret_pid, int *ret_socket,
+                              struct error *err)
+{
+    const int copy = ruleset >= 0 ? fcntl(ruleset, F_DUPFD_CLOEXEC, PROCESS_RULESET + 1) : -1;
+    if (ruleset >= 0 && copy < 0)
+        return error_set_errno(err, STATUS_IO, errno, "pass the Landlock rules to a plugin's process");
+
+    const enum status status = start_program(host_program, name, printed, copy, ret_pid, ret_socket, err);
+    close_all(&copy, 1);
+    return status;
 }
 
 bool plugin_process_is_installed(void)
@@ -143,13 +164,13 @@ bool plugin_process_is_installed(void)
     return access(path, X_OK) == 0;
 }
 
-enum status plugin_process_start(const char *name, struct plugin_process *ret, struct error *err)
+enum status plugin_process_start(const char *name, int ruleset, struct plugin_process *ret, struct error *err)
 {
     int printed[2], socket = -1;
     pid_t pid = 0;
     if (pipe2(printed, O_CLOEXEC) != 0)
         return error_set_errno(err, STATUS_IO, errno, "make a pipe for a plugin's process");
-    const enum status status = helper_process_start(host_program, name, printed[1], &pid, &socket, err);
+    const enum status status = start_host(name, printed[1], ruleset, &pid, &socket, err);
     (void)close(printed[1]);
     if (status != STATUS_OK) {
         (void)close(printed[0]);

@@ -8,6 +8,10 @@
 
 enum { PRINTED_LINE_MAX = 1024 };
 
+/* If this argument follows the name, the process has its Landlock rules as that descriptor. */
+#define PROCESS_CONFINED "confined"
+enum { PROCESS_RULESET = 4 };
+
 struct plugin_process {
     pid_t pid;   /* 0: none */
     int pidfd;   /* -1: before Linux 5.3 */
@@ -20,8 +24,8 @@ struct plugin_process {
 };
 
 /* `name` is shown in lists of processes. The process has the environment of the node without variables that are for the
- * node or have a secret, and no descriptor but its own ones. */
-must_use enum status plugin_process_start(const char *name, struct plugin_process *ret, struct error *err);
+ * node or have a secret, and no descriptor but its own ones. It enforces the Landlock rules `ruleset` (-1: none). */
+must_use enum status plugin_process_start(const char *name, int ruleset, struct plugin_process *ret, struct error *err);
 
 bool plugin_process_is_installed(void); /* the package of chronosctl alone lacks the program */
 

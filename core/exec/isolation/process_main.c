@@ -1,5 +1,6 @@
 /* chronos-plugin-host: the process of one plugin. It loads the file, makes the calls that the node asks for, and sends
  * what the plugin reports. It has no descriptor of the node except the socket. */
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -13,6 +14,8 @@
 
 #include <chronos/ext/check.h>
 
+#include "exec/isolation/landlock.h"
+#include "exec/isolation/plugin_process.h"
 #include "exec/isolation/process_calls.h"
 #include "exec/isolation/process_messages.h"
 #include "lib/base/clock.h"
@@ -492,7 +495,7 @@ static void prepare(void)
     (void)setvbuf(stdout, NULL, _IOLBF, 0); /* otherwise the log has lines of a plugin late */
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     struct wire_stream stream;
     struct wire_frame frame;
@@ -504,6 +507,13 @@ int main(void)
                       "chronos-plugin-host: only the daemon starts this program (plugins.load in chronos.yaml)\n");
         return EXIT_USAGE;
     }
+    const bool is_confined = argc > 2 && strcmp(argv[2], PROCESS_CONFINED) == 0;
+    if (is_confined && !landlock_enforce(PROCESS_RULESET)) { /* before any thread starts */
+        (void)fprintf(stderr, "cannot confine the plugin with Landlock: %s\n", strerror(errno));
+        return EXIT_FAILURE;
+    }
+    if (is_confined)
+        (void)close(PROCESS_RULESET);
     prepare();
     process_messages_init(&host.link, SOCKET);
     wake_init(&host.checker.wake);

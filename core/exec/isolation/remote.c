@@ -1,21 +1,22 @@
 #include "exec/isolation/remote.h"
 
+#include <errno.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <chronos/ext/check.h>
-
+#include "exec/isolation/confinement.h"
 #include "exec/isolation/isolated.h"
 #include "exec/isolation/plugin_process.h"
 #include "exec/isolation/process_note.h"
 #include "lib/base/clock.h"
+#include "lib/base/map.h"
 #include "lib/base/wake.h"
 
 enum {
     NS_PER_MS = 1000000,
-    FIRST_WAIT_MS = 3000,       /* for create(), before the node continues without the executor */
     FRAME_KEPT_MAX = 64 * 1024, /* memory of a frame that stays for the next one */
     CAUSE_SIZE = 256,
 };
@@ -41,9 +42,16 @@ enum remote_state {
     REMOTE_RESTS, /* no process */
 };
 
+/* A run that the process has got, and has not completed. */
+struct held_run {
+    uint64_t token;
+    bool is_abandoned;
+};
+
 struct remote {
     const struct chronos_host *host;
     struct plugin_host_view node;
+    _Atomic uint32_t *extensions;
     pthread_t thread;
     struct plugin_process process; /* of the thread, except for the socket and the id, which callers use */
     struct {
@@ -52,10 +60,17 @@ struct remote {
     } queues[QUEUE_COUNT];
     pthread_mutex_t sending;  /* whoever holds it may use the socket */
     enum log_level log_level; /* that the process knows; under `sending` */
+    pthread_mutex_t confining;
+    struct confinement *confinement; /* of the process, under `confining`; NULL: none */
 
     struct wake wake; /* for all fields below */
     enum remote_state state;
-    bool has_tried, is_stopping, has_review, has_detach, checks_target;
+    bool has_tried, is_stopping, has_ended;
+    bool is_retired;
+    bool awaits_run; /* it was started for one run, which it has not got yet */
+    bool is_cut_off; /* it is killed because of an abandoned run */
+    struct map runs; /* by token. Only the thread removes one, and callers add one only while the process works */
+    uint32_t abandoned_count;
     struct call *calls[QUEUE_COUNT]; /* NULL: none is made */
     uint64_t runs_queue_returned_ns;
     /* Facts about the end of the process that arrive before it ends. */
@@ -66,7 +81,63 @@ struct remote {
     char reason[ERROR_MESSAGE_SIZE]; /* why the last process has ended */
 };
 
+/* --- the runs of the process; call these with `wake` held --- */
+
+/* False: out of memory. */
+static bool add_run(struct remote *remote, uint64_t token)
+{
+    if (map_get(&remote->runs, &token, sizeof token) != NULL)
+        return true;
+
+    struct held_run *run = calloc(1, sizeof *run);
+    if (run == NULL)
+        return false;
+    run->token = token;
+    if (map_put(&remote->runs, &run->token, sizeof run->token, run, NULL) != STATUS_OK) {
+        free(run);
+        return false;
+    }
+    remote->awaits_run = false;
+    return true;
+}
+
+static void remove_run(struct remote *remote, uint64_t token)
+{
+    struct held_run *run = map_remove(&remote->runs, &token, sizeof token);
+    if (run != NULL && run->is_abandoned)
+        remote->abandoned_count--;
+    free(run);
+}
+
+static void remove_all_runs(struct remote *remote)
+{
+    uint32_t cursor = 0;
+    for (const struct held_run *run; (run = map_next(&remote->runs, &cursor)) != NULL;)
+        remove_run(remote, run->token);
+}
+
+/* Whether the process is retired, and nothing needs it any more. */
+static bool is_spent(const struct remote *remote)
+{
+    const bool has_call = remote->calls[QUEUE_RUNS] != NULL || remote->calls[QUEUE_CHECKS] != NULL;
+    const bool has_wanted_run = remote->awaits_run || remote->runs.count > remote->abandoned_count;
+    return remote->is_retired && !has_call && !has_wanted_run;
+}
+
+/* The thread notices the end, and reports the runs. */
+static void cut_off(struct remote *remote)
+{
+    remote->is_cut_off = true;
+    remote->state = REMOTE_RESTS;
+    (void)kill(remote->process.pid, SIGKILL);
+}
+
 /* --- calls --- */
+
+static bool brings_run(const struct call *call)
+{
+    return call->kind == WIRE_START || call->kind == WIRE_ATTACH;
+}
 
 /* The process reads a check only between two calls of the other queue, so the time of these does not count. */
 static int64_t time_left_ms(const struct remote *remote, const struct call *call, enum queue queue)
@@ -104,6 +175,8 @@ static bool begin_call(struct remote *remote, struct call *call, enum queue queu
 {
     wake_lock(&remote->wake);
     bool works = remote->state == REMOTE_WORKS;
+    if (works && brings_run(call))
+        works = add_run(remote, call->run_token);
     call->since_ns = clock_read_monotonic_ns(remote->node.clock);
     if (works)
         remote->calls[queue] = call;
@@ -188,11 +261,9 @@ static void put_handle(struct buffer *frame, uint32_t version, const struct chro
     put_blob(frame, handle->data, (size_t)handle->size);
 }
 
-/* `handle` NULL: start(). */
-static int32_t remote_attach(void *self, const struct chronos_run *run, uint32_t version,
-                             const struct chronos_bytes *handle, struct chronos_error *err)
+int32_t remote_attach(struct remote *remote, const struct chronos_run *run, uint32_t version,
+                      const struct chronos_bytes *handle, struct chronos_error *err)
 {
-    struct remote *remote = self;
     struct call call = {
         .kind = handle != NULL ? WIRE_ATTACH : WIRE_START, .run_token = run->run_token, .job = run->job_name};
     struct buffer *frame = enter_queue(remote, QUEUE_RUNS, call.kind);
@@ -209,12 +280,7 @@ static int32_t remote_attach(void *self, const struct chronos_run *run, uint32_t
     return fill_error(&call, call.code == CHRONOS_SHUTDOWN ? CHRONOS_INTERNAL : call.code, call.flags, err);
 }
 
-int32_t remote_start(void *self, const struct chronos_run *run, struct chronos_error *err)
-{
-    return remote_attach(self, run, 0, NULL, err);
-}
-
-static void tell(struct remote *remote, enum wire_kind kind, uint64_t run_token)
+void remote_tell(struct remote *remote, enum wire_kind kind, uint64_t run_token)
 {
     struct call call = {.kind = kind, .run_token = run_token, .job = ""};
     put_u64(enter_queue(remote, QUEUE_RUNS, kind), run_token);
@@ -222,28 +288,16 @@ static void tell(struct remote *remote, enum wire_kind kind, uint64_t run_token)
     leave_queue(remote, QUEUE_RUNS);
 }
 
-static void remote_committed(void *self, uint64_t run_token)
+void remote_release(struct remote *remote, uint32_t version, const struct chronos_bytes *handle)
 {
-    tell(self, WIRE_COMMITTED, run_token);
-}
-
-static void remote_detach(void *self, uint64_t run_token)
-{
-    tell(self, WIRE_DETACH, run_token);
-}
-
-static void remote_release(void *self, uint32_t version, const struct chronos_bytes *handle)
-{
-    struct remote *remote = self;
     struct call call = {.kind = WIRE_RELEASE, .job = ""};
     put_handle(enter_queue(remote, QUEUE_RUNS, WIRE_RELEASE), version, handle);
     (void)make_call(remote, &call, QUEUE_RUNS); /* the plugin cannot rely on this call */
     leave_queue(remote, QUEUE_RUNS);
 }
 
-void remote_cancel(void *self, uint64_t run_token, int32_t reason, uint64_t grace_ms)
+void remote_cancel(struct remote *remote, uint64_t run_token, int32_t reason, uint64_t grace_ms)
 {
-    struct remote *remote = self;
     struct call call = {.kind = WIRE_CANCEL, .run_token = run_token, .job = ""};
     struct buffer *frame = enter_queue(remote, QUEUE_RUNS, WIRE_CANCEL);
     put_u64(frame, run_token);
@@ -253,17 +307,16 @@ void remote_cancel(void *self, uint64_t run_token, int32_t reason, uint64_t grac
     leave_queue(remote, QUEUE_RUNS);
 }
 
-void remote_drain(void *self, uint64_t grace_ms)
+void remote_drain(struct remote *remote, uint64_t grace_ms)
 {
-    struct remote *remote = self;
     struct call call = {.kind = WIRE_DRAIN, .job = ""};
     put_u64(enter_queue(remote, QUEUE_RUNS, WIRE_DRAIN), grace_ms);
     (void)make_call(remote, &call, QUEUE_RUNS); /* as for cancel */
     leave_queue(remote, QUEUE_RUNS);
 }
 
-static int32_t check(struct remote *remote, enum wire_kind kind, const struct chronos_run *run,
-                     struct chronos_error *err)
+int32_t remote_check_job(struct remote *remote, enum wire_kind kind, const struct chronos_run *run,
+                         struct chronos_error *err)
 {
     struct call call = {.kind = kind, .job = run->job_name};
     wire_put_run(enter_queue(remote, QUEUE_CHECKS, kind), run);
@@ -272,37 +325,6 @@ static int32_t check(struct remote *remote, enum wire_kind kind, const struct ch
     if (!was_made)
         return fill_error(&call, CHRONOS_BUSY, CHRONOS_ERROR_RETRYABLE, err);
     return call.code == CHRONOS_OK ? CHRONOS_OK : fill_error(&call, call.code, call.flags, err);
-}
-
-int32_t remote_validate(void *self, const struct chronos_run *run, struct chronos_error *err)
-{
-    return check(self, WIRE_VALIDATE, run, err);
-}
-
-static int32_t remote_review(void *self, const struct chronos_run *run, struct chronos_error *err)
-{
-    return check(self, WIRE_REVIEW, run, err);
-}
-
-/* CHRONOS_QUICK_VALIDATE is not passed on: the loop must not wait for another process. */
-const void *remote_get_extension(void *self, const char *id)
-{
-    static const struct chronos_review review = {.struct_size = sizeof review, .review = remote_review};
-    static const struct chronos_detach detach = {.struct_size = sizeof detach,
-                                                 .committed = remote_committed,
-                                                 .attach = remote_attach,
-                                                 .detach = remote_detach,
-                                                 .release = remote_release};
-    struct remote *remote = self;
-    wake_lock(&remote->wake);
-    bool has_review = remote->has_review && remote->state == REMOTE_WORKS, has_detach = remote->has_detach;
-    const bool checks_target = remote->checks_target;
-    wake_unlock(&remote->wake);
-    if (strcmp(id, CHRONOS_CHECK) == 0)
-        return checks_target ? remote : NULL;
-    if (strcmp(id, CHRONOS_DETACH) == 0)
-        return has_detach ? &detach : NULL;
-    return has_review && strcmp(id, CHRONOS_REVIEW) == 0 ? &review : NULL;
 }
 
 /* --- messages of the process, on the thread of the instance --- */
@@ -324,6 +346,8 @@ static bool take_returned(struct remote *remote, struct reader *body)
         (void)snprintf(call->message, sizeof call->message, "%s", returned.message);
         call->is_over = true;
         remote->calls[queue] = NULL;
+        if (brings_run(call) && call->code != CHRONOS_OK)
+            remove_run(remote, call->run_token);
         if (queue == QUEUE_RUNS)
             remote->runs_queue_returned_ns = clock_read_monotonic_ns(remote->node.clock);
         wake_signal_all(&remote->wake);
@@ -336,9 +360,13 @@ static bool take_complete(struct remote *remote, struct reader *body)
 {
     uint64_t token = take_u64(body);
     const struct chronos_result result = wire_take_result(body);
-    if (reader_done(body))
-        (void)remote->host->ops->complete(remote->host, token, &result); /* the node may have given up the run */
+    const int32_t code = reader_done(body) ? remote->host->ops->complete(remote->host, token, &result) : CHRONOS_MISUSE;
     wire_result_deinit(&result);
+    if (code == CHRONOS_OK || code == CHRONOS_NOTFOUND) { /* the second: the node has given up the run */
+        wake_lock(&remote->wake);
+        remove_run(remote, token);
+        wake_unlock(&remote->wake);
+    }
     return reader_done(body);
 }
 
@@ -471,6 +499,8 @@ static void take_line(void *arg, const char *text)
 /* The call that has ended the process; NULL: none, or it is not known. */
 static const struct call *find_culprit(const struct remote *remote)
 {
+    if (remote->is_cut_off)
+        return NULL;
     for (int queue = 0; queue < QUEUE_COUNT; queue++)
         if (remote->calls[queue] != NULL && remote->calls[queue]->is_late)
             return remote->calls[queue];
@@ -489,7 +519,9 @@ static void write_cause(const struct remote *remote, const struct call *culprit,
 {
     char how[96];
     process_status_write(status, how, sizeof how);
-    if (culprit != NULL && culprit->is_late)
+    if (remote->is_cut_off)
+        (void)snprintf(out, size, "its process was killed, because a cancelled run in it did not end");
+    else if (culprit != NULL && culprit->is_late)
         (void)snprintf(out, size, "it did not return within %d s", REMOTE_CALL_MS / 1000);
     else if (remote->has_failed)
         (void)snprintf(out, size, "%s", remote->failure);
@@ -518,7 +550,7 @@ static void end_calls(struct remote *remote, const struct call *culprit)
     wake_signal_all(&remote->wake);
 }
 
-/* While the node stops, nothing starts again. */
+/* `pause_ms` -1: it does not start again. */
 static void say_ended(const struct remote *remote, const struct plugin_end *end, const char *job, const char *cause,
                       int64_t pause_ms)
 {
@@ -527,7 +559,7 @@ static void say_ended(const struct remote *remote, const struct plugin_end *end,
               LOG_STRING("version", component->plugin_version), LOG_STRING("executor", component->id),
               LOG_STRING("function", end->function != NULL ? end->function : "none"), LOG_STRING("job", job),
               LOG_STRING("error", cause),
-              remote->is_stopping ? (struct log_field){.key = NULL} : LOG_MS("starts_again_in", pause_ms));
+              pause_ms < 0 ? (struct log_field){.key = NULL} : LOG_MS("starts_again_in", pause_ms));
 }
 
 static void write_reason(struct remote *remote, const char *function, const char *job, const char *cause)
@@ -550,7 +582,7 @@ static void find_job(const struct remote *remote, const struct call *culprit, ch
 /* The node has asked for the end. */
 static bool is_wanted(const struct remote *remote, const struct call *culprit)
 {
-    return remote->is_stopping && !remote->has_note &&
+    return remote->is_stopping && !remote->has_note && (!remote->is_retired || remote->runs.count == 0) &&
            (culprit == NULL || (culprit->kind == WIRE_CREATE && !culprit->is_late));
 }
 
@@ -562,20 +594,24 @@ static void report_end(struct remote *remote, enum process_state state, int stat
     const struct call *culprit = find_culprit(remote);
     const struct plugin_end end = {.function = culprit != NULL ? wire_function(culprit->kind) : NULL,
                                    .run_token = culprit != NULL ? culprit->run_token : 0,
-                                   .is_fault = !remote->has_failed,
+                                   .is_fault = !remote->has_failed && !remote->is_cut_off,
+                                   .is_shared = !remote->is_retired,
+                                   .runs = &remote->runs,
                                    .message = remote->reason};
     bool is_silent = is_wanted(remote, culprit);
+    const bool starts_again = !remote->is_stopping && !remote->is_retired;
     find_job(remote, culprit, job);
     write_cause(remote, culprit, state, status, cause, sizeof cause);
     write_reason(remote, end.function, job, cause);
     wake_unlock(&remote->wake);
     if (!is_silent) {
-        say_ended(remote, &end, job, cause, pause_ms);
+        say_ended(remote, &end, job, cause, starts_again ? pause_ms : -1);
         remote->node.sink->ended(remote->node.sink->arg, &end);
     }
     wake_lock(&remote->wake);
     remote->has_note = remote->has_failed = false;
     remote->has_tried = true;
+    remove_all_runs(remote);
     end_calls(remote, culprit);
     wake_unlock(&remote->wake);
 }
@@ -612,28 +648,39 @@ static void set_state(struct remote *remote, enum remote_state state)
     wake_unlock(&remote->wake);
 }
 
-/* False: create() has failed or hangs, or the process has ended. */
-static bool create(struct remote *remote, const struct process_watcher *watcher, struct call *call,
-                   enum process_state *ret_state)
+static void begin_own_call(struct remote *remote, struct call *call)
 {
     call->since_ns = clock_read_monotonic_ns(remote->node.clock);
     wake_lock(&remote->wake);
     remote->calls[QUEUE_RUNS] = call;
     wake_unlock(&remote->wake);
-    *ret_state = send_create(remote) ? PROCESS_RUNS : PROCESS_ENDED;
-    while (*ret_state == PROCESS_RUNS && !call->is_over) { /* only this thread changes it */
+}
+
+/* Reads messages until a call of this thread has returned. False: it hangs, or the process has ended. */
+static bool wait_for_own_call(struct remote *remote, const struct process_watcher *watcher, struct call *call,
+                              enum process_state *state)
+{
+    while (*state == PROCESS_RUNS && !call->is_over) { /* only this thread changes it */
         int64_t left_ms = time_left_ms(remote, call, QUEUE_RUNS);
         call->is_late = left_ms <= 0;
         if (call->is_late)
             return false;
-        *ret_state = plugin_process_watch(&remote->process, left_ms, watcher);
+        *state = plugin_process_watch(&remote->process, left_ms, watcher);
     }
-    if (!call->is_over)
+    return call->is_over;
+}
+
+/* False: create() has failed or hangs, or the process has ended. */
+static bool create(struct remote *remote, const struct process_watcher *watcher, struct call *call,
+                   enum process_state *ret_state)
+{
+    begin_own_call(remote, call);
+    *ret_state = send_create(remote) ? PROCESS_RUNS : PROCESS_ENDED;
+    if (!wait_for_own_call(remote, watcher, call, ret_state))
         return false;
+
+    atomic_fetch_or(remote->extensions, call->flags);
     wake_lock(&remote->wake);
-    remote->has_review = (call->flags & WIRE_HAS_REVIEW) != 0;
-    remote->checks_target = (call->flags & WIRE_CHECKS_TARGET) != 0;
-    remote->has_detach |= (call->flags & WIRE_HAS_DETACH) != 0; /* the node may still have calls for it */
     if (call->code != STATUS_OK) { /* it counts as in progress, so that the report names it */
         remote->calls[QUEUE_RUNS] = call;
         remote->has_failed = true;
@@ -643,26 +690,55 @@ static bool create(struct remote *remote, const struct process_watcher *watcher,
     return call->code == STATUS_OK;
 }
 
+/* Calls destroy() in a process that takes no other calls any more. */
+static void destroy(struct remote *remote, const struct process_watcher *watcher, struct call *call,
+                    enum process_state *state)
+{
+    uint8_t head[WIRE_HEAD_SIZE];
+    wire_head(head, WIRE_DESTROY, 0);
+    *call = (struct call){.kind = WIRE_DESTROY, .job = ""};
+    begin_own_call(remote, call);
+
+    const struct buffer frame = {.data = (char *)head, .size = sizeof head};
+    if (plugin_process_send(remote->process.socket, &frame, REMOTE_CALL_MS))
+        (void)wait_for_own_call(remote, watcher, call, state); /* report_end says why it has not returned */
+}
+
 /* The sink may make calls at once. */
 static void begin_work(struct remote *remote)
 {
-    set_state(remote, REMOTE_WORKS);
-    remote->node.sink->resumed(remote->node.sink->arg);
+    wake_lock(&remote->wake);
+    const bool is_shared = !remote->is_retired;
+    remote->state = REMOTE_WORKS;
+    wake_unlock(&remote->wake);
+    if (is_shared)
+        remote->node.sink->resumed(remote->node.sink->arg);
+
     wake_lock(&remote->wake);
     remote->has_tried = true;
     wake_signal_all(&remote->wake);
     wake_unlock(&remote->wake);
 }
 
-static void serve(struct remote *remote, const struct process_watcher *watcher, enum process_state *ret_state)
+/* Reads messages until the process ends, fails or is spent. True: it is spent, and has no run that destroy() would wait
+ * for. */
+static bool serve(struct remote *remote, const struct process_watcher *watcher, enum process_state *ret_state)
 {
-    bool has_failed = false;
-    while (*ret_state == PROCESS_RUNS && !has_failed) {
+    bool continues = true, is_empty = false;
+    while (continues) {
         *ret_state = plugin_process_watch(&remote->process, -1, watcher);
         wake_lock(&remote->wake);
-        has_failed = remote->has_failed;
+        continues = *ret_state == PROCESS_RUNS && !remote->has_failed;
+        if (continues && !remote->is_stopping && is_spent(remote)) {
+            continues = false;
+            is_empty = remote->runs.count == 0;
+            remote->is_stopping = is_empty;
+            remote->is_cut_off = !is_empty;
+            remote->state = REMOTE_RESTS;
+        }
         wake_unlock(&remote->wake);
     }
+    return is_empty;
 }
 
 /* A caller may use the socket, and wait until it is writable, or may be about to kill the process. */
@@ -689,6 +765,20 @@ static void report_no_process(struct remote *remote, const struct error *err, in
     report_end(remote, PROCESS_ENDED, 0, pause_ms);
 }
 
+static enum status start_process(struct remote *remote, struct plugin_process *ret, struct error *err)
+{
+    const struct plugin_component *component = remote->node.component;
+    struct confinement *confinement = NULL;
+    TRY(confinement_new(NULL, component->path, remote->node.params, &confinement, err));
+    const enum status status = plugin_process_start(component->id, confinement_ruleset(confinement), ret, err);
+
+    (void)pthread_mutex_lock(&remote->confining); /* a default mutex that no thread locks twice */
+    confinement_free(remote->confinement);
+    remote->confinement = confinement;
+    (void)pthread_mutex_unlock(&remote->confining);
+    return status;
+}
+
 /* Returns after the end of the process. */
 static void run_process(struct remote *remote, int64_t pause_ms)
 {
@@ -697,32 +787,35 @@ static void run_process(struct remote *remote, int64_t pause_ms)
     struct plugin_process process;
     struct error err;
     enum process_state state = PROCESS_RUNS;
-    if (plugin_process_start(remote->node.component->id, &process, &err) != STATUS_OK) {
+    if (start_process(remote, &process, &err) != STATUS_OK) {
         report_no_process(remote, &err, pause_ms);
         return;
     }
     wake_lock(&remote->wake);
     remote->process = process;
     remote->state = REMOTE_STARTS;
-    bool goes_on = !remote->is_stopping; /* later, remote_destroy kills the process */
+    bool goes_on = !remote->is_stopping; /* later, remote_stop kills the process */
     wake_unlock(&remote->wake);
     if (goes_on && create(remote, &watcher, &call, &state)) {
         begin_work(remote);
-        serve(remote, &watcher, &state);
+        if (serve(remote, &watcher, &state))
+            destroy(remote, &watcher, &call, &state);
     }
     int status = end_process(remote, &watcher, &process);
+    plugin_process_deinit(&process); /* first, because a run has ended only when its programs have */
     report_end(remote, state, status, pause_ms);
-    plugin_process_deinit(&process);
 }
 
-/* False: the instance is to end. */
+/* False: the process does not start again. */
 static bool rest(struct remote *remote, int64_t ms)
 {
     uint64_t until_ns = clock_read_monotonic_ns(remote->node.clock) + (uint64_t)ms * NS_PER_MS, now;
     wake_lock(&remote->wake);
+    remote->is_stopping |= remote->is_retired;
     while (!remote->is_stopping && (now = clock_read_monotonic_ns(remote->node.clock)) < until_ns)
         wake_wait(&remote->wake, (int64_t)((until_ns - now) / NS_PER_MS) + 1);
     bool goes_on = !remote->is_stopping;
+    remote->has_ended = !goes_on;
     wake_unlock(&remote->wake);
     return goes_on;
 }
@@ -743,37 +836,121 @@ static void *live(void *arg)
     }
 }
 
-/* --- the instance --- */
+/* --- retiring --- */
 
-static void remote_free_memory(struct remote *remote)
+static bool read_flag(struct remote *remote, const bool *flag)
+{
+    wake_lock(&remote->wake);
+    const bool value = *flag;
+    wake_unlock(&remote->wake);
+    return value;
+}
+
+bool remote_is_retired(struct remote *remote)
+{
+    return read_flag(remote, &remote->is_retired);
+}
+
+bool remote_has_ended(struct remote *remote)
+{
+    return read_flag(remote, &remote->has_ended);
+}
+
+bool remote_works(struct remote *remote)
+{
+    wake_lock(&remote->wake);
+    const bool works = remote->state == REMOTE_WORKS;
+    wake_unlock(&remote->wake);
+    return works;
+}
+
+bool remote_has_run(struct remote *remote, uint64_t run_token)
+{
+    wake_lock(&remote->wake);
+    const bool has_run = map_get(&remote->runs, &run_token, sizeof run_token) != NULL;
+    wake_unlock(&remote->wake);
+    return has_run;
+}
+
+/* A shared process that is ending is never retired: the sink counts the executor as down until it works again. */
+bool remote_retire_if_outdated(struct remote *remote, const struct chronos_run *run)
+{
+    (void)pthread_mutex_lock(&remote->confining); /* a default mutex that no thread locks twice */
+    const bool is_outdated = confinement_is_outdated(remote->confinement, run);
+    (void)pthread_mutex_unlock(&remote->confining);
+    if (!is_outdated)
+        return false;
+
+    wake_lock(&remote->wake);
+    const bool works = remote->state == REMOTE_WORKS;
+    remote->is_retired |= works;
+    const bool is_idle = works && is_spent(remote) && remote->runs.count == 0;
+    wake_unlock(&remote->wake);
+
+    if (works)
+        LOG_INFO("new runs get a fresh process of the plugin, so that they can read new files",
+                 LOG_STRING("executor", remote->node.component->id));
+    if (is_idle) /* otherwise a message wakes the thread */
+        remote_stop(remote);
+    return works;
+}
+
+enum abandon_result remote_abandon(struct remote *remote, uint64_t run_token, bool at_once)
+{
+    wake_lock(&remote->wake);
+    struct held_run *run = map_get(&remote->runs, &run_token, sizeof run_token);
+    enum abandon_result result = run != NULL ? ABANDON_KILLS : ABANDON_UNKNOWN;
+    if (run != NULL && remote->state == REMOTE_WORKS) {
+        remote->abandoned_count += !run->is_abandoned;
+        run->is_abandoned = true;
+        remote->is_retired = true;
+        if (at_once || is_spent(remote))
+            cut_off(remote);
+        else if (remote->runs.count > remote->abandoned_count) /* otherwise it waits only for the return of a call */
+            result = ABANDON_WAITS;
+    }
+    wake_unlock(&remote->wake);
+    return result;
+}
+
+/* --- creation and end --- */
+
+static void free_memory(struct remote *remote)
 {
     for (int queue = 0; queue < QUEUE_COUNT; queue++) {
         buffer_deinit(&remote->queues[queue].frame);
         (void)pthread_mutex_destroy(&remote->queues[queue].mutex);
     }
     (void)pthread_mutex_destroy(&remote->sending);
+    (void)pthread_mutex_destroy(&remote->confining);
+    confinement_free(remote->confinement);
+    map_deinit(&remote->runs);
     wake_deinit(&remote->wake);
     free(remote);
 }
 
-/* A node whose plugin takes long starts without it. */
-static void wait_for_first(struct remote *remote)
+void remote_wait_for_create(struct remote *remote, int64_t ms)
 {
-    uint64_t until_ns = clock_read_monotonic_ns(remote->node.clock) + (uint64_t)FIRST_WAIT_MS * NS_PER_MS, now;
+    if (read_flag(remote, &remote->has_tried))
+        return;
+
+    uint64_t until_ns = clock_read_monotonic_ns(remote->node.clock) + (uint64_t)ms * NS_PER_MS, now;
     wake_lock(&remote->wake);
     while (!remote->has_tried && (now = clock_read_monotonic_ns(remote->node.clock)) < until_ns)
         wake_wait(&remote->wake, (int64_t)((until_ns - now) / NS_PER_MS) + 1);
     wake_unlock(&remote->wake);
 }
 
-int32_t remote_create(const struct chronos_host *host, void **self, struct chronos_error *err)
+int remote_new(const struct chronos_host *host, bool is_for_one_run, _Atomic uint32_t *extensions, struct remote **ret)
 {
     struct remote *remote = calloc(1, sizeof *remote);
-    struct call call = {.message = "out of memory"};
     if (remote == NULL)
-        return fill_error(&call, CHRONOS_NOMEM, 0, err);
+        return ENOMEM;
+
     remote->host = host;
     remote->node = plugin_host_view(host);
+    remote->extensions = extensions;
+    remote->is_retired = remote->awaits_run = is_for_one_run;
     (void)snprintf(remote->reason, sizeof remote->reason, "plugin %s has not started yet",
                    remote->node.component->plugin_name);
     for (int queue = 0; queue < QUEUE_COUNT; queue++) {
@@ -781,33 +958,40 @@ int32_t remote_create(const struct chronos_host *host, void **self, struct chron
         (void)pthread_mutex_init(&remote->queues[queue].mutex, NULL); /* needs no resource that could run out */
     }
     (void)pthread_mutex_init(&remote->sending, NULL); /* as above */
+    (void)pthread_mutex_init(&remote->confining, NULL);
+    map_init(&remote->runs);
     wake_init(&remote->wake);
-    int failed = pthread_create(&remote->thread, NULL, live, remote);
-    if (failed != 0) {
-        remote_free_memory(remote);
-        call.sys_errno = failed;
-        (void)snprintf(call.message, sizeof call.message, "start a thread: %s", strerror(failed));
-        return fill_error(&call, CHRONOS_NOMEM, 0, err);
-    }
-    wait_for_first(remote);
-    *self = remote;
-    return CHRONOS_OK;
+
+    const int failed = pthread_create(&remote->thread, NULL, live, remote);
+    if (failed != 0)
+        free_memory(remote);
+    else
+        *ret = remote;
+    return failed;
 }
 
-/* destroy() has the deadline of any call. A process that is still in create() is killed. */
-void remote_destroy(void *self)
+void remote_stop(struct remote *remote)
 {
-    struct remote *remote = self;
     struct call call = {.kind = WIRE_DESTROY, .job = ""};
     wake_lock(&remote->wake);
+    const bool was_stopping = remote->is_stopping;
     remote->is_stopping = true;
     if (remote->state == REMOTE_STARTS && remote->process.pid != 0)
         (void)kill(remote->process.pid, SIGKILL);
+    if (remote->state == REMOTE_WORKS && remote->abandoned_count > 0) /* destroy() would wait for such a run */
+        cut_off(remote);
     wake_signal_all(&remote->wake);
     wake_unlock(&remote->wake);
+    if (was_stopping)
+        return;
+
     (void)enter_queue(remote, QUEUE_RUNS, WIRE_DESTROY);
     (void)make_call(remote, &call, QUEUE_RUNS); /* without a process there is nothing to destroy */
     leave_queue(remote, QUEUE_RUNS);
+}
+
+void remote_free(struct remote *remote)
+{
     (void)pthread_join(remote->thread, NULL); /* cannot fail: it is joined only here */
-    remote_free_memory(remote);
+    free_memory(remote);
 }

@@ -48,6 +48,7 @@ void watch_cancel(struct attempt_watch *watch, enum reason reason, int64_t grace
     struct attempt *attempt = watch->attempt;
     const int64_t kill_ms = clock_boot_ms() + grace_ms;
     const bool is_killed_sooner = attempt->cancel != REASON_NONE && kill_ms >= watch->kill_ms;
+    attempt->ends_with_lease |= reason == REASON_NODE_LOSS;
     if (watch_has_ended(watch) || is_killed_sooner)
         return;
 
@@ -78,6 +79,18 @@ int64_t watch_lease(struct attempt_watch *watch, int64_t until_ms)
     return INT64_MAX;
 }
 
+/* Kills the process of an isolated plugin that does not end its cancelled run. The attempt then completes by itself,
+ * so no result frees its locks while it works. Returns as watch_timeout. */
+static int64_t watch_process(struct attempt_watch *watch)
+{
+    const int64_t at_ms = watch->kill_ms + (watch->attempt->ends_with_lease ? 0 : WRITE_OFF_MS);
+    if (watch_has_ended(watch) || clock_boot_ms() < at_ms)
+        return at_ms;
+
+    const enum abandon_result result = dispatcher_abandon(watch->attempt, true);
+    return result == ABANDON_UNKNOWN ? clock_boot_ms() + KILL_MARGIN_MS : INT64_MAX;
+}
+
 int64_t watch_timeout(struct attempt_watch *watch, const struct attempt_times *times)
 {
     const struct attempt *attempt = watch->attempt;
@@ -92,6 +105,9 @@ int64_t watch_timeout(struct attempt_watch *watch, const struct attempt_times *t
             return at_ms;
         watch_cancel(watch, REASON_TIMEOUT, watch->grace_ms);
     }
+
+    if (dispatcher_can_abandon(attempt))
+        return watch_process(watch);
 
     const int64_t write_off_ms = watch->kill_ms + WRITE_OFF_MS;
     if (!watch_has_ended(watch) && clock_boot_ms() >= write_off_ms)

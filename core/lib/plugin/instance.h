@@ -6,12 +6,16 @@
 #include "lib/options/schema.h"
 #include "lib/plugin/registry.h"
 
-/* The process of an isolated plugin has ended, and its runs with it. */
+struct map;
+
+/* A process of an isolated plugin has ended, and its runs with it. */
 struct plugin_end {
     const char *function; /* of the plugin, which was running: "start"; NULL: unknown, such as a thread of the plugin */
     uint64_t run_token;   /* the run that this call was about; 0: none */
-    bool is_fault;        /* false: the plugin has reported that it cannot work */
-    const char *message;  /* a sentence with plugin, function and job */
+    bool is_fault;        /* false: the plugin has reported that it cannot work, or a run was abandoned */
+    bool is_shared;       /* it took the new runs, so the executor is down until `resumed` */
+    const struct map *runs; /* its keys are the tokens of the runs that the process had */
+    const char *message;    /* a sentence with plugin, function and job */
 };
 
 /* Receives completions and output of an executor's runs, and the failure of an instance. Called on any thread without a
@@ -25,7 +29,7 @@ struct plugin_sink {
     int32_t (*keep)(void *arg, uint64_t run_token, uint32_t version, const struct chronos_bytes *data);
     /* CHRONOS_DEFER: `waits` false is its begin(). NULL: the plugin does not get that extension. */
     void (*defer)(void *arg, uint64_t run_token, bool waits);
-    /* For isolated plugins: the process has ended, and works (again). Calls come in turn, from one thread. */
+    /* For isolated plugins: a process has ended; the shared process works (again). */
     void (*ended)(void *arg, const struct plugin_end *end);
     void (*resumed)(void *arg);
     /* The name of a run's job for the log; "" if the run is unknown. NULL: the sink knows no names. */

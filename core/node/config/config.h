@@ -30,6 +30,7 @@ struct config_plugin {
     char *path;
     char *sha256; /* NULL: any content is accepted */
     enum config_isolation isolation;
+    bool is_unconfined; /* `confine: false` */
 };
 
 struct config {

@@ -361,7 +361,8 @@ const struct config_key config_keys[] = {
      .help =
          "Further plugins. Each has a `path`: absolute, or a file in `plugins.directory`. `sha256` makes the "
          "node refuse any other file. `isolation` says where the plugin runs: `process`, the default for executors, "
-         "is a process of its own; `in_process`, the default for storage, is the node itself."},
+         "is a process of its own; `in_process`, the default for storage, is the node itself. "
+         "`confine: false` lets such a process read the node's keys and data, and call `sudo`."},
 
     {.path = "executors.max_concurrent",
      .owner = OWNER_MACHINE,

@@ -221,10 +221,22 @@ static bool take_plugin_isolation(struct loader *loader, const char *key, const 
     return true;
 }
 
+static bool take_plugin_confine(struct loader *loader, const char *key, const struct tree *value,
+                                struct config_plugin *plugin)
+{
+    const char *text = value_text(loader, key, value);
+    if (!text)
+        return false;
+    plugin->is_unconfined = strcmp(text, "false") == 0;
+    if (plugin->is_unconfined || strcmp(text, "true") == 0)
+        return true;
+    return loader_refuse(loader, key, value->line, "\"%s\" is not true or false", text_shown(text, strlen(text)).text);
+}
+
 static bool take_plugin_member(struct loader *loader, struct key_path *path, const struct tree *member,
                                struct config_plugin *plugin)
 {
-    static const char *const known[] = {"path", "sha256", "isolation", NULL};
+    static const char *const known[] = {"path", "sha256", "isolation", "confine", NULL};
     size_t before = key_path_push(path, member->key);
     bool good = false;
     if (strcmp(member->key, "path") == 0)
@@ -233,13 +245,15 @@ static bool take_plugin_member(struct loader *loader, struct key_path *path, con
         good = !member->refused && take_plugin_sha256(loader, path->text, member, plugin);
     else if (strcmp(member->key, "isolation") == 0)
         good = !member->refused && take_plugin_isolation(loader, path->text, member, plugin);
+    else if (strcmp(member->key, "confine") == 0)
+        good = !member->refused && take_plugin_confine(loader, path->text, member, plugin);
     else
         (void)loader_refuse(loader, path->text, member->line, "unknown key%s", suggest(member->key, known).text);
     key_path_cut(path, before);
     return good;
 }
 
-/* Reads {path, sha256, isolation}, or the path alone. */
+/* Reads {path, sha256, isolation, confine}, or the path alone. */
 static bool take_plugin(struct loader *loader, struct key_path *path, const struct tree *element,
                         struct config_plugin *plugin)
 {

@@ -1,7 +1,9 @@
 #include "node/daemon/references.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "exec/isolation/confinement.h"
 #include "lib/base/json_get.h"
 #include "lib/options/reference_guard.h"
 #include "lib/options/schema.h"
@@ -13,13 +15,19 @@ static void add_beside(struct buffer *list, const char *file, const char *name)
     reference_guard_add(list, name);
 }
 
+static bool logs_to_file(const struct config *config)
+{
+    const char *output = config->logging.output;
+    return output != NULL && strcmp(output, "stderr") != 0 && strcmp(output, "stdout") != 0;
+}
+
 static void add_own_paths(struct buffer *list, const struct config *config, const char *file)
 {
     const char *const paths[] = {file,
                                  config->cluster.data_dir,
                                  config->storage.log_dir,
                                  config->backup.directory,
-                                 config->logging.output,
+                                 logs_to_file(config) ? config->logging.output : NULL,
                                  config->cluster_raft.tls_key_file,
                                  config->server.tls_key_file,
                                  config->auth.tokens_file,
@@ -49,6 +57,29 @@ static void add_auth_files(struct buffer *list, const cJSON *executors)
         reference_guard_add(list, json_get_string(options, "auth_file"));
 }
 
+/* Hides the same files from the processes of plugins, and the scripts and outputs of running commands. */
+static enum status confine_plugins(const struct config *config, const struct buffer *own_paths, struct error *err)
+{
+    static struct buffer paths, exempt; /* they stay, as the guard does */
+    buffer_init(&paths, own_paths->limit);
+    buffer_append(&paths, own_paths->data, own_paths->size);
+    if (getenv("SERVICE_MEMBER_DIRECTORY") != NULL) /* the node is the installed service */
+        reference_guard_add(&paths, getenv("RUNTIME_DIRECTORY"));
+
+    buffer_init(&exempt, own_paths->limit);
+    for (uint32_t i = 0; i < config->plugins.load_count; i++)
+        if (config->plugins.load[i].is_unconfined)
+            reference_guard_add(&exempt, config->plugins.load[i].path);
+    if (paths.failed || exempt.failed)
+        return error_no_memory(err);
+
+    confinement_setup(&(struct confinement_settings){.data_dir = config->cluster.data_dir,
+                                                     .private_paths = buffer_bytes(&paths),
+                                                     .plugin_directory = config->plugins.directory,
+                                                     .exempt_plugins = buffer_bytes(&exempt)});
+    return STATUS_OK;
+}
+
 enum status references_guard(const struct config *config, const char *file, struct error *err)
 {
     static struct reference_guard guard; /* stays until the process ends: a thread that was abandoned may use it */
@@ -64,5 +95,5 @@ enum status references_guard(const struct config *config, const char *file, stru
     if (guard.own_paths.failed || guard.own_names.failed || guard.allowed_paths.failed || guard.allowed_names.failed)
         return error_no_memory(err);
     plugin_secret_resolver_jobs.arg = &guard;
-    return STATUS_OK;
+    return confine_plugins(config, &guard.own_paths, err);
 }

@@ -376,12 +376,8 @@ static void cancel_detaching(struct runner *runner, struct attempt *attempt, enu
         send_cancel(runner, attempt);
 }
 
-void attempt_cancel(struct runner *runner, struct attempt *attempt, enum reason reason)
+static void cancel_once(struct runner *runner, struct attempt *attempt, enum reason reason)
 {
-    if (attempt->detaching != NULL) {
-        cancel_detaching(runner, attempt, reason);
-        return;
-    }
     if (attempt->phase > ATTEMPT_RUNNING || attempt->cancel != REASON_NONE)
         return; /* the first reason and its deadline stay */
     attempt->cancel = reason;
@@ -391,6 +387,17 @@ void attempt_cancel(struct runner *runner, struct attempt *attempt, enum reason 
     }
     send_cancel(runner, attempt);
     deadline_set(runner, attempt, runner_now_ms(runner) + grace_of(runner, reason) + runner->write_off_ms, true);
+}
+
+void attempt_cancel(struct runner *runner, struct attempt *attempt, enum reason reason)
+{
+    if (attempt->detaching != NULL) {
+        cancel_detaching(runner, attempt, reason);
+        return;
+    }
+    cancel_once(runner, attempt, reason);
+    if (reason == REASON_NODE_LOSS)
+        overdue_end_with_lease(runner, attempt);
 }
 
 static void disown_detaching(struct runner *runner, struct attempt *attempt)
@@ -424,7 +431,7 @@ static void say_disowned(const struct attempt *attempt, bool goes_on)
 }
 
 /* It stays until its processes have ended, so that it can hold up other runs, and so that its output is stored. */
-static void disown_supervised(struct runner *runner, struct attempt *attempt)
+static void disown_running(struct runner *runner, struct attempt *attempt)
 {
     if (attempt->given_up)
         return;
@@ -453,7 +460,12 @@ void attempt_disown(struct runner *runner, struct attempt *attempt)
     }
     runner->may_have_given_up = true;
     if (attempt->is_supervised && attempt->phase == ATTEMPT_RUNNING) {
-        disown_supervised(runner, attempt);
+        disown_running(runner, attempt);
+        return;
+    }
+    if (dispatcher_can_abandon(attempt) && attempts_times(&runner->attempts, attempt).called) {
+        deferred_recall(runner, attempt, REASON_NODE_LOSS);
+        disown_running(runner, attempt);
         return;
     }
     bool goes_on = may_go_on(attempt);

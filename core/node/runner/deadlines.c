@@ -47,9 +47,14 @@ static void time_out(struct runner *runner, struct attempt *attempt)
         return;
     }
     const struct plugin_component *component = dispatcher_component(attempt->dispatcher);
-    LOG_WARN("gave up waiting for a run", LOG_STRING("job", attempt->job_name), LOG_STRING("executor", component->id),
-             LOG_STRING("plugin", component->plugin_name), LOG_STRING("function", "complete"),
-             LOG_STRING("reason", too_long));
+    if (!attempt->is_abandoned)
+        LOG_WARN("gave up waiting for a run", LOG_STRING("job", attempt->job_name),
+                 LOG_STRING("executor", component->id), LOG_STRING("plugin", component->plugin_name),
+                 LOG_STRING("function", "complete"), LOG_STRING("reason", too_long));
+    if (dispatcher_can_abandon(attempt)) {
+        overdue_abandon(runner, attempt);
+        return;
+    }
     (void)attempt_write_off(runner, attempt, attempt->cancel == REASON_TIMEOUT ? RUN_TIMEOUT : RUN_CANCELLED,
                             attempt->cancel, too_long); /* false: the attempt has just ended */
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "exec/isolation/confinement.h"
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
@@ -165,6 +166,23 @@ static void name_users(struct runner *runner, struct node_row *node)
         memcpy(node->users, runner->consent->users, sizeof node->users);
 }
 
+/* Marks the executors that can read this node's data, although their settings do not ask for that. */
+static void name_unconfined(struct runner *runner, struct node_row *node)
+{
+    uint32_t bits = 0;
+    for (uint32_t i = 0; i < node->executor_count; i++) {
+        const struct instance *instance = instance_find(runner, node->executors[i]);
+        const struct plugin_component *component = dispatcher_component(instance->dispatcher);
+        if (component->isolated != NULL && confinement_is_missing(component->path))
+            bits |= UINT32_C(1) << i;
+    }
+
+    if (cluster_feature_level(runner->cluster) >= LEVEL_ALERTS)
+        node->unconfined = bits;
+    else if (bits != 0 && runner->untold_level == 0)
+        runner->untold_level = LEVEL_ALERTS;
+}
+
 void announce(struct runner *runner)
 {
     struct error err;
@@ -188,6 +206,7 @@ void announce(struct runner *runner)
     else
         (void)gethostname(node.host_name, sizeof node.host_name - 1); /* or it stays empty */
     name_users(runner, &node);
+    name_unconfined(runner, &node);
     memcpy(node.jobs_digest, runner->jobs_digest, sizeof node.jobs_digest);
     name_keys(runner, node.keys);
     memcpy(runner->announced_keys, node.keys, sizeof node.keys);
@@ -333,12 +352,11 @@ static void check_failed(struct runner *runner, struct instance *instance)
 static void check_process(struct runner *runner, struct instance *instance)
 {
     struct dispatcher_end end;
-    bool has_ended = dispatcher_take_end(instance->dispatcher, &end),
-         is_down = dispatcher_is_down(instance->dispatcher);
-    if (has_ended) {
+    while (dispatcher_take_end(instance->dispatcher, &end)) {
         strikes_add(runner, instance, end.suspects, end.count, end.function); /* before the reports of these runs */
         free(end.suspects);
     }
+    const bool is_down = dispatcher_is_down(instance->dispatcher);
     if (is_down)
         give_back_queue(runner, instance, REASON_EXECUTOR_FAILED);
     if (is_down == instance->is_down)

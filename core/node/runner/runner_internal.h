@@ -249,6 +249,12 @@ void deadline_set(struct runner *runner, struct attempt *attempt, int64_t at_ms,
 void deadline_clear(struct runner *runner, struct attempt *attempt);
 void on_deadlines(uv_timer_t *timer);
 
+/* overdue.c */
+void overdue_abandon(struct runner *runner, struct attempt *attempt); /* at its last deadline */
+/* Other nodes get this cancelled attempt after the lease, so its process ends before that, even with other runs in it.
+ */
+void overdue_end_with_lease(struct runner *runner, struct attempt *attempt);
+
 /* instances.c: the state of each executor. */
 /* For an executor that is a program, this is the instance of the shell executor. NULL: the node lacks the executor. */
 struct instance *instance_find(const struct runner *runner, const char *executor);

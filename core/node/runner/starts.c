@@ -104,6 +104,7 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         attempt_give_back(runner, attempt, REASON_CAPACITY);
         return;
     }
+    attempt->runs_alone = dispatcher_can_abandon(attempt) && strikes_suspect(runner, run);
     attempt->cluster_id = cluster_id_of(runner);
     if (leaves_sandbox_first)
         first_start_hold(runner, attempt);

@@ -8,6 +8,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "node/runner/runner_internal.h"
+#include "state/level.h"
 #include "state/tables.h"
 
 enum { STRIKES_LEVEL = 2, JOBS_LOGGED_MAX = 16 };
@@ -120,7 +121,12 @@ static void log_job(struct state_view *view, uint64_t serial, const struct strik
 {
     struct job_spec spec;
     struct error ignored;
-    if (state_get_spec(view, serial, &spec, &ignored) == STATUS_OK)
+    if (state_get_spec(view, serial, &spec, &ignored) != STATUS_OK)
+        return;
+    if (strike_has_several_suspects(strike))
+        LOG_WARN("a run may have crashed its executor; the job's next run gets a process of its own",
+                 LOG_STRING("job", spec.name), LOG_STRING("executor", strike->executor));
+    else
         LOG_ERROR("a run crashed its executor", LOG_STRING("job", spec.name), LOG_STRING("executor", strike->executor),
                   LOG_STRING("version", strike->version), LOG_STRING("function", strike->function));
 }
@@ -131,9 +137,9 @@ static int by_serial(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* Each job once; `ret` has space for `count`. */
-static uint32_t find_jobs(struct runner *runner, const struct id *executions, uint32_t count,
-                          const struct strike *strike, uint64_t *ret)
+/* Puts each job once into `ret`, which has space for `count`, and sets the job_count of `strike`. */
+static void find_jobs(struct runner *runner, const struct id *executions, uint32_t count, struct strike *strike,
+                      uint64_t *ret)
 {
     struct state_view view;
     struct error err;
@@ -141,7 +147,7 @@ static uint32_t find_jobs(struct runner *runner, const struct id *executions, ui
     memset(ret, 0, count * sizeof *ret);
     if (state_view_begin(cluster_state(runner->cluster), &view, &err) != STATUS_OK) {
         LOG_ERROR("the jobs of runs that crashed their executor cannot be read", LOG_ERROR_FIELD(&err));
-        return 0;
+        return;
     }
     for (uint32_t i = 0; i < count; i++)
         ret[i] = serial_of(&view, &executions[i]);
@@ -151,11 +157,11 @@ static uint32_t find_jobs(struct runner *runner, const struct id *executions, ui
         if (serial == 0 || (found > 0 && ret[found - 1] == serial))
             continue;
         ret[found++] = serial;
-        if (found <= JOBS_LOGGED_MAX)
-            log_job(&view, serial, strike);
     }
+    strike->job_count = found;
+    for (uint32_t i = 0; i < found && i < JOBS_LOGGED_MAX; i++)
+        log_job(&view, ret[i], strike);
     state_view_end(&view);
-    return found;
 }
 
 /* `strike` names everything but the jobs. */
@@ -170,10 +176,11 @@ static void strike_jobs(struct runner *runner, struct strike *strike, const stru
         return;
     }
     strike->jobs = jobs;
-    strike->job_count = find_jobs(runner, executions, count, strike, jobs);
-    if (instance != NULL)
+    find_jobs(runner, executions, count, strike, jobs);
+    const bool convicts = !strike_has_several_suspects(strike);
+    if (instance != NULL && convicts)
         runner->strikes.counts[instance - runner->instances] += strike->job_count;
-    if (strike->job_count > 0 && cluster_feature_level(runner->cluster) >= STRIKES_LEVEL)
+    if (strike->job_count > 0 && cluster_feature_level(runner->cluster) >= (convicts ? STRIKES_LEVEL : LEVEL_ALERTS))
         tell(runner, strike);
     free(jobs);
 }
@@ -189,6 +196,33 @@ void strikes_add(struct runner *runner, const struct instance *instance, const s
     cut_text(strike.function, sizeof strike.function, function);
     memcpy(strike.node, runner->node_id, sizeof strike.node);
     strike_jobs(runner, &strike, instance, executions, count);
+}
+
+static bool is_suspect(struct state_view *view, const struct open_run *run, int64_t now_ms)
+{
+    struct strike_row row;
+    struct job_marks marks;
+    struct error ignored; /* a damaged row stops the applier */
+    if (state_get_strikes(view, KEY(&job_strikes_table, run->serial), &row, &ignored) != STATUS_OK)
+        return false;
+
+    /* Another run of the job may have succeeded since this one was lost. */
+    const bool has_strike = row.crashes.size > 0 && now_ms - row.stamp_ms < STRIKE_WINDOW_MS;
+    if (has_strike || run->takeovers > 0)
+        return true;
+    return state_get_marks(view, run->serial, &marks, &ignored) == STATUS_OK && marks.success_ms <= row.at_ms;
+}
+
+bool strikes_suspect(const struct runner *runner, const struct open_run *run)
+{
+    struct state_view view;
+    struct error ignored; /* the run then shares a process */
+    if (state_view_begin(cluster_state(runner->cluster), &view, &ignored) != STATUS_OK)
+        return false;
+
+    const bool result = is_suspect(&view, run, cluster_wall_ms(runner->cluster));
+    state_view_end(&view);
+    return result;
 }
 
 const char *runner_strikes(const struct runner *runner, uint32_t at, uint64_t *ret_count)

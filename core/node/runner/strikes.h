@@ -10,10 +10,15 @@ struct runner;
 struct instance;
 
 /* The plugin of the instance crashed, or did not return from `function` ("start"; "": in a thread of its own), while it
- * had these runs. Their jobs get a strike each (feature level 2; at level 1 it is only logged). Call it before the
- * attempts end, so that the cluster knows of the strike when it looks for another node. */
+ * had these runs. If they are of one job, it gets a strike (feature level 2); several jobs only become suspects (level
+ * 9). Below those levels it is only logged. Call it before the attempts end, so that the cluster knows of the strike
+ * when it looks for another node. */
 void strikes_add(struct runner *runner, const struct instance *instance, const struct id *executions, uint32_t count,
                  const char *function);
+
+/* Whether the run needs a process of its own, because its job may crash the executor. A job is suspect from a crash
+ * until its next success, and for as long as it has a strike. */
+bool strikes_suspect(const struct runner *runner, const struct open_run *run);
 
 /* --- for the other files of this module --- */
 

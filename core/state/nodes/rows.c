@@ -14,14 +14,15 @@ enum {
     NODE_FIELD_REPLACED,
     NODE_FIELD_USERS,
     NODE_FIELD_ABSENT,
-    NODE_FIELD_FAILOVER_AFTER
+    NODE_FIELD_FAILOVER_AFTER,
+    NODE_FIELD_UNCONFINED = 19
 };
 
 static bool has_fields(const struct node_row *node)
 {
     if (node->host_name[0] != '\0' || node->replaced[0] != '\0' || node->users[0] != '\0')
         return true;
-    if (node->absent_ms != 0 || node->failover_after.is_set)
+    if (node->absent_ms != 0 || node->failover_after.is_set || node->unconfined != 0)
         return true;
     return node->detaching != 0 || node->keys[0] != '\0' || node->drained_ms != 0 || node->jobs_digest[0] != '\0';
 }
@@ -35,7 +36,8 @@ static void put_time_field(struct buffer *out, uint16_t tag, int64_t ms)
 
 static void put_node_fields(struct buffer *out, const struct node_row *node)
 {
-    uint8_t detaching[4];
+    uint8_t detaching[4], unconfined[4];
+    store_le32(unconfined, node->unconfined);
     store_le32(detaching, node->detaching);
 
     const size_t begin = fields_begin(out);
@@ -57,6 +59,8 @@ static void put_node_fields(struct buffer *out, const struct node_row *node)
         put_time_field(out, NODE_FIELD_ABSENT, node->absent_ms);
     if (node->failover_after.is_set)
         put_time_field(out, NODE_FIELD_FAILOVER_AFTER, node->failover_after.ms);
+    if (node->unconfined != 0)
+        put_field(out, NODE_FIELD_UNCONFINED, (struct bytes){unconfined, sizeof unconfined});
     fields_end(out, begin);
 }
 
@@ -125,6 +129,8 @@ enum status node_row_decode(struct bytes row, struct node_row *ret, struct error
             node.absent_ms = (int64_t)(load_le64(value.data) & INT64_MAX);
         else if (tag == NODE_FIELD_FAILOVER_AFTER && value.size == 8)
             node.failover_after = (struct failover_after){1, (int64_t)(load_le64(value.data) & INT64_MAX)};
+        else if (tag == NODE_FIELD_UNCONFINED && value.size == 4)
+            node.unconfined = load_le32(value.data);
     r.failed |= fields.failed;
     status = row_close(&r, "nodes", err);
     if (status)

@@ -10,6 +10,7 @@
 
 #include "exec/attempt/attempts.h"
 #include "exec/attempt/secret_forms.h"
+#include "lib/plugin/instance.h"
 
 enum { RUNS = 4 };
 
@@ -52,11 +53,36 @@ static bool has_ended(struct place *place, int run)
     return attempts_times(&place->attempts, place->runs[run]).completed;
 }
 
+/* Ends a process that had the runs from `first` on. */
+static uint32_t lose_from(struct place *place, int first, uint64_t culprit, const char *message, struct id **ret)
+{
+    struct map runs;
+    map_init(&runs);
+    for (int i = first; i < RUNS; i++)
+        assert_int_equal(map_put(&runs, &place->runs[i]->token, sizeof(uint64_t), place->runs[i], NULL), STATUS_OK);
+
+    const struct plugin_end end = {.run_token = culprit, .runs = &runs, .message = message};
+    const uint32_t count = attempts_lose(&place->attempts, ended, &end, ret);
+    map_deinit(&runs);
+    return count;
+}
+
+static void test_other_processes_keep_their_runs(void **state)
+{
+    struct place *place = *state;
+    struct id *suspects;
+    assert_int_equal(lose_from(place, 2, 0, "it crashed", &suspects), 1);
+    assert_int_equal(suspects[0].bytes[0], 2);
+    free(suspects);
+    assert_false(has_ended(place, 1));
+    assert_true(has_ended(place, 2));
+}
+
 static void test_all_are_lost(void **state)
 {
     struct place *place = *state;
     struct id *suspects;
-    assert_int_equal(attempts_lose(&place->attempts, ended, 0, "it crashed", &suspects), 2);
+    assert_int_equal(lose_from(place, 0, 0, "it crashed", &suspects), 2);
     assert_int_equal(suspects[0].bytes[0], 1);
     assert_int_equal(suspects[1].bytes[0], 2);
     free(suspects);
@@ -65,7 +91,7 @@ static void test_all_are_lost(void **state)
     assert_false(has_ended(place, 3));
     assert_int_equal(place->runs[1]->result.outcome, CHRONOS_OUTCOME_LOST);
     assert_string_equal(place->runs[1]->message, "it crashed");
-    assert_int_equal(attempts_lose(&place->attempts, ended, 0, "again", &suspects), 0);
+    assert_int_equal(lose_from(place, 0, 0, "again", &suspects), 0);
     free(suspects);
 }
 
@@ -73,7 +99,7 @@ static void test_one_is_suspect(void **state)
 {
     struct place *place = *state;
     struct id *suspects;
-    assert_int_equal(attempts_lose(&place->attempts, ended, place->runs[2]->token, "", &suspects), 1);
+    assert_int_equal(lose_from(place, 0, place->runs[2]->token, "", &suspects), 1);
     assert_int_equal(suspects[0].bytes[0], 2);
     free(suspects);
     assert_true(has_ended(place, 1) && has_ended(place, 2));
@@ -89,7 +115,7 @@ static void test_given_back(void **state)
     struct attempt_times times = attempts_times(&place->attempts, place->runs[1]);
     assert_true(times.is_given_back && times.start_returned);
     assert_false(times.called || times.completed);
-    (void)attempts_lose(&place->attempts, ended, 0, "", &suspects);
+    (void)lose_from(place, 0, 0, "", &suspects);
     free(suspects);
     attempts_call_given_back(&place->attempts, place->runs[2]);
     times = attempts_times(&place->attempts, place->runs[2]);
@@ -125,7 +151,7 @@ static void test_secrets_of_active_runs(void **state)
     for (int i = 0; i < 3; i++)
         assert_int_equal(attempts_output(&place->attempts, ended, run->token, 1 + i % 2, parts[i], strlen(parts[i])),
                          CHRONOS_OK);
-    assert_int_equal(attempts_lose(&place->attempts, ended, 0, "gone", &suspects), 2);
+    assert_int_equal(lose_from(place, 0, 0, "gone", &suspects), 2);
     struct capture *capture = attempts_close_capture(&place->attempts, run);
     assert_string_equal(capture_kept(capture).data, "1 2 ******** se");
     capture_unref(capture);
@@ -136,7 +162,10 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(test_secrets_of_active_runs, setup, teardown),
-                                       TEST(test_all_are_lost), TEST(test_one_is_suspect), TEST(test_given_back),
-                                       TEST(test_names)};
+                                       TEST(test_all_are_lost),
+                                       TEST(test_one_is_suspect),
+                                       TEST(test_given_back),
+                                       TEST(test_names),
+                                       TEST(test_other_processes_keep_their_runs)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

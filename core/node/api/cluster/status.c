@@ -108,6 +108,26 @@ static void warn_of_pauses(struct warnings *warnings, const struct scheduler_pau
     }
 }
 
+static void warn_of_unconfined_plugins(const struct cluster_status *status, struct state_view *view,
+                                       struct warnings *warnings)
+{
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        struct node_row node;
+        struct error ignored; /* a member that has never started has no row */
+        if (state_get_node(view, status->members[i].name, &node, &ignored) != STATUS_OK || node.unconfined == 0)
+            continue;
+
+        auto_buffer struct buffer names = {.limit = sizeof node.executors + 2 * (size_t)NODE_EXECUTORS_MAX};
+        for (uint32_t j = 0; j < node.executor_count; j++)
+            if ((node.unconfined >> j & 1) != 0)
+                buffer_appendf(&names, "%s%s", names.size > 0 ? ", " : "", node.executors[j]);
+        warnings_add_about(warnings, "plugin_unconfined", "", SUBJECT("node", node.name),
+                           "node %s has no Landlock, so these unconfined plugins can read its keys and data: %.200s; "
+                           "see docs/reference/plugins.md#user-and-files",
+                           node.name, names.size > 0 ? names.data : "");
+    }
+}
+
 /* Messages for people. */
 static void write_warnings(const struct api *api, struct json_writer *w, const struct cluster_status *status,
                            struct state_view *view, const struct scheduler_pause *pauses, uint32_t pause_count)
@@ -116,6 +136,7 @@ static void write_warnings(const struct api *api, struct json_writer *w, const s
     cluster_warnings_write(api, status, &warnings);
     warn_of_drained_nodes(status, view, &warnings);
     consent_warn_of_members(view, status, &warnings);
+    warn_of_unconfined_plugins(status, view, &warnings);
     warn_of_pauses(&warnings, pauses, pause_count);
     if (pause_count > 0 && scheduler_has_watched_jobs(api->config.scheduler))
         warnings_add(&warnings, "cron_keeps_running", "", "no pause stops the watched lines of cron");

@@ -10,8 +10,6 @@
 #include "state/rows/members.h"
 #include "state/runs/apply/runs_internal.h"
 
-#define STRIKE_WINDOW_MS (INT64_C(3600000) * STRIKE_HOURS)
-
 /* --- plugins --- */
 
 /* The plugin has put one more job into quarantine. Further ones than PLUGIN_JOBS_MAX change nothing. */
@@ -266,6 +264,19 @@ static enum status add_earlier_loss(struct apply *a, const struct strike *strike
 
 /* --- STRIKE --- */
 
+/* Notes the time of the crash, so that the job's next run gets a process of its own on any node. */
+static enum status suspect_job(struct apply *a, uint64_t serial)
+{
+    const struct row_key *key = KEY(&job_strikes_table, serial);
+    struct strike_row strikes = {.at_ms = 0};
+    TRY(or_absent(apply_get(a, key, &strikes)));
+    if (strike_row_quarantines(&strikes))
+        return STATUS_OK;
+
+    strikes.at_ms = a->wall_ms;
+    return apply_put(a, key, &strikes);
+}
+
 static enum status strike_job(struct apply *a, const struct strike *strike, uint64_t serial)
 {
     struct job_spec spec;
@@ -276,6 +287,8 @@ static enum status strike_job(struct apply *a, const struct strike *strike, uint
         apply_void_item(a, status);
         return STATUS_OK;
     }
+    if (!status && has_rule(a, RULE_SUSPECTS) && strike_has_several_suspects(strike))
+        return suspect_job(a, serial);
     if (!status)
         status = need_marks(a, serial, &marks);
     if (!status)

@@ -313,6 +313,8 @@ must_use enum status slow_review(struct job_problems *p, const struct id *succes
 /* A run has passed warn_after, or blocks its job. *ret_is_known: that is no news. */
 must_use enum status health_begin_slow(struct apply *a, const struct open_run *run, const struct slow_cause *cause,
                                        bool *ret_is_known);
+/* Gives the problem of a run that is slow already another cause. It sends no message. */
+must_use enum status health_explain_slow(struct apply *a, const struct open_run *run, const char *why);
 must_use enum status health_end_slow(struct apply *a, const struct open_run *run, const struct run_end *end);
 
 /* --- expire.c: for the walks of SWEEP through problems_table and problem_times_table --- */

@@ -37,6 +37,19 @@ enum status health_begin_slow(struct apply *a, const struct open_run *run, const
     return job_problems_close(&p, condition_set(&p, &problem.key, TROUBLE_SLOW, cause->since_ms, &details, NULL));
 }
 
+enum status health_explain_slow(struct apply *a, const struct open_run *run, const char *why)
+{
+    struct job_problems p;
+    struct problem problem;
+    const enum status status = open_slow(a, run->serial, &p, &problem);
+    if (status || problem_is_new(&problem))
+        return job_problems_close(&p, status);
+
+    problem.failed.execution = run->execution;
+    (void)snprintf(problem.failed.error, sizeof problem.failed.error, "%s", why);
+    return job_problems_close(&p, problem_save(&p, &problem));
+}
+
 /* Whether the job is enabled, and so many runs from this one back were successes past its warn_after. */
 static enum status were_slow(struct job_problems *p, const struct id *execution, uint32_t count, bool *ret)
 {

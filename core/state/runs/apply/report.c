@@ -1,10 +1,12 @@
 /* REPORT: a node reports on an attempt. */
+#include <stdio.h>
 #include <string.h>
 #include <chronos/executor.h>
 
 #include "state/health/apply/senders.h"
 #include "state/homes/programs.h"
 #include "state/notices/notices.h"
+#include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/detach.h"
 #include "state/runs/apply/runs_internal.h"
@@ -293,6 +295,24 @@ static enum status note_wait(struct apply *a, struct open_run *run, enum reason 
     return save_open(a, run);
 }
 
+/* Raises the alert of a run that blocks its job, or gives the open alert this cause. */
+static enum status note_overdue(struct apply *a, struct open_run *run, const struct run_report *report)
+{
+    if (run->phase == PHASE_ASSIGNED)
+        report_note_start(a, run, report);
+
+    char why[ERROR_TEXT_SIZE];
+    (void)snprintf(why, sizeof why,
+                   "a run %s on node %.64s, but the executor %.64s does not end it; it keeps its place and its locks "
+                   "until the other runs in the plugin's process have ended, and is killed then",
+                   report->reason == REASON_TIMEOUT ? "has timed out" : "was cancelled", run->node, run->executor);
+    if (!run->extras.is_warned)
+        return note_slow_run(a, run, &(struct slow_cause){.since_ms = run->started_ms, .text = why});
+
+    TRY(save_open(a, run));
+    return run->extras.is_warned == WARNED_AS_SLOW ? health_explain_slow(a, run, why) : STATUS_OK;
+}
+
 static bool report_fits(const struct open_run *run, const struct run_report *report)
 {
     if (report->kind == REPORT_WAITS && report->session == 0)
@@ -331,6 +351,8 @@ static enum status report_one(struct apply *a, struct run_report *report)
         report_note_start(a, &run, report);
     if (report->kind == REPORT_STARTED || report->kind == REPORT_HANDLE || report->kind == REPORT_WAITING_FOR)
         return note_attached(a, &run, report);
+    if (report->kind == REPORT_OVERDUE)
+        return note_overdue(a, &run, report);
     if (report->kind == REPORT_WAITS)
         return note_wait(a, &run, report->reason);
     if ((status = round_take_report(a, &run.execution, report)) || (status = need_marks(a, run.serial, &marks)))
@@ -350,6 +372,8 @@ enum status apply_report(struct apply *a)
         if (a->body.failed)
             break;
         if (report.kind >= REPORT_WAITS && !has_rule(a, RULE_ATTEMPT_FACTS))
+            return apply_malformed(a);
+        if (report.kind == REPORT_OVERDUE && !has_rule(a, RULE_OVERDUE_RUNS))
             return apply_malformed(a);
         enum status status = report_one(a, &report);
         if (status)

@@ -1,0 +1,498 @@
+#include "exec/isolation/confinement.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "exec/isolation/landlock.h"
+#include "lib/base/array.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/system_clock.h"
+
+enum {
+    LIST_BYTES_MAX = 1 << 20,
+    RESCAN_MS = 10000, /* a new mount, for example, changes no directory's time */
+};
+
+/* Landlock ties a rule to the inode, whatever its name is. */
+struct inode {
+    uint64_t device, number;
+};
+
+struct inodes {
+    struct inode *items;
+    uint32_t count, capacity;
+};
+
+struct file_facts {
+    struct inode inode;
+    uint32_t mode;
+    int64_t changed_s, changed_ns;
+};
+
+enum place_kind {
+    PLACE_ABOVE, /* a directory above a private path: its entries are allowed */
+    PLACE_HOME,  /* the data directory: its entries that begin with a dot are allowed */
+    PLACE_NAMED, /* a private path that the plugin's settings name: it is allowed */
+};
+
+struct place {
+    enum place_kind kind;
+    char *path;
+    struct file_facts facts;
+};
+
+/* The file system around the private paths, at one moment. */
+struct layout {
+    struct place *places;
+    uint32_t count, capacity;
+    struct inodes closed; /* the private paths and all directories above them */
+    int64_t read_ms;      /* monotonic */
+    bool has_failed;      /* out of memory */
+};
+
+struct confinement {
+    int ruleset;
+    struct buffer named; /* the plugin's file, and the paths in its settings */
+    struct layout layout;
+    struct inodes allowed; /* sorted */
+};
+
+static struct confinement_settings settings;
+
+void confinement_setup(const struct confinement_settings *given)
+{
+    settings = *given;
+}
+
+/* --- paths and inodes --- */
+
+/* Returns the text after `previous`, or the first one for NULL. Returns NULL at the end. */
+static const char *next_text(struct bytes list, const char *previous)
+{
+    const char *first = list.data;
+    const size_t at = previous == NULL ? 0 : (size_t)(previous - first) + strlen(previous) + 1;
+    return at < list.size ? first + at : NULL;
+}
+
+static void add_text(struct buffer *list, const char *text)
+{
+    buffer_append(list, text, strlen(text) + 1);
+}
+
+static bool is_within(const char *path, const char *directory)
+{
+    const size_t size = strlen(directory);
+    return strncmp(path, directory, size) == 0 && (path[size] == '/' || path[size] == '\0');
+}
+
+static bool is_within_any(const char *path, struct bytes list)
+{
+    for (const char *listed = next_text(list, NULL); listed != NULL; listed = next_text(list, listed))
+        if (is_within(path, listed))
+            return true;
+    return false;
+}
+
+/* Cuts the last name off an absolute path. Returns false for "/". */
+static bool go_up(char *path)
+{
+    char *slash = strrchr(path, '/');
+    if (slash == NULL || strcmp(path, "/") == 0)
+        return false;
+    slash[slash == path ? 1 : 0] = '\0';
+    return true;
+}
+
+/* As realpath, for a path whose last names may not exist yet. */
+static bool resolve(const char *path, char out[PATH_MAX])
+{
+    char existing[PATH_MAX];
+    const int size = snprintf(existing, sizeof existing, "%s%s", path[0] == '/' ? "" : "./", path);
+    if (size >= PATH_MAX)
+        return false;
+
+    char whole[PATH_MAX];
+    memcpy(whole, existing, (size_t)size + 1);
+    while (realpath(existing, out) == NULL)
+        if (errno != ENOENT || !go_up(existing))
+            return false;
+
+    const char *rest = whole + strlen(existing);
+    const size_t used = strcmp(out, "/") == 0 && rest[0] == '/' ? 0 : strlen(out);
+    return (size_t)snprintf(out + used, PATH_MAX - used, "%s", rest) < PATH_MAX - used;
+}
+
+/* Follows no link, and asks no file server, because the entry may be a mount that hangs. */
+static bool read_facts(int directory, const char *name, struct file_facts *ret)
+{
+    const int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC;
+    struct statx facts;
+    if (statx(directory, name, flags, STATX_TYPE | STATX_MODE | STATX_INO | STATX_CTIME, &facts) != 0)
+        return false;
+
+    *ret = (struct file_facts){.inode = {(uint64_t)facts.stx_dev_major << 32 | facts.stx_dev_minor, facts.stx_ino},
+                               .mode = facts.stx_mode,
+                               .changed_s = facts.stx_ctime.tv_sec,
+                               .changed_ns = facts.stx_ctime.tv_nsec};
+    return true;
+}
+
+static int compare_inodes(const void *left, const void *right)
+{
+    return memcmp(left, right, sizeof(struct inode));
+}
+
+static bool inodes_add(struct inodes *set, struct inode inode)
+{
+    if (!ARRAY_RESERVE(&set->items, &set->capacity, set->count + 1))
+        return false;
+    set->items[set->count++] = inode;
+    return true;
+}
+
+static void inodes_sort(struct inodes *set)
+{
+    if (set->count > 0)
+        qsort(set->items, set->count, sizeof *set->items, compare_inodes);
+}
+
+static bool inodes_have(const struct inodes *sorted, struct inode inode)
+{
+    return sorted->count > 0 && bsearch(&inode, sorted->items, sorted->count, sizeof inode, compare_inodes) != NULL;
+}
+
+/* --- the layout --- */
+
+static void layout_deinit(struct layout *layout)
+{
+    for (uint32_t i = 0; i < layout->count; i++)
+        free(layout->places[i].path);
+    free(layout->places);
+    free(layout->closed.items);
+    *layout = (struct layout){.count = 0};
+}
+
+static void add_place(struct layout *layout, enum place_kind kind, const char *path)
+{
+    for (uint32_t i = 0; i < layout->count; i++)
+        if (strcmp(layout->places[i].path, path) == 0)
+            return;
+
+    struct place place = {.kind = kind};
+    if (!read_facts(AT_FDCWD, path, &place.facts))
+        return;
+
+    const bool has_room = ARRAY_RESERVE(&layout->places, &layout->capacity, layout->count + 1);
+    place.path = has_room ? strdup(path) : NULL;
+    if (place.path == NULL)
+        layout->has_failed = true;
+    else
+        layout->places[layout->count++] = place;
+}
+
+/* Whether a path needs rules. It needs none if its permissions keep this user out, or if it is a pipe or terminal. */
+static bool needs_rules(const char *path)
+{
+    struct stat facts;
+    if (stat(path, &facts) != 0)
+        return errno != EACCES;
+    if (S_ISDIR(facts.st_mode))
+        return access(path, X_OK) == 0;
+    return S_ISREG(facts.st_mode) && access(path, R_OK) == 0;
+}
+
+static void add_private(struct buffer *list, const char *path)
+{
+    char real[PATH_MAX];
+    if (!needs_rules(path))
+        return;
+
+    if (resolve(path, real))
+        add_text(list, real);
+    else if (errno == ENOMEM)
+        list->failed = STATUS_NO_MEMORY;
+}
+
+/* Closes a private path and the directories above it, and makes places of those that are not private themselves. */
+static void close_path(struct layout *layout, const char *private_path, struct bytes all)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s", private_path); /* it is from resolve */
+    do {
+        struct file_facts facts;
+        if (read_facts(AT_FDCWD, path, &facts))
+            layout->has_failed |= !inodes_add(&layout->closed, facts.inode);
+        if (!is_within_any(path, all))
+            add_place(layout, PLACE_ABOVE, path);
+    } while (go_up(path));
+}
+
+/* The layout has no places if nothing needs rules. */
+static struct layout layout_read(struct bytes named)
+{
+    auto_buffer struct buffer list = {.limit = LIST_BYTES_MAX};
+    add_private(&list, settings.data_dir);
+    const bool has_home = list.size > 0;
+    const struct bytes given = settings.private_paths;
+    for (const char *path = next_text(given, NULL); path != NULL; path = next_text(given, path))
+        add_private(&list, path);
+
+    struct layout layout = {.read_ms = clock_monotonic_ms(), .has_failed = list.failed != STATUS_OK};
+    const struct bytes all = buffer_bytes(&list);
+    for (const char *path = next_text(all, NULL); path != NULL; path = next_text(all, path))
+        close_path(&layout, path, all);
+    inodes_sort(&layout.closed);
+
+    /* First, so that a setting which names the whole data directory does not open it. */
+    if (has_home)
+        add_place(&layout, PLACE_HOME, list.data);
+    for (const char *path = next_text(named, NULL); path != NULL; path = next_text(named, path)) {
+        char real[PATH_MAX];
+        if (realpath(path, real) != NULL && is_within_any(real, all))
+            add_place(&layout, PLACE_NAMED, real);
+    }
+    return layout;
+}
+
+static bool has_changed(const struct place *place)
+{
+    struct file_facts now;
+    if (!read_facts(AT_FDCWD, place->path, &now))
+        return true;
+
+    const bool has_same_time = now.changed_s == place->facts.changed_s && now.changed_ns == place->facts.changed_ns;
+    return !has_same_time || compare_inodes(&now.inode, &place->facts.inode) != 0;
+}
+
+static bool is_temporary(const struct place *place)
+{
+    return place->kind == PLACE_ABOVE && (place->facts.mode & S_ISVTX) != 0;
+}
+
+/* --- the files that need a rule --- */
+
+/* Returns false to end the walk. */
+typedef bool file_visitor(struct confinement *confinement, int directory, const char *name, struct inode inode);
+
+static bool visit_entry(struct confinement *confinement, int directory, const char *name, file_visitor *visit)
+{
+    struct file_facts facts;
+    if (!read_facts(directory, name, &facts))
+        return true;
+
+    const bool has_content = !S_ISLNK(facts.mode) && !S_ISSOCK(facts.mode);
+    if (!has_content || inodes_have(&confinement->layout.closed, facts.inode))
+        return true;
+    return visit(confinement, directory, name, facts.inode);
+}
+
+/* Returns false if `visit` does, or with errno if the directory cannot be read. */
+static bool visit_place(struct confinement *confinement, const struct place *place, file_visitor *visit)
+{
+    if (place->kind == PLACE_NAMED)
+        return visit(confinement, AT_FDCWD, place->path, place->facts.inode);
+
+    DIR *directory = opendir(place->path);
+    if (directory == NULL)
+        return errno == EACCES || errno == ENOENT;
+
+    bool continues = true;
+    for (const struct dirent *entry = readdir(directory); entry != NULL && continues; entry = readdir(directory)) {
+        const char *name = entry->d_name;
+        const bool is_entry = strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
+        if (is_entry && (place->kind == PLACE_ABOVE || name[0] == '.'))
+            continues = visit_entry(confinement, dirfd(directory), name, visit);
+    }
+    const int cause = errno;
+    (void)closedir(directory);
+    errno = cause;
+    return continues;
+}
+
+/* --- making the rules --- */
+
+static void write_plugin_path(const char *directory, const char *file, char out[PATH_MAX])
+{
+    const bool is_bare = file[0] != '/' && directory != NULL;
+    (void)snprintf(out, PATH_MAX, "%s/%s", is_bare ? directory : "", file); /* cut: the loader refuses it */
+}
+
+static bool is_same_plugin(const char *directory, const char *file, const char *real)
+{
+    char path[PATH_MAX], resolved[PATH_MAX];
+    write_plugin_path(directory, file, path);
+    return realpath(path, resolved) != NULL && strcmp(resolved, real) == 0;
+}
+
+/* `file` is absolute, or relative to the working directory. */
+static bool is_wanted(const char *file)
+{
+    if (settings.data_dir == NULL)
+        return false;
+
+    char real[PATH_MAX];
+    if (settings.exempt_plugins.size == 0 || realpath(file, real) == NULL)
+        return true;
+
+    const struct bytes exempt = settings.exempt_plugins;
+    for (const char *listed = next_text(exempt, NULL); listed != NULL; listed = next_text(exempt, listed))
+        if (is_same_plugin(settings.plugin_directory, listed, real))
+            return false;
+    return true;
+}
+
+bool confinement_is_missing(const char *file)
+{
+    return !landlock_is_available() && is_wanted(file);
+}
+
+static bool allow(struct confinement *confinement, int directory, const char *name, struct inode inode)
+{
+    if (!inodes_add(&confinement->allowed, inode))
+        return false;
+    if (landlock_allow_reading(confinement->ruleset, directory, name))
+        return true;
+
+    /* Other errors are about this entry alone: it is gone, or is a broken mount. */
+    const bool lacks_descriptors = errno == EMFILE || errno == ENFILE;
+    return !lacks_descriptors && errno != ENOMEM;
+}
+
+static enum status make_rules(struct confinement *confinement, struct error *err)
+{
+    confinement->layout = layout_read(buffer_bytes(&confinement->named));
+    const struct layout *layout = &confinement->layout;
+    if (layout->has_failed || confinement->named.failed != STATUS_OK)
+        return error_no_memory(err);
+    if (layout->count == 0)
+        return STATUS_OK;
+
+    confinement->ruleset = landlock_ruleset_new();
+    if (confinement->ruleset < 0)
+        return error_set_errno(err, STATUS_IO, errno, "make the Landlock rules of a plugin");
+
+    for (uint32_t i = 0; i < layout->count; i++)
+        if (!visit_place(confinement, &layout->places[i], allow))
+            return error_set_errno(err, STATUS_IO, errno, "let a plugin read %.200s", layout->places[i].path);
+    inodes_sort(&confinement->allowed);
+    return STATUS_OK;
+}
+
+enum status confinement_new(const char *directory, const char *file, const struct plugin_params *options,
+                            struct confinement **ret, struct error *err)
+{
+    char path[PATH_MAX];
+    write_plugin_path(directory, file, path);
+    *ret = NULL;
+    if (!is_wanted(path) || !landlock_is_available())
+        return STATUS_OK;
+
+    struct confinement *confinement = calloc(1, sizeof *confinement);
+    if (confinement == NULL)
+        return error_no_memory(err);
+    *confinement = (struct confinement){.ruleset = -1, .named = {.limit = LIST_BYTES_MAX}};
+
+    /* A word without a slash is no path here, or `level: log` would open the directory log. */
+    add_text(&confinement->named, path);
+    for (uint32_t i = 0; options != NULL && i < options->count; i++) {
+        const struct chronos_bytes value = options->items[i].value;
+        if (value.size < PATH_MAX && strchr(value.data, '/') != NULL)
+            add_text(&confinement->named, value.data);
+    }
+
+    const enum status status = make_rules(confinement, err);
+    if (status == STATUS_OK && confinement->ruleset >= 0)
+        *ret = confinement;
+    else
+        confinement_free(confinement);
+    return status;
+}
+
+void confinement_free(struct confinement *confinement)
+{
+    if (confinement == NULL)
+        return;
+
+    if (confinement->ruleset >= 0)
+        (void)close(confinement->ruleset);
+    buffer_deinit(&confinement->named);
+    layout_deinit(&confinement->layout);
+    free(confinement->allowed.items);
+    free(confinement);
+}
+
+int confinement_ruleset(const struct confinement *confinement)
+{
+    return confinement != NULL ? confinement->ruleset : -1;
+}
+
+/* --- rules that are outdated --- */
+
+static bool is_allowed(struct confinement *confinement, int directory, const char *name, struct inode inode)
+{
+    (void)directory;
+    (void)name;
+    return inodes_have(&confinement->allowed, inode);
+}
+
+static bool needs_rescan(const struct layout *layout)
+{
+    if (layout->has_failed || clock_monotonic_ms() - layout->read_ms >= RESCAN_MS)
+        return true;
+
+    for (uint32_t i = 0; i < layout->count; i++)
+        if (!is_temporary(&layout->places[i]) && has_changed(&layout->places[i]))
+            return true;
+    return false;
+}
+
+static bool has_new_entry(struct confinement *confinement)
+{
+    struct layout *layout = &confinement->layout;
+    layout_deinit(layout);
+    *layout = layout_read(buffer_bytes(&confinement->named));
+
+    for (uint32_t i = 0; i < layout->count; i++)
+        if (!is_temporary(&layout->places[i]) && !visit_place(confinement, &layout->places[i], is_allowed))
+            return true;
+    return false;
+}
+
+/* Whether `path` is in or below an entry of a temporary directory that has no rule. */
+static bool names_new_entry(struct confinement *confinement, const char *path)
+{
+    for (uint32_t i = 0; i < confinement->layout.count; i++) {
+        const struct place *place = &confinement->layout.places[i];
+        if (!is_temporary(place) || !is_within(path, place->path))
+            continue;
+
+        size_t size = strlen(place->path);
+        size += strspn(path + size, "/");
+        size += strcspn(path + size, "/");
+        char entry[PATH_MAX];
+        (void)snprintf(entry, sizeof entry, "%.*s", (int)size, path); /* cut: no such file */
+        if (!visit_entry(confinement, AT_FDCWD, entry, is_allowed))
+            return true;
+    }
+    return false;
+}
+
+bool confinement_is_outdated(struct confinement *confinement, const struct chronos_run *run)
+{
+    if (confinement == NULL)
+        return false;
+    if (needs_rescan(&confinement->layout) && has_new_entry(confinement))
+        return true;
+
+    for (uint64_t i = 0; i < run->n_params; i++)
+        if (names_new_entry(confinement, run->params[i].value.data))
+            return true;
+    return false;
+}

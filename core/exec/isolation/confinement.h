@@ -1,0 +1,41 @@
+/* Keeps the processes of plugins from reading the private files of a node or agent.
+ *
+ * Landlock can only allow. So the rules allow each entry of each directory above a private path, except the entries
+ * that lead to one. The rules of a process never change, so it cannot read an entry that appears in such a directory
+ * later, such as a replaced /etc/resolv.conf. confinement_is_outdated tells when new runs need a new process. */
+#ifndef CHRONOS_EXEC_ISOLATION_CONFINEMENT_H
+#define CHRONOS_EXEC_ISOLATION_CONFINEMENT_H
+
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
+#include "lib/options/schema.h"
+
+/* Each list has texts that end with NUL. Everything is borrowed until the process ends. */
+struct confinement_settings {
+    /* Private, except for its entries that begin with a dot: it is also the home directory of the service's user. */
+    const char *data_dir;
+    struct bytes private_paths;   /* further files and directories; they need not exist */
+    const char *plugin_directory; /* for names in the next list that have no slash */
+    struct bytes exempt_plugins;  /* the files of plugins with `confine: false` */
+};
+/* Without this call, no plugin is confined. [setup] */
+void confinement_setup(const struct confinement_settings *settings);
+
+/* Whether this plugin should be confined, but the system has no Landlock. `file` is absolute. [any] */
+bool confinement_is_missing(const char *file);
+
+struct confinement;
+/* Makes the rules for one process. `file` and `directory` are as for plugin_load. The process can also read the paths
+ * in `options`, the node's settings for the plugin (NULL: none). *ret is NULL if the process gets no rules. [any] */
+must_use enum status confinement_new(const char *directory, const char *file, const struct plugin_params *options,
+                                     struct confinement **ret, struct error *err);
+void confinement_free(struct confinement *confinement); /* accepts NULL */
+
+int confinement_ruleset(const struct confinement *confinement); /* for landlock_enforce; -1 for NULL */
+
+/* Whether new rules would allow a file that these do not. Accepts NULL. One thread at a time.
+ *
+ * Directories such as /tmp change all the time, so a new entry there counts only if an option of `run` names it. */
+bool confinement_is_outdated(struct confinement *confinement, const struct chronos_run *run);
+
+#endif
