@@ -10,6 +10,9 @@ from pathlib import Path
 
 BOOT_DEADLINE_S = 60
 
+# A machine has these calls, but the filter of systemd-nspawn 252 does not know them.
+LANDLOCK = "--system-call-filter=landlock_create_ruleset landlock_add_rule landlock_restrict_self"
+
 
 def own_cgroups():
     """The folders of this process in the hierarchies that systemd manages. Two systemds in one cgroup would end each other's services."""
@@ -41,7 +44,7 @@ class System:
         self.remove_cgroups()  # with cgroup v2 alone, one that has given its controllers to children takes no process
         enter = "".join(f"mkdir -p {cgroup}; echo 0 >{cgroup}/cgroup.procs; " for cgroup in self.cgroups)
         return subprocess.Popen([*self.launcher, "sh", "-c", enter + 'exec "$@"', "sh", "systemd-nspawn", "--quiet", "--directory", self.root, "--machine", self.name,
-                                 "--register=no", "--keep-unit", "--link-journal=no", "--timezone=off", "--console=pipe", *words],
+                                 "--register=no", "--keep-unit", "--link-journal=no", "--timezone=off", "--console=pipe", LANDLOCK, *words],
                                 stdin=subprocess.DEVNULL, stdout=stdout, stderr=stderr)
 
     def children(self):

@@ -129,6 +129,7 @@ static bool resolve(const char *path, char out[PATH_MAX])
     return (size_t)snprintf(out + used, PATH_MAX - used, "%s", rest) < PATH_MAX - used;
 }
 
+#ifdef STATX_INO
 /* Follows no link, and asks no file server, because the entry may be a mount that hangs. */
 static bool read_facts(int directory, const char *name, struct file_facts *ret)
 {
@@ -143,6 +144,19 @@ static bool read_facts(int directory, const char *name, struct file_facts *ret)
                                .changed_ns = facts.stx_ctime.tv_nsec};
     return true;
 }
+#else
+/* For musl before 1.2.5. */
+static bool read_facts(int directory, const char *name, struct file_facts *ret)
+{
+    struct stat facts;
+    if (fstatat(directory, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
+        return false;
+
+    *ret =
+        (struct file_facts){{facts.st_dev, facts.st_ino}, facts.st_mode, facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec};
+    return true;
+}
+#endif
 
 static int compare_inodes(const void *left, const void *right)
 {

@@ -96,7 +96,8 @@ static inline void chronos_task_fail(struct chronos_task *task, const char *form
  * ends as cancelled if the function could know of the cancellation from one of these three functions.
  *
  * Nothing interrupts a function that ignores them. If it returns in time, its own result counts. Otherwise the host
- * gives up the run soon after the grace period, and the function keeps running, even beside a retry. */
+ * kills the plugin's process when its other runs have ended. With `isolation: in_process`, the function keeps running,
+ * even beside a retry. */
 
 static inline bool chronos_task_is_cancelled(struct chronos_task *task);
 /* Returns a descriptor for poll() that becomes readable when the task is cancelled. Do not read or close it. */

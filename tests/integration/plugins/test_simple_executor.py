@@ -136,7 +136,7 @@ class Contract(TestCase):
         self.assertIn(b"\0chronos.executor.check/1\0", PLUGIN.read_bytes())
 
     def test_a_function_that_ignores_its_cancellation(self):
-        """The node gives up the run, and the plugin goes on working."""
+        """The node kills the plugin's process, and the next run gets a fresh one."""
         config = f"plugins: {{load: [{{path: {PLUGIN}}}]}}\nexecutors: {{blocking: {{}}}}\nscheduler: {{grace: 0s}}\n"
         with Node(config) as node:
             node.create(**JOB, config={"do": "ignore", "gate": str(node.work / "gate")}, timeout="100ms", retry_policy={"max_attempts": 1})

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "state/command_decode.h"
+#include "state/level.h"
 #include "state/tables.h"
 
 static const int64_t window_ms = INT64_C(3600000) * STRIKE_HOURS;
@@ -144,6 +145,32 @@ static void an_edit_keeps_the_quarantine(void **state)
     assert_int_equal(put_job(f, &spec, &id, 2, false, NULL).status, STATUS_OK);
     assert_false(job_is_quarantined(f, &id));
     assert_int_equal(count_rows(f, STATE_STRIKES), 0);
+}
+
+static void several_suspects(void **state)
+{
+    struct fixture *f = *state;
+    struct buffer command = command_buffer();
+    feature_level_encode(LEVEL_ALERTS, &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+    struct job_spec first = spec_named("a"), second = spec_named("b");
+    struct id guilty, healthy;
+    const uint64_t serials[] = {create_job(f, &first, &guilty), create_job(f, &second, &healthy)};
+
+    strike_once(f, serials[0], "n1");
+    for (int i = 0; i < JOB_STRIKES_MAX; i++) {
+        const struct strike strike = strike_on(f, "n1", serials, 2);
+        assert_int_equal(apply(f, &strike).status, STATUS_OK);
+    }
+    struct strike_row row;
+    assert_true(find_strikes(f, KEY(&job_strikes_table, serials[1]), &row));
+    assert_int_equal(row.crashes.size, 0);
+    assert_false(job_is_quarantined(f, &guilty) || job_is_quarantined(f, &healthy));
+
+    strike_once(f, serials[0], "n2"); /* its first strike still counts */
+    strike_once(f, serials[1], "n2");
+    assert_true(job_is_quarantined(f, &guilty));
+    assert_false(job_is_quarantined(f, &healthy));
 }
 
 /* --- runs of a quarantined job --- */
@@ -338,6 +365,7 @@ int main(void)
         TEST(two_strikes),
         TEST(old_strikes_do_not_count),
         TEST(an_edit_keeps_the_quarantine),
+        TEST(several_suspects),
         TEST(runs_stop),
         TEST(a_run_given_back_ends),
         TEST(a_loss_after_a_crash),

@@ -1,0 +1,144 @@
+# ctest: tier=ci part=threads once
+# may skip: needs Landlock
+"""The process of a plugin cannot read the keys, tokens and data of its node or agent, and can read all other files."""
+import ctypes
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from support.cases.faulty import SOURCES, FaultyCase
+from support.documents import ctl
+from support.harness import wait_for
+
+CREATE_RULESET, ASK_FOR_VERSION = 444, 1
+HAS_LANDLOCK = ctypes.CDLL(None).syscall(CREATE_RULESET, None, 0, ASK_FOR_VERSION) >= 2
+DENIED = "Permission denied"
+
+
+class ConfinementCase(FaultyCase):
+    def begin_with(self, node):
+        self.node = self.start(node)
+        self.create(node, "act", {})
+        return node
+
+    def act(self, job="act", **config):
+        """Returns the run's error, or None."""
+        return self.node.ended(self.node.trigger(job, config={key: str(value) for key, value in config.items()})["id"])["error"]
+
+    def read(self, path, **more):
+        self.assertTrue(os.path.isfile(path), path)
+        return self.act(do="read", path=path, **more)
+
+    def data_files(self, directory):
+        files = [path for path in directory.rglob("*") if path.is_file()]
+        self.assertTrue(files)
+        return files
+
+    def notes(self):
+        return [text for text in self.node.get("/api/v1/cluster/status").json.get("warnings", []) if "unconfined" in text]
+
+
+@unittest.skipUnless(HAS_LANDLOCK, "needs Landlock")
+class WithLandlock(ConfinementCase):
+    def test_the_files_of_the_node(self):
+        node = self.new_node()
+        key = self.directory / "secrets.key"
+        key.touch(0o600)
+        key.write_text(os.urandom(32).hex() + "\n")
+        node.config += f"secrets: {{key_file: {key}}}\n"
+        self.begin_with(node)
+
+        for path in (key, node.work / "chronos.yaml", *self.data_files(node.data_dir)):
+            self.assertEqual(self.read(path), DENIED, path)
+        (self.programs / "link").symlink_to(key)
+        self.assertEqual(self.read(self.programs / "link"), DENIED)
+        self.assertEqual(self.act(do="link", path=key, target=self.programs / "key"), "Invalid cross-device link")
+        self.assertEqual((len(set(self.pids("act"))), self.notes()), (1, []))
+
+    def test_other_files(self):
+        node = self.new_node()
+        (node.work / "a").mkdir()
+        (node.work / "b").mkdir()
+        self.begin_with(node)
+        (node.work / "a/new").touch()
+        for path in ("/etc/passwd", "/proc/self/status", node.log_path, node.work / "a/new"):
+            self.assertIsNone(self.read(path), path)
+        self.assertIsNone(self.act(do="link", path=node.work / "a/new", target=node.work / "b/new"))
+        self.assertEqual(len(set(self.pids("act"))), 1)
+
+        # No rule covers these, so each needs a fresh process. A run in the old one continues.
+        self.create(node, "long", {"gate": str(self.directory / "gate")})
+        long = self.begin(node, "long")
+        elsewhere = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-test-")))
+        for path in (elsewhere / "file", node.work / "beside", node.data_dir / ".pgpass"):
+            path.touch()
+            self.assertIsNone(self.read(path), path)
+        (node.work / "draft").touch()
+        (node.work / "draft").replace(node.work / "beside")
+        self.assertIsNone(self.read(node.work / "beside"))
+
+        (self.directory / "gate").touch()
+        self.assertEqual((node.ended(long)["status"], len(self.pids("long"))), ("success", 1))
+        wait_for(lambda: sum(os.path.exists(f"/proc/{pid}") for pid in set(self.pids("act"))) == 1, "the old processes to end")
+
+    def test_a_file_that_the_settings_name(self):
+        node = self.begin_with(self.new_node())
+        own = node.data_dir / "own.pem"
+        own.touch()
+        self.assertEqual(self.read(own), DENIED)
+
+        for named, error in ((own, None), ("data/own.pem", None), (node.data_dir, DENIED), ("/", DENIED)):
+            self.assertEqual(node.stop(), 0)
+            node.config = "executors:\n" + self.settings(options=f", own: {named}")
+            self.start(node)
+            self.assertEqual(self.read(own), error, named)
+
+    def test_an_administrator_turns_it_off(self):
+        node = self.begin_with(self.new_node(entry=", confine: false"))
+        self.assertIsNone(self.read(self.data_files(node.data_dir)[0]))
+        self.assertEqual(self.notes(), [])
+
+        run = node.ended(node.trigger("act", config={"do": "privileges"})["id"])
+        own = next(line.split()[1] for line in Path("/proc/self/status").read_text().splitlines() if line.startswith("NoNewPrivs"))
+        self.assertEqual(run["output"], f"no_new_privs={own}", "sudo needs that")
+
+    def test_on_an_agent(self):
+        node = self.begin_with(self.new_node())
+        for name, entry, error in (("web-1", "", DENIED), ("web-2", ", confine: false", None)):
+            agent = self.agent(node, name, entry)
+            self.create(node, name, {}, placement={"hosts": [name]})
+            for path in (agent.data_dir / "identity", agent.data_dir / "agent.yaml"):
+                self.assertEqual(self.read(path, job=name), error, path)
+            self.assertIsNone(self.read("/etc/passwd", job=name))
+
+
+class WithoutLandlock(ConfinementCase):
+    def begin_filtered(self, **more):
+        wrapper = self.programs / "without_landlock"
+        subprocess.run(["cc", "-o", wrapper, SOURCES / "without_landlock.c"], check=True)
+        node = self.new_node(**more)
+        node.program, node.arguments = wrapper, [str(node.program)]
+        self.begin_with(node)
+        self.assertIsNone(self.read(self.data_files(node.data_dir)[0]))
+
+    def test_the_status_names_the_plugin(self):
+        self.begin_filtered()
+        wait_for(self.notes, "the note")
+        done = ctl("cluster", "status", "--server", self.node.address())
+        self.assertEqual(done.returncode, 0)
+        self.assertIn("node node-1 has no Landlock, so these unconfined plugins can read its keys and data: faulty;", done.stdout)
+
+    def test_no_note_after_a_decision(self):
+        self.begin_filtered(entry=", confine: false")
+        self.assertEqual(self.notes(), [])
+
+    def test_a_wrong_value(self):
+        node = self.new_node(entry=", confine: off").spawn()
+        self.assertEqual(node.wait_exit(), 78)
+        self.assertIn('plugins.load.0.confine: "off" is not true or false', node.log())
+
+
+if __name__ == "__main__":
+    unittest.main()
