@@ -134,6 +134,22 @@ class WithoutProcessesOfTheirOwn(FaultyCase):
         self.crash_beside_a_healthy_run(self.start(node, 8), 2)
 
 
+class DeferredRuns(FaultyCase):
+    def test_a_run_that_waits_for_the_connection_moves(self):
+        """Otherwise it would wait for the hanging run, which waits for it."""
+        plugin = self.compile("one_connection.so", source="one_connection_executor.c")
+        node = self.new_node()
+        node.config = f"plugins: {{load: [{{path: {plugin}}}]}}\nexecutors: {{faulty: {{}}}}\nscheduler: {{grace: 0s}}\n"
+        self.start(node)
+        self.create(node, "stuck", {})
+        self.create(node, "next", {})
+        stuck, waiting = (node.trigger(job)["id"] for job in ("stuck", "next"))
+        wait_for(lambda: node.execution(waiting)["reason"] == "connection", "the run to wait")
+
+        node.post(f"/api/v1/executions/{stuck}/cancel")
+        self.assertEqual([node.ended(run)["status"] for run in (stuck, waiting)], ["cancelled", "success"])
+
+
 class ThreeNodes(FaultyCase):
     def cluster(self, lease=""):
         cluster = self.enterContext(QuickCluster(3, extra=lease + self.settings()))

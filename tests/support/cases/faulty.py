@@ -26,8 +26,8 @@ class FaultyCase(TestCase):
         cls.plugin = cls.compile("faulty.so")
 
     @classmethod
-    def compile(cls, name, *flags):
-        subprocess.run(["cc", "-shared", "-fPIC", "-pthread", f"-I{ROOT}/sdk/include", *flags, "-o", cls.programs / name, SOURCES / "faulty_executor.c"], check=True)
+    def compile(cls, name, *flags, source="faulty_executor.c"):
+        subprocess.run(["cc", "-shared", "-fPIC", "-pthread", f"-I{ROOT}/sdk/include", *flags, "-o", cls.programs / name, SOURCES / source], check=True)
         return cls.programs / name
 
     def setUp(self):
