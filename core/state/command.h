@@ -296,7 +296,9 @@ enum report_kind {
     REPORT_WAITING_FOR = 6, /* `error` says why the attempt waits; empty: it does not */
     /* The node no longer watches the attempt, or cannot attach: then `error` says why. Without a handle the attempt is
      * started again, at most TAKEOVERS_MAX times; `reason` is that of the lost run after that. */
-    REPORT_DETACHED = 7
+    REPORT_DETACHED = 7,
+    /* Level 9: the attempt was cancelled for `reason`, but its work continues, and it keeps its locks. */
+    REPORT_OVERDUE = 8
 };
 /* Level 9: hashes of the lines of output that have an error word; 0: there is no such line. The two differ only if the
  * run has another warning. state/warnings/kinds.h says which one counts. */
@@ -534,6 +536,11 @@ struct strike {
     uint32_t job_count;
     const uint64_t *jobs; /* serials */
 };
+/* From level 9 on, such a crash is no strike: it only makes the jobs suspects (node/runner/strikes.h). */
+static inline bool strike_has_several_suspects(const struct strike *strike)
+{
+    return strike->job_count > 1 && !strike->ends_node;
+}
 void strike_encode(const struct strike *command, struct buffer *out);
 /* RELEASE: ends the quarantine of all versions of the executor's plugin. NOT_FOUND: there is none. */
 void release_encode(const char *executor, struct buffer *out);

@@ -205,6 +205,9 @@ enum rule {
 
     RULE_PROGRAMS = 9, /* the job of an executor that is a program has no home, and never leaves the sandbox */
 
+    RULE_SUSPECTS = 9,     /* the crash of a plugin's process is a strike for each job that had a run in it */
+    RULE_OVERDUE_RUNS = 9, /* no report says that an executor does not end a cancelled run */
+
     RULE_WARNINGS_BY_KIND = 9, /* a job's warnings share one alert, so an open warning hides one of another kind */
     RULE_ERROR_WORDS = 9,      /* no success has a warning for an error word */
     /* The usual duration counts runs that had nothing to do, and no run blocks its job because later runs decline. */

@@ -441,6 +441,8 @@ struct node_row {
     /* Level 7, written by the leader (state/homes/failover.h): */
     int64_t absent_ms;                    /* wall clock: since when it is down, once that has lasted a lease; or 0 */
     struct failover_after failover_after; /* scheduler.failover_after */
+    /* Level 9: */
+    uint32_t unconfined; /* bit i is set if the plugin of executors[i] can read the node's data, for lack of Landlock */
 };
 void node_row_encode(const struct node_row *node, struct buffer *out);
 must_use enum status node_row_decode(struct bytes row, struct node_row *ret, struct error *err);

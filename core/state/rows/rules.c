@@ -411,10 +411,12 @@ static bool strikes_are_possible(const void *row)
            strikes->jobs.size % SERIAL_KEY_SIZE == 0 && strikes->jobs.size <= PLUGIN_JOBS_MAX * SERIAL_KEY_SIZE;
 }
 
+/* The row of a mere suspect has only a time. */
 static bool has_crashes(const struct row_key *key, const void *row)
 {
     (void)key;
-    return ((const struct strike_row *)row)->crashes.size > 0;
+    const struct strike_row *strikes = row;
+    return strikes->crashes.size > 0 || (strikes->at_ms > 0 && strikes->stamp_ms == 0);
 }
 
 static bool has_jobs(const struct row_key *key, const void *row)

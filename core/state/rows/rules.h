@@ -392,9 +392,10 @@ enum {
     STRIKE_VERSION_SIZE = 64,  /* a longer version is cut */
     STRIKE_FUNCTION_SIZE = 32
 };
+#define STRIKE_WINDOW_MS (INT64_C(3600000) * STRIKE_HOURS)
 struct strike_row {
-    int64_t at_ms;     /* of the newest strike */
-    int64_t stamp_ms;  /* JOB: the same as a stamp */
+    int64_t at_ms;     /* of the newest strike; level 9: or of a later crash with several suspects */
+    int64_t stamp_ms;  /* JOB: of the newest strike, as a stamp */
     int64_t ends_node; /* JOB: 1: the newest crash ended its node, because the plugin ran in the daemon */
     struct bytes executor, version, function; /* JOB: texts: what crashed last */
     struct bytes nodes;                       /* JOB: texts: where, one for each strike */
