@@ -100,6 +100,7 @@ static void put_back(struct pool *pool, struct member *member)
 static struct member *hold_shared(struct pool *pool)
 {
     lock(pool);
+    free_ended(pool);
     if (pool->shared == NULL || remote_is_retired(pool->shared->remote))
         pool->shared = add_member(pool, false);
     struct member *member = hold_and_unlock(pool, pool->shared);
