@@ -1,11 +1,12 @@
 """Compares midnight on one node, and a step of a chain, with another build.
 
-    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [chain] [--rounds 5] [--jobs 100000] [--steps 100]
+    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [chain] [https] [--rounds 5] [--jobs 100000] [--steps 100]
 
 Prints one line of JSON for each figure. README.md explains the figures."""
 import argparse
 import json
 import tempfile
+import time
 from pathlib import Path
 from statistics import median
 
@@ -14,10 +15,14 @@ from load import say, wrk
 from measured_build import require_optimised
 from midnight import rush
 from pipelines import chain_step_s, shell_loop_s
+from runs import SUCCEEDED, WEBHOOKS_OF_JOB, fill_up
+from secure import Secure
 from servers import PROGRAM, Chronos, Nginx
 
 CHAINS = 5  # in one run, because a chain takes only a fraction of a second
 WRK_S = 3
+HTTPS_BURST = 5000  # below the limit from which connections are reused
+HTTPS_DEADLINE_S = 300
 
 Figures = dict[str, float]
 
@@ -41,7 +46,17 @@ def chain(options: argparse.Namespace, program: Path) -> Figures:
     return {"ms": step_ms, "loop_ms": loop_ms, "sync_ms": sync_ms, "of_loop": step_ms / loop_ms, "syncs": (step_ms - loop_ms) / sync_ms}
 
 
-FIGURES = {"midnight": midnight, "chain": chain}
+def https(options: argparse.Namespace, program: Path) -> Figures:
+    secure = Secure(options.work)
+    with Nginx(options.work, secure) as nginx, Chronos(options.work, options.backend, program=program) as node:
+        begin = time.monotonic()
+        fill_up(node, "hook", WEBHOOKS_OF_JOB, webhook={"url": f"https://127.0.0.1:{nginx.ports[1]}/hook", "tls": {"ca_file": str(secure.certificate)}})
+        while (count := node.metrics().get(SUCCEEDED, 0)) < HTTPS_BURST and time.monotonic() < begin + HTTPS_DEADLINE_S:
+            time.sleep(0.05)
+        return {"ms": 1000 * (time.monotonic() - begin) / count}
+
+
+FIGURES = {"midnight": midnight, "chain": chain, "https": https}
 
 
 def compare(options: argparse.Namespace, name: str) -> dict[str, object]:
