@@ -41,6 +41,7 @@
 #include "model/variables.h"
 #include "model/watched/fields.h"
 #include "lib/options/value_places.h"
+#include "model/each/steps.h"
 #include "model/questions.h"
 #include "state/level.h"
 #include "state/nodes/match.h"
@@ -779,6 +780,7 @@ static void parse(struct parsing *p)
     const bool counts_from_end = p->schedule != NULL && schedule_after_ms(p->schedule) > 0;
     if (counts_from_end)
         schedule_check_after(&p->fields, &p->job->spec);
+    p->no_memory |= !steps_read(&p->fields, p->input, p->defaults, p->job);
     p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->defaults->feature_level, p->job, &p->out);
     hook_read(&p->fields, p->defaults->feature_level, p->job, &p->out);
     expect_read(&p->fields, &target);
@@ -889,6 +891,7 @@ void job_document_deinit(struct job_document *document)
     buffer_deinit(&document->values.exit_codes);
     buffer_deinit(&document->values.sets);
     buffer_deinit(&document->values.set_names);
+    buffer_deinit(&document->values.list_output);
     free(document->node_tags);
     document->node_tags = NULL;
 }

@@ -34,7 +34,7 @@ struct job_document {
     struct buffer variables;             /* texts: the variables that the config names */
     struct buffer depends;               /* jobs that it depends on: COMMAND_FIELD_DEPENDS; not in `text` */
     struct {
-        struct buffer defaults, param_names, outputs, uses, optional_uses, exit_codes, sets, set_names;
+        struct buffer defaults, param_names, outputs, uses, optional_uses, exit_codes, sets, set_names, list_output;
     } values; /* for the members of the rules (model/pipeline.h) */
     char (*node_tags)[NODE_TAG_TEXT_SIZE];
     const struct plugin_component *executor; /* NULL: the job reports by ping */

@@ -180,8 +180,8 @@ static void check_combinations(const struct fields *document, struct job_documen
     const struct {
         const char *key;
         bool is_used, needs_cluster;
-    } fields[] = {{"each", rules->set_count > 0, true},
-                  {"params", rules->param_names.size > 0 && rules->set_count == 0, false},
+    } fields[] = {{"each", job_runs_sets(rules), true},
+                  {"params", rules->param_names.size > 0 && !job_runs_sets(rules), false},
                   {"outputs", has_outputs, true},
                   {"skip_exit_codes", rules->skip_exit_codes.size > 0, false},
                   {"approval", rules->approval_role != 0, true},

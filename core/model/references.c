@@ -247,7 +247,7 @@ static void bind_config(struct binding *b, cJSON *config)
     struct error err;
     if (is_live(b)) {
         bind_tree(b, config);
-        if (b->job->report != NULL)
+        if (b->job->report != NULL && b->job->schema != NULL)
             (void)plugin_schema_check_places(b->job->schema, config, report_place, warn, b); /* it reports them */
     } else {
         warn(b, "",
@@ -309,8 +309,9 @@ void references_warn_of_required(const struct job_defaults *defaults, const cJSO
     struct lineage above;
     struct error ignored; /* then there is no warning */
     struct value value;
-    if (rules->param_names.size == 0 || job->depends.size == 0 || member_of(input, "changing") != NULL ||
-        defaults->state == NULL || state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
+    if (rules->param_names.size == 0 || rules->fans_out || job->depends.size == 0 ||
+        member_of(input, "changing") != NULL || defaults->state == NULL ||
+        state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
         return;
     lineage_init(&above, &view, &parents_table);
     lineage_add_depends(&above, buffer_bytes(&job->depends));

@@ -13,8 +13,8 @@ struct referrer {
     const cJSON *document; /* as it was sent, or stored: for "params", "outputs" and "changing" */
     struct bytes depends;  /* as in struct job_document */
     bool has_schedule;
-    const struct plugin_schema *schema;
-    plugin_problem_report report; /* gets fields of the config; NULL: the function only replaces names */
+    const struct plugin_schema *schema; /* NULL: the text is no config, but the field `each` */
+    plugin_problem_report report;       /* gets fields of the config; NULL: the function only replaces names */
     void *arg;
     struct warnings *warnings;    /* may be NULL, as the next one */
     struct buffer *uses;          /* gets job_rules.value_uses */

@@ -59,6 +59,8 @@
     X(run_warnings_table) X(silent_runs_table) X(silent_by_host_table) X(suspect_runs_table) \
     /* sets/sets.c */ \
     X(set_runs_table) X(set_results_table) \
+    /* sets/items.c */ \
+    X(fan_outs_table) X(items_table) \
     /* retention/rows.c */ \
     X(histories_table) X(deleted_times_table) X(sweep_walks_table) \
     /* inventory/rows.c */ \

@@ -31,7 +31,7 @@ BASES = {
     "argv": {"schedule": "@manually", "executor": "shell", "argv": ["echo", "on", "1.10"]},
     "reordered": {"schedule": "@manually", "command": {"cwd": "/", "command": "true"}},
 }
-HOMES = {"depends_on": "step", "depends_match": "step", "placement": "hosts", "rollout": "hosts", "autonomous": "autonomous", "each": "sets",
+HOMES = {"depends_on": "step", "depends_match": "step", "gather": "step", "placement": "hosts", "rollout": "hosts", "autonomous": "autonomous", "each": "sets",
          "hook": "hook", "calls": "hook", "ping": "ping"}
 
 VALUES = {

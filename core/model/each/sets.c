@@ -5,6 +5,7 @@
 
 #include "lib/base/json_get.h"
 #include "lib/base/value_reference.h"
+#include "model/each/steps.h"
 #include "state/rows/members.h"
 #include "state/sets/sets.h"
 
@@ -13,7 +14,7 @@
 static bool has_sets(const cJSON *job)
 {
     const cJSON *each = json_get(job, "each");
-    return cJSON_IsArray(each) && each->child != NULL;
+    return cJSON_IsString(each) || (cJSON_IsArray(each) && each->child != NULL);
 }
 
 /* sets_read refuses the names that this leaves out. */
@@ -134,18 +135,17 @@ void sets_write(struct bytes sets, struct json_writer *out)
 }
 
 /* False: the job has no sets. */
-static bool check_list(const struct fields *document, const cJSON *list, const struct job_rules *rules)
+static bool check_list(const struct fields *document, const cJSON *list)
 {
     const char *why = NULL;
     if (list == NULL)
         return false;
-    if (!cJSON_IsArray(list))
+    if (cJSON_IsString(list) && value_reference_is_in((struct bytes){list->valuestring, strlen(list->valuestring)}))
+        why = "an output needs the job that gives it in \"depends_on\"";
+    else if (!cJSON_IsArray(list))
         why = "must be a list of maps, such as [{region: eu}, {region: us}]";
     else if (list->child == NULL)
         why = "has no set, so the job would never run; add one, or remove \"each\"";
-    else if (rules->depends_count > 0)
-        why = "cannot be combined with \"depends_on\": a step gets the values of its round; give \"each\" to the "
-              "first job";
     if (why != NULL)
         field_refuse(document, "each", "%s", why);
     else if (cJSON_GetArraySize(list) > JOB_SETS_MAX)
@@ -158,7 +158,9 @@ bool sets_read(const struct fields *document, const struct params *params, bool 
 {
     const cJSON *list = field_get(document, "each");
     struct job_rules *rules = &job->spec.rules;
-    if (!check_list(document, list, rules))
+    if (rules->fans_out)
+        return steps_read_list(document, params, job, out);
+    if (!check_list(document, list))
         return true;
     struct reading r = {.document = document, .params = params, .needs_all = needs_all, .job = job};
     enum status status = STATUS_OK;

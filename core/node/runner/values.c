@@ -15,6 +15,7 @@
 #include "state/rounds/shared.h"
 #include "state/rounds/values.h"
 #include "state/runs/inputs.h"
+#include "state/sets/items.h"
 #include "state/values/outputs.h"
 #include "state/values/params.h"
 #include "state/tables.h"
@@ -44,6 +45,7 @@ enum status values_read_job(struct job *job, struct bytes document, struct error
     expectation_encode(json_get(job->document, "expect"), &job->expect);
     job->is_guarded = json_has_true(job->document, "guarded");
     job->observes_guards = json_has_true(job->document, "observe_guards");
+    job->gathers = json_has_true(job->document, "gather");
     job->has_references = value_reference_is_in(document);
     if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK || job->expect.failed != STATUS_OK)
         return error_no_memory(err);
@@ -332,6 +334,24 @@ static enum status read_params(const struct runner *runner, const struct job *jo
     return status;
 }
 
+/* An edit can give `gather` to a job whose runs for single items are waiting. They would take one item for all. */
+static enum status check_gather(const struct runner *runner, const struct job *job, const struct open_run *run,
+                                struct error *err)
+{
+    if ((run->extras.round_flags & ROUND_OF_SET) == 0 || !job->gathers)
+        return STATUS_OK;
+
+    struct state_view view;
+    struct round_row round;
+    TRY(state_view_begin(cluster_state(runner->cluster), &view, err));
+    const enum status status = row_get_or_zeros(&view, KEY(&rounds_table, run_round(run)), &round, err);
+    state_view_end(&view);
+    TRY(status);
+    if (!round_is_item(&round))
+        return STATUS_OK;
+    return error_set(err, STATUS_INVALID, "this run is for one item, but an edit has given the job \"gather\" since");
+}
+
 enum status values_take(const struct runner *runner, const struct job *job, const struct open_run *run,
                         struct buffer *out, struct error *err)
 {
@@ -346,7 +366,9 @@ enum status values_take(const struct runner *runner, const struct job *job, cons
     buffer_init(&t.used, RUN_VALUES_MAX);
     buffer_init(&shared, RUN_PARAMS_BYTES_MAX);
     buffer_init(&accepted, RUN_VALUES_MAX);
-    enum status status = read_params(runner, job, run, &shared, &values.params, err);
+    enum status status = check_gather(runner, job, run, err);
+    if (status == STATUS_OK)
+        status = read_params(runner, job, run, &shared, &values.params, err);
     if (status == STATUS_OK && run->trigger == TRIGGER_CALL)
         status = check_declared(job->params, values.params, err);
     if (status == STATUS_OK && job->params != NULL &&

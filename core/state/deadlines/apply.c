@@ -4,7 +4,7 @@
 #include "state/deadlines/outlook.h"
 #include "state/problems/classes.h"
 #include "state/rounds/apply/rounds_internal.h"
-#include "state/sets/sets.h"
+#include "state/sets/items.h"
 
 /* --- rows --- */
 
@@ -93,14 +93,14 @@ static enum status open_below(struct apply *a, const struct open_run *run)
 }
 
 /* A run that repeats something has no deadline of its own: that of the first time stands. Nor has a narrowed one, which
- * would meet the deadline for all hosts. */
+ * would meet the deadline for all hosts. The parent of an item has the deadline for all items. */
 enum status deadlines_begin(struct apply *a, const struct job_spec *spec, const struct open_run *run, bool has_steps)
 {
     struct round_row round = {.trigger = run->trigger};
     enum status status =
         (run->extras.round_flags & STEP_HAS_ROW) != 0 ? need_round(a, run_round(run), &round) : STATUS_OK;
     if (status || run_is_old(run) || run->trigger == TRIGGER_REPLAY || round.trigger == TRIGGER_REPLAY ||
-        round.restarts > 0 || (run->extras.round_flags & STEP_IS_NARROWED) != 0)
+        round.restarts > 0 || round_is_item(&round) || (run->extras.round_flags & STEP_IS_NARROWED) != 0)
         return status;
     status = open_deadline(a, run, run->serial, spec->rules.deadline);
     return status || !has_steps ? status : open_below(a, run);

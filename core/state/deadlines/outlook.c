@@ -12,7 +12,7 @@
 #include "state/rounds/read.h"
 #include "state/runs/ended.h"
 #include "state/runs/typical.h"
-#include "state/sets/sets.h"
+#include "state/sets/items.h"
 #include "state/trends/trends.h"
 #include "state/tables.h"
 #include "state/problems/identity.h"
@@ -311,6 +311,10 @@ static enum status find_debt(struct survey *s, uint64_t serial, const struct ste
     TRY(row_get_or_zeros(r->view, KEY(&problems_table, serial, 0, PROBLEM_STOPPED, 0), &stop, r->err));
     *is_owed |= stop.troubles != 0;
 
+    bool has_item_problem = false;
+    TRY(state_items_have_problem(r->view, &s->round.id, serial, &has_item_problem, r->err));
+    *is_owed |= has_item_problem;
+
     /* The problems of calls and corrections have other times or values than the step. */
     struct health_row health;
     TRY(state_get_health(r->view, serial, &health, r->err));
@@ -394,6 +398,10 @@ __attribute__((noinline)) static enum status take_stored(struct survey *s, struc
     step->followed = (row.flags & STEP_IS_ALONE) != 0 ? INT64_MAX : row.open > 0 ? 0 : (uint64_t)row.followed;
     if (row.open == 0)
         return take_result(s, &row, step);
+    if (row.summary == SUMMARY_OPEN) { /* The usual time of one run says nothing about all items. */
+        expect_end(r, r->now_ms, -1, &step->outlook);
+        return STATUS_OK;
+    }
     status = state_get_open(r->view, &row.newest_run, &run, r->err);
     if (status == STATUS_NOT_FOUND) /* its run is about to be created, or has ended on some nodes */
         return expect_step(s, row.started_ms != 0 ? row.started_ms : r->now_ms, step);

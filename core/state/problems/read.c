@@ -2,6 +2,7 @@
 
 #include "state/level.h"
 #include "state/problems/problems.h"
+#include "state/sets/items.h"
 #include "state/tables.h"
 
 /* --- a job without a summary --- */
@@ -237,6 +238,12 @@ enum status state_problem_is_effect(struct state_view *view, const struct proble
     *ret = problem_is_echo(problem);
     if (problem->troubles != TROUBLE_BLOCKED || culprit == 0 || culprit == problem->key.serial)
         return STATUS_OK;
+
+    /* The problems of items have other values than the step that gathers them. */
+    TRY(state_items_have_problem(view, &problem->blocked.round, culprit, ret, err));
+    if (*ret)
+        return STATUS_OK;
+
     /* A row of level 3 is in no index, so the problem of its cause could not name it. */
     const enum status status =
         row_exists(view, KEY(&blocked_jobs_table, culprit, problem->key.values, problem->key.serial), ret, err);

@@ -14,6 +14,7 @@
 #include "state/retention/excess.h"
 #include "state/retention/history.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/sets/items.h"
 #include "state/trends/apply_internal.h"
 #include "state/unusual/apply_internal.h"
 
@@ -191,6 +192,20 @@ uint32_t sweep_kept_per_job(const struct apply *a)
     return count.size == 4 ? load_le32(count.data) : 0;
 }
 
+/* A parent round and its items stay together: while the parent is open, has the newest list, or a problem needs it or
+ * one of the items. */
+static enum status is_kept_with_items(struct apply *a, const struct id *parent, bool may_stay, bool *ret)
+{
+    struct round_row row;
+    TRY(need_round(a, parent, &row));
+    *ret = row.active > 0;
+    if (!*ret && may_stay)
+        TRY(state_round_has_problem(&a->view, parent, ret, a->err));
+    if (!*ret && may_stay)
+        TRY(state_has_newest_list(&a->view, parent, ret, a->err));
+    return STATUS_OK;
+}
+
 /* Whether its round keeps the run: it is open, has the newest failure of a job, or a problem names it. Without `kept`,
  * only an open one stays beyond its age. */
 static enum status is_spared(struct apply *a, const struct sweep *sweep, const struct id *id,
@@ -200,6 +215,8 @@ static enum status is_spared(struct apply *a, const struct sweep *sweep, const s
     enum status status = has_rule(a, RULE_ROUNDS) ? load_round(a, round_of(id, execution), &round) : STATUS_OK;
     const bool may_stay = sweep_kept_per_job(a) > 0 || execution->completed_ms >= sweep->before_ms;
     *ret = round.active > 0 || (round.failures > 0 && may_stay);
+    if (!*ret && (round_is_item(&round) || round.has_summaries))
+        TRY(is_kept_with_items(a, round_is_item(&round) ? &round.parent : round_of(id, execution), may_stay, ret));
     if (or_absent(status) || *ret || !may_stay || !has_rule(a, RULE_PROBLEMS))
         return or_absent(status);
     return state_round_has_problem(&a->view, round_of(id, execution), ret, a->err);

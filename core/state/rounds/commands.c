@@ -34,29 +34,35 @@ static bool is_sent(const struct resume_step *step)
     return step->action != RESUME_KEEP && !step->is_elsewhere;
 }
 
-void round_resume_encode(const struct round *round, const struct resume_request *request,
-                         const struct resume_plan *plan, struct buffer *out)
+void resume_plan_encode(const struct round *round, const struct resume_plan *plan, struct buffer *out)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < plan->count; i++)
         count += is_sent(&plan->steps[i]);
-    put_tagged_header(out, COMMAND_ROUND_RESUME);
     put_id(out, &round->id);
     put_i64(out, round->row.restarts);
     put_u32(out, count * RESUME_ITEM_SIZE); /* a blob */
     for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++)
         if (is_sent(step))
             put_u64(out, item_of(step));
+}
+
+void round_resume_encode(const struct round *round, const struct resume_request *request,
+                         const struct resume_plan *plan, struct buffer *out)
+{
+    put_tagged_header(out, COMMAND_ROUND_RESUME);
+    resume_plan_encode(round, plan, out);
     put_u32(out, request->mark_count);
     for (uint32_t i = 0; i < request->mark_count; i++) {
         put_u64(out, request->marks[i].serial);
         put_blob(out, request->marks[i].outputs.data, request->marks[i].outputs.size);
     }
+    buffer_append(out, plan->items.data, plan->items.size);
     fields_end(out, fields_begin(out));
 }
 
 const char *resume_action_name(enum resume_action action)
 {
-    static const char *const names[] = {"keep", "run", "mark_done", "follow"};
+    static const char *const names[] = {"keep", "run", "mark_done", "follow", "items"};
     return names[action];
 }

@@ -92,7 +92,9 @@ enum status state_hides_outputs(struct state_view *view, const struct id *round,
 {
     struct values_row outputs;
     struct link_walk walk;
-    const enum status status = row_get_or_zeros(view, KEY(&round_outputs_table, round, source), &outputs, err);
+    struct id owner;
+    TRY(state_find_round_of_outputs(view, round, source, &owner, err));
+    const enum status status = row_get_or_zeros(view, KEY(&round_outputs_table, &owner, source), &outputs, err);
     *ret = !status && outputs.is_of_failure;
     if (!*ret)
         return status;

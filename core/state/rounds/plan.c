@@ -6,6 +6,7 @@
 #include "state/problems/classes.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/resume.h"
+#include "state/sets/item_plans.h"
 
 enum { LINKS_READ_MAX = 20 * RESUME_STEPS_MAX };
 
@@ -16,6 +17,9 @@ struct node {
     int status;        /* step_status */
     bool has_step;     /* false: a job that the round has not reached */
     bool is_deleted;   /* its job; only known if the step has not succeeded */
+    uint64_t fan_out;  /* as in step_row; also of a job that has joined the items since */
+    bool is_of_items;  /* its job runs for each item of a list that the round has */
+    bool has_items;    /* step_has_items */
     uint64_t cursor;   /* without a step: the parent up to which all are in the round */
     struct node *next; /* in the queue */
 };
@@ -32,6 +36,9 @@ struct planner {
     uint64_t unpaired;         /* serial of a join whose parents have different values; 0: none */
     uint64_t settled;          /* serial of a step without a success whose hosts lack nothing; 0: none */
     uint64_t deleted;          /* serial of a step without a success whose job is deleted; 0: none */
+    bool is_partial;           /* state_round_is_partial */
+    struct buffer items;       /* as in resume_plan */
+    struct error of_item;      /* why an item without a success is left out; OK: none is */
 };
 
 static struct node *find(const struct planner *p, uint64_t serial)
@@ -129,6 +136,8 @@ static enum status read_steps(struct planner *p)
         node->end = step.end;
         node->flags = step.flags;
         node->status = step_status(&step);
+        node->fan_out = (uint64_t)step.fan_out;
+        node->has_items = step_has_items(&step);
         node->due_ms = step.run_ms > step.scheduled_ms ? step.run_ms : step.scheduled_ms;
         status = find_fate(p, &step, node);
     }
@@ -147,6 +156,12 @@ static enum status plan_named(struct planner *p, uint64_t serial, enum resume_ac
     struct node *node = find(p, serial);
     if (node == NULL)
         return fail_at_job(p, STATUS_INVALID, serial, "has no step in this round");
+    if (node->is_of_items)
+        return STATUS_OK; /* see plan_items */
+    if (node->fan_out != 0 && (node->fan_out != serial || action == RESUME_MARK_DONE))
+        return fail_at_job(
+            p, STATUS_CONFLICT, serial,
+            "runs for each item, and this round has no list; repeat the job with \"each\", or one before it");
     if (!has_result(node))
         return fail_at_job(p, STATUS_CONFLICT, serial, "has not ended in this round; wait for it, or cancel the round");
     if (node->planned.action == RESUME_MARK_DONE)
@@ -235,6 +250,10 @@ static enum status plan_if_broken(struct planner *p, struct node *node, enum rep
     if (node->planned.action != RESUME_KEEP || !has_result(node) || node->status == RUN_SUCCESS ||
         node->status == STEP_NOT_PLANNED)
         return STATUS_OK;
+    if (node->fan_out != 0 && node->fan_out != node->planned.serial)
+        return STATUS_OK; /* It follows the job with `each`. */
+    if (node->is_of_items)
+        return STATUS_OK; /* see plan_items */
     enum status status = node->end.reason == REASON_PARENT ? is_blocked(p, node, &stays) : STATUS_OK;
     if (node->end.reason == REASON_VALUES_DIFFER) {
         p->unpaired = node->planned.serial;
@@ -317,6 +336,10 @@ static enum status plan_partial(struct planner *p, const struct resume_request *
     }
     if (status || p->first != NULL)
         return status;
+    if (p->of_item.code != STATUS_OK) {
+        *p->err = p->of_item;
+        return p->err->code;
+    }
     if (p->has_left_out)
         return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
     if (p->deleted != 0)
@@ -352,7 +375,7 @@ static enum status plan_unreached(struct planner *p, struct node *node, uint64_t
     struct job_spec spec;
     struct job_tally tally;
     enum status status = state_get_spec(p->view, serial, &spec, p->err);
-    if (status || spec.rules.depends_count == 0)
+    if (status || spec.rules.depends_count == 0 || (p->is_partial && job_ends_items(&spec.rules)))
         return status;
     const bool is_scheduled = spec.rules.depends_count == 1 && spec_has_schedule(&spec);
     while (!(is_below && spec.rules.depends_any && !is_scheduled) &&
@@ -378,6 +401,8 @@ static enum status plan_children(struct planner *p, const struct node *node)
     enum status status = STATUS_OK;
     while (!status && !(status = next_link(p, &children_table, node->planned.serial, &link)) &&
            !(status = find_or_add(p, link.other, &child))) {
+        if (node->planned.action == RESUME_ITEMS && child->is_of_items && child->fan_out == node->fan_out)
+            continue; /* The plans of the items say whether it follows. */
         if (!is_in_round(child))
             status = plan_unreached(p, child, node->planned.serial);
         else if (child->planned.action != RESUME_MARK_DONE)
@@ -408,7 +433,7 @@ static enum status plan_rest(struct planner *p)
 {
     enum status status = STATUS_OK;
     for (const struct node *node = p->first; node != NULL && !status && !is_alone(p); node = node->next) {
-        if (node->has_step && node->status == RUN_PENDING)
+        if (node->has_step && node->status == RUN_PENDING && node->planned.action != RESUME_ITEMS)
             return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
                                "would be repeated, but has not ended in this round; wait for it, or cancel the round");
         status = plan_children(p, node);
@@ -418,15 +443,114 @@ static enum status plan_rest(struct planner *p)
     return status;
 }
 
+/* --- items (state/sets/items.h) --- */
+
+/* Finds the jobs that run for each item now. An edit may have moved a job into the items, or out of them. */
+static enum status find_item_jobs(struct planner *p)
+{
+    const uint32_t step_count = p->count;
+    for (struct node *node = p->nodes; node < p->nodes + step_count; node++) {
+        if (node->fan_out == 0)
+            continue;
+
+        uint64_t present = 0;
+        TRY(state_find_fan_out(p->view, node->planned.serial, &present, p->err));
+        const bool has_list = node->has_items && node->fan_out == node->planned.serial;
+        if (!has_list)
+            node->fan_out = present;
+    }
+
+    for (const struct node *first = p->nodes; first < p->nodes + step_count; first++) {
+        if (!first->has_items || first->fan_out != first->planned.serial)
+            continue;
+
+        struct item_jobs jobs;
+        TRY(state_list_item_jobs(p->view, first->fan_out, &jobs, p->err));
+        for (uint32_t i = 0; i < jobs.count; i++) {
+            struct node *node;
+            TRY(find_or_add(p, jobs.serials[i], &node));
+            node->is_of_items = true;
+            node->fan_out = first->fan_out;
+        }
+    }
+    return STATUS_OK;
+}
+
+/* In an item that has ended: plans the jobs that an edit has added to the items since. */
+static enum status plan_added_jobs(struct planner *p)
+{
+    struct item_jobs jobs;
+    TRY(state_list_item_jobs(p->view, (uint64_t)p->round->row.first, &jobs, p->err));
+    for (uint32_t i = 0; i < jobs.count; i++) {
+        struct node *node;
+        TRY(find_or_add(p, jobs.serials[i], &node));
+        if (!is_in_round(node))
+            TRY(plan_unreached(p, node, 0));
+    }
+    return STATUS_OK;
+}
+
+/* Plans the items of one list, and gives RESUME_ITEMS to the summaries that they change. */
+static enum status plan_list(struct planner *p, const struct resume_request *request, uint64_t fan_out)
+{
+    struct item_plans plans = {.request = request, .parent = &p->round->id, .out = &p->items, .left_out = &p->of_item};
+    TRY(state_list_item_jobs(p->view, fan_out, &plans.jobs, p->err));
+    for (uint32_t i = 0; i < plans.jobs.count; i++)
+        plans.has_added_job |= !find(p, plans.jobs.serials[i])->has_items;
+    TRY(item_plans_make(&plans, p->view, p->err));
+
+    for (uint32_t i = 0; i < plans.jobs.count; i++) {
+        struct node *node = find(p, plans.jobs.serials[i]);
+        const bool needs_summary = !node->has_items && request->from_count == 0;
+        if (plans.sums[i].item_count == 0 && !needs_summary)
+            continue;
+
+        set_action(p, node, RESUME_ITEMS);
+        node->planned = plans.sums[i];
+        node->planned.serial = plans.jobs.serials[i];
+        node->planned.action = RESUME_ITEMS;
+    }
+    return plan_rest(p);
+}
+
+static bool is_above_other_list(const struct planner *p, const struct node *first)
+{
+    struct link_walk walk;
+    bool is_above = false;
+    link_walk_init(&walk, p->view, &children_table, first->planned.serial, p->err);
+    while (!is_above && link_walk_next(&walk)) {
+        const struct node *below = find(p, walk.to);
+        is_above = below != NULL && below->is_of_items && below->fan_out != first->fan_out;
+    }
+    return link_walk_end(&walk, STATUS_OK) == STATUS_OK && is_above;
+}
+
+/* A list whose job follows another step is made anew, so its items are not repeated. That is why the lists above
+ * others are planned first. */
+static enum status plan_items(struct planner *p, const struct resume_request *request)
+{
+    for (int pass = 0; pass < 2; pass++) {
+        for (const struct node *node = p->nodes; node < p->nodes + p->count; node++) {
+            const bool is_first = node->is_of_items && node->fan_out == node->planned.serial;
+            if (is_first && node->planned.action == RESUME_KEEP && is_above_other_list(p, node) == (pass == 0))
+                TRY(plan_list(p, request, node->fan_out));
+        }
+    }
+    return STATUS_OK;
+}
+
+/* --- checks --- */
+
 static enum status check_runs(const struct planner *p)
 {
+    const bool is_of_call = p->round->row.trigger == TRIGGER_CALL && !round_is_item(&p->round->row);
     struct job_spec spec;
     enum status status = STATUS_OK;
     for (const struct node *node = p->first; node != NULL && !status; node = node->next)
         if (node->planned.action == RESUME_RUN &&
             !(status = state_get_spec(p->view, node->planned.serial, &spec, p->err)) &&
             (spec.rules.ping_grace_ms > 0 || spec.rules.tells != 0 ||
-             (p->round->row.trigger == TRIGGER_CALL && (int64_t)node->planned.serial == p->round->row.first)))
+             (is_of_call && (int64_t)node->planned.serial == p->round->row.first)))
             return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
                                spec.rules.ping_grace_ms > 0
                                    ? "runs elsewhere, so Chronos cannot repeat it; mark it as done"
@@ -480,7 +604,7 @@ static enum status check_request(struct planner *p, const struct resume_request 
 {
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < request->from_count && !status; i++)
-        status = check_parents(p, find(p, request->from[i]));
+        status = find(p, request->from[i])->is_of_items ? STATUS_OK : check_parents(p, find(p, request->from[i]));
     for (uint32_t i = 0; i < request->mark_count && !status; i++) {
         const struct node *node = request->marks[i].is_kept ? find(p, request->marks[i].serial) : NULL;
         if (is_in_round(node) && (node->planned.action != RESUME_KEEP || !has_result(node)))
@@ -497,7 +621,7 @@ static enum status find_later_successes(const struct planner *p)
     enum status status = STATUS_OK;
     for (struct node *node = p->first; node != NULL && !status; node = node->next) {
         struct bytes params;
-        if (!node->has_step ||
+        if (!node->has_step || node->is_of_items ||
             (status = state_get_work_params(p->view, p->round, node->planned.serial, &params, p->err)))
             continue;
         const struct older_work work = {node->planned.serial, values_key(params), node->due_ms, p->round->id};
@@ -536,8 +660,28 @@ bool round_is_busy(const struct round *round)
            (round->is_single || row->is_cancelled || row->is_restored || row->work != ROUND_WORK_NONE);
 }
 
-enum status resume_plan_init(struct resume_plan *ret, struct state_view *view, const struct round *round,
-                             const struct resume_request *request, struct error *err)
+static enum status make_plan(struct planner *p, const struct resume_request *request)
+{
+    const struct round_row *row = &p->round->row;
+    TRY(state_round_is_partial(p->view, p->round, &p->is_partial, p->err));
+    TRY(read_steps(p));
+    if (row->has_summaries)
+        TRY(find_item_jobs(p));
+
+    TRY(plan_beginning(p, request));
+    if (round_is_item(row) && row->active == 0 && request->from_count == 0)
+        TRY(plan_added_jobs(p));
+    TRY(plan_rest(p));
+    if (row->has_summaries)
+        TRY(plan_items(p, request));
+    TRY(plan_partial(p, request));
+
+    TRY(check_runs(p));
+    return check_request(p, request);
+}
+
+enum status resume_plan_init_part(struct resume_plan *ret, struct state_view *view, const struct round *round,
+                                  const struct resume_request *request, bool seeks_later, struct error *err)
 {
     struct planner p = {.view = view, .round = round, .err = err};
     if (round->row.lost_parts)
@@ -549,20 +693,42 @@ enum status resume_plan_init(struct resume_plan *ret, struct state_view *view, c
         return error_set(err, STATUS_TOO_MANY, "a resume marks at most %d steps as done", RESUME_MARKS_MAX);
     if ((p.nodes = malloc(RESUME_STEPS_MAX * sizeof *p.nodes)) == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory for the plan of a resume");
+
     map_init(&p.by_serial);
-    enum status status = read_steps(&p);
-    if (!status && !(status = plan_beginning(&p, request)) && !(status = plan_rest(&p)) &&
-        !(status = plan_partial(&p, request)) && !(status = check_runs(&p)) && !(status = check_request(&p, request)) &&
-        !(status = find_later_successes(&p)))
+    buffer_init(&p.items, ENTRY_SIZE_MAX / 2);
+    enum status status = make_plan(&p, request);
+    if (!status && seeks_later)
+        status = find_later_successes(&p);
+    if (!status)
         status = list_steps(&p, ret);
+
+    if (!status)
+        ret->items = p.items;
+    else
+        buffer_deinit(&p.items);
     map_deinit(&p.by_serial);
     free(p.nodes);
     return status;
 }
 
+enum status resume_plan_init(struct resume_plan *ret, struct state_view *view, const struct round *round,
+                             const struct resume_request *request, struct error *err)
+{
+    bool is_busy = false;
+    uint64_t gather = 0;
+    TRY(state_parent_is_busy(view, round, &is_busy, &gather, err));
+    if (gather != 0)
+        return fail_at_job(&(struct planner){.view = view, .err = err}, STATUS_CONFLICT, gather,
+                           "is gathering this item; wait until it has ended");
+    if (is_busy)
+        return error_set(err, STATUS_CONFLICT, "the round of all items is still open; wait until it has ended");
+    return resume_plan_init_part(ret, view, round, request, true, err);
+}
+
 void resume_plan_deinit(struct resume_plan *plan)
 {
     free(plan->steps);
+    buffer_deinit(&plan->items);
     *plan = (struct resume_plan){.steps = NULL};
 }
 

@@ -6,6 +6,7 @@
 #include "state/rounds/conditions.h"
 #include "state/rounds/inheritance.h"
 #include "state/runs/ended.h"
+#include "state/sets/items.h"
 #include "state/state_internal.h"
 
 enum status state_get_round(struct state_view *view, const struct id *round, struct round_row *ret, struct error *err)
@@ -97,6 +98,12 @@ enum status state_find_round_in_front(struct state_view *view, const struct roun
 {
     struct job_spec spec;
     *ret = (struct id){{0}};
+    if (round_is_item(&round->row)) {
+        struct round parent = {.id = round->row.parent};
+        TRY(state_get_round(view, &parent.id, &parent.row, err));
+        return state_find_round_in_front(view, &parent, ret, err);
+    }
+
     const enum status status = state_get_spec(view, (uint64_t)round->row.first, &spec, err);
     if (status || !spec.rules.one_round_at_a_time || round->row.has_turn)
         return or_absent(status);
@@ -199,15 +206,40 @@ enum status state_get_passed_params(struct state_view *view, const struct id *ro
     return status;
 }
 
+enum status state_find_round_of_outputs(struct state_view *view, const struct id *round, uint64_t serial,
+                                        struct id *ret, struct error *err)
+{
+    bool has_own = false;
+    *ret = *round;
+    TRY(row_exists(view, KEY(&round_outputs_table, round, serial), &has_own, err));
+    if (has_own)
+        return STATUS_OK;
+
+    struct round_row row;
+    TRY(row_get_or_zeros(view, KEY(&rounds_table, round), &row, err));
+    if (!round_is_item(&row))
+        return STATUS_OK;
+
+    struct step_row in_parent;
+    TRY(row_get_or_zeros(view, KEY(&steps_table, &row.parent, serial), &in_parent, err));
+    if (in_parent.fan_out != row.first)
+        *ret = row.parent;
+    return STATUS_OK;
+}
+
 /* Outputs of another round stand in only while the job has no step in this one. */
 enum status state_get_outputs(struct state_view *view, const struct id *round, uint64_t serial, struct bytes *ret,
                               struct error *err)
 {
     struct values_row values = {.list = {NULL, 0}};
-    enum status status = row_find(view, KEY(&steps_table, round, serial), err);
+    struct id owner;
+    *ret = values.list;
+    TRY(state_find_round_of_outputs(view, round, serial, &owner, err));
+
+    enum status status = row_find(view, KEY(&steps_table, &owner, serial), err);
     const bool has_step = status == STATUS_OK;
     if (!status || status == STATUS_NOT_FOUND)
-        status = row_get_or_zeros(view, KEY(&round_outputs_table, round, serial), &values, err);
+        status = row_get_or_zeros(view, KEY(&round_outputs_table, &owner, serial), &values, err);
     *ret = has_step && !id_is_zero(&values.from) ? (struct bytes){NULL, 0} : values.list;
     return status;
 }
@@ -255,7 +287,9 @@ enum status state_find_referred_output(struct state_view *view, const struct id 
     if (status || (status = state_hides_outputs(view, round, job.serial, reader, &is_hidden, err)) ||
         (status = state_get_outputs(view, round, job.serial, &outputs, err)))
         return status;
-    return !is_hidden && values_find(outputs, name, ret) ? STATUS_OK : STATUS_NOT_FOUND;
+    if (is_hidden || !values_find(outputs, name, ret))
+        return STATUS_NOT_FOUND;
+    return output_is_too_large(ret) ? error_set(err, STATUS_TOO_LARGE, "%s", ret->text) : STATUS_OK;
 }
 
 enum status state_round_was_asked_by(struct state_view *view, const struct round *round, const char *principal,
@@ -304,6 +338,8 @@ enum status state_find_broken_round(struct state_view *view, uint64_t serial, st
         status = state_get_step(view, &id, serial, &step, err);
     if (status || !step_has_result(&step) || step.end.status == RUN_SUCCESS || (round.is_cancelled && round.active > 0))
         return status ? status : STATUS_NOT_FOUND;
+    if (round_is_item(&round) || step.fan_out != 0)
+        return STATUS_NOT_FOUND; /* see state_find_broken_item */
     if ((marks.flags & MARKS_HAS_DEPENDENTS) == 0 &&
         (round.first == (int64_t)serial || (step.flags & ROUND_IS_OLD) != 0 ||
          reason_is_overlap((enum reason)step.end.cause)))

@@ -42,7 +42,8 @@ must_use enum status state_get_work_params(struct state_view *view, const struct
 must_use enum status state_get_passed_params(struct state_view *view, const struct id *round, uint64_t serial,
                                              struct buffer *ret, struct error *err);
 /* The outputs of the job as the steps below it see them: those of its step, or else those that the trigger gave, that a
- * join has collected, or that the replayed round had. `round`: run_round of a run. */
+ * join has collected, or that the replayed round had. An item also has those of the steps before its list. `round`:
+ * run_round of a run. */
 must_use enum status state_get_outputs(struct state_view *view, const struct id *round, uint64_t serial,
                                        struct bytes *ret, struct error *err);
 /* One of them, by the id of the job. NOT_FOUND: the round lacks it. */
@@ -50,7 +51,7 @@ must_use enum status state_find_output(struct state_view *view, const struct id 
                                        const char *name, struct value *ret, struct error *err);
 
 /* The output that a reference in the config of the job `reader` names. NOT_FOUND: the run cannot have it; then
- * *ret_serial is 0 if the job that it names is gone. */
+ * *ret_serial is 0 if the job that it names is gone. TOO_LARGE: it is a gathered array beyond the limit. */
 must_use enum status state_find_referred_output(struct state_view *view, const struct id *round, uint64_t reader,
                                                 const struct value_reference *reference, uint64_t *ret_serial,
                                                 struct value *ret, struct error *err);
@@ -66,6 +67,9 @@ must_use enum status state_find_broken_round(struct state_view *view, uint64_t s
 
 /* --- for state/rounds and state/apply --- */
 
+/* Finds the round that has the job's outputs: this one, or for an item and a job that runs once, the parent. */
+must_use enum status state_find_round_of_outputs(struct state_view *view, const struct id *round, uint64_t serial,
+                                                 struct id *ret, struct error *err);
 /* The lowest serial above `after` in the round's steps, parameters or outputs. NOT_FOUND: there is none. */
 must_use enum status round_next_serial(struct state_view *view, const struct row_table *table, const struct id *round,
                                        uint64_t after, uint64_t *ret, struct error *err);

@@ -22,6 +22,7 @@ struct resume_request {
     uint32_t from_count, mark_count;
     /* Level 4, without `from`. REPEAT_MISSING also leaves out the steps that were lost. */
     enum repeat repeat;
+    bool all_items; /* level 9: `from` also repeats the items that have succeeded */
 };
 
 /* Numbers are on disk. */
@@ -30,6 +31,7 @@ enum resume_action {
     RESUME_RUN,       /* whatever its parents' results are */
     RESUME_MARK_DONE, /* it succeeds without a run */
     RESUME_FOLLOW,    /* it is decided again, once, when all its parents have their results */
+    RESUME_ITEMS,     /* level 9: a summary, whose job runs again in some items (state/sets/items.h) */
 };
 const char *resume_action_name(enum resume_action action);
 struct resume_step {
@@ -42,10 +44,12 @@ struct resume_step {
     bool is_overtaken;     /* unless KEEP: the job has succeeded for a later time */
     bool has_newer_result; /* that success had the values of the step */
     bool is_elsewhere; /* FOLLOW: a join that another round has blocked, and that runs if this repairs its collection */
+    uint32_t item_count; /* ITEMS: so many items repeat or mark the step */
 };
 struct resume_plan {
     struct resume_step *steps; /* by serial: all steps of the round, and the further jobs that follow */
     uint32_t count;
+    struct buffer items; /* the plans of the items, as in the command */
 };
 /* Reads up to some rows for each step, and for each host of a step that it repeats, so a large round belongs on the
  * thread pool. Refusals have a sentence for the user in `err`, which may name any job of the round: CONFLICT (open
@@ -53,6 +57,9 @@ struct resume_plan {
  * "/include_lost": only lost work is left), INVALID (a job of the request does not fit), TOO_MANY. */
 must_use enum status resume_plan_init(struct resume_plan *plan, struct state_view *view, const struct round *round,
                                       const struct resume_request *request, struct error *err);
+/* The same for an item whose parent is being planned. Without `seeks_later`, no step is found to be overtaken. */
+must_use enum status resume_plan_init_part(struct resume_plan *plan, struct state_view *view, const struct round *round,
+                                           const struct resume_request *request, bool seeks_later, struct error *err);
 void resume_plan_deinit(struct resume_plan *plan); /* accepts a zeroed one */
 /* Whether the round takes no resume now, whatever its steps are. */
 bool round_is_busy(const struct round *round);
@@ -63,6 +70,8 @@ const struct resume_step *resume_plan_find(const struct resume_plan *plan, uint6
  * A large round takes several entries. */
 void round_resume_encode(const struct round *round, const struct resume_request *request,
                          const struct resume_plan *plan, struct buffer *out);
+/* Appends the round and the steps of its plan, as the command has them for the round and for each item. */
+void resume_plan_encode(const struct round *round, const struct resume_plan *plan, struct buffer *out);
 enum { RESUME_ITEM_SIZE = 8 };
 struct resume_step resume_item_at(struct bytes items, size_t index); /* of the command: up to `is_completing` */
 

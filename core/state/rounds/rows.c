@@ -30,6 +30,8 @@ static const struct member_field round_fields[] = {
     INT(49, round_row, counts[9]),       INT(80, round_row, is_corrected),
     INT(81, round_row, repeated_ms),     INT(82, round_row, has_closed_problem),
     INT(90, round_row, sharing_runs),    INT(100, round_row, has_turn),
+    ID(110, round_row, parent),          INT(111, round_row, item_index),
+    INT(112, round_row, has_ended_once), INT(113, round_row, has_summaries),
 };
 static const struct member_field step_fields[] = {
     INT(1, step_row, scheduled_ms), INT(2, step_row, origin),        INT(3, step_row, source),
@@ -43,7 +45,7 @@ static const struct member_field step_fields[] = {
     INT(25, step_row, counted),     ID(26, step_row, repeats),       INT(35, step_row, is_awaited),
     ID(40, step_row, group),        ID(41, step_row, superseded_by), INT(42, step_row, superseded),
     INT(80, step_row, correction),  INT(81, step_row, first_values), STRING(90, step_row, owing_nodes),
-    INT(112, step_row, frequency),
+    INT(112, step_row, frequency),  INT(120, step_row, fan_out),     INT(121, step_row, summary),
 };
 static_assert(STEP_STATUS_COUNT == 10, "each count has a tag");
 static const struct member_field values_fields[] = {BYTES(1, values_row, list), ID(2, values_row, from),
@@ -176,7 +178,9 @@ enum step_verdict step_verdict(enum link_on on, const struct step_end *parent)
         return VERDICT_NOT_PLANNED;
     if (on == LINK_ON_FAILED)
         return has_failed ? VERDICT_RUNS : VERDICT_NOT_PLANNED;
-    if (parent->status == RUN_SUCCESS || (on == LINK_ON_ANY && has_failed))
+    /* A failure with REASON_PARENT is a summary that has cancelled or skipped items besides. */
+    const bool has_only_failed = has_failed && parent->reason != REASON_PARENT;
+    if (parent->status == RUN_SUCCESS || (on == LINK_ON_ANY && has_only_failed))
         return VERDICT_RUNS;
     return parent->is_planned ? VERDICT_NOT_PLANNED : VERDICT_BLOCKED;
 }

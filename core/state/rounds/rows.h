@@ -14,7 +14,7 @@ enum {
     ROUND_WAITS = 2,        /* its runs wait for others of their job, and are never skipped as an overlap */
     ROUND_IS_REPAIR = 4,    /* the step had a result in this round before */
     ROUND_IS_MANUAL = 8,    /* a person began it */
-    ROUND_OF_SET = 1 << 21, /* level 4: its first job has `each` (state/sets/sets.h) */
+    ROUND_OF_SET = 1 << 21, /* level 4: its first job has `each` (state/sets/sets.h, items.h) */
     ROUND_INHERITED = 15 | ROUND_OF_SET,
     STEP_HAS_ROW = 16,
     STEP_IS_OLD_VERSION = 32,    /* a replay of a version that differs from the job's present one */
@@ -91,10 +91,23 @@ struct round_row {
     int64_t repeated_ms;            /* level 4: when its newest replay, repair or resume began; 0: it had none */
     int64_t has_closed_problem;     /* level 4: 1: its end looks for jobs that such a problem has left blocked */
     int64_t has_turn;               /* level 5: 1: it is the `turn_round` of its first job */
+    /* Level 9 (state/sets/items.h): */
+    struct id parent; /* of an item; zero: the round is none */
+    int64_t item_index;
+    int64_t has_ended_once; /* of an item: 1: a change of its steps may outdate a summary */
+    int64_t has_summaries;  /* 1: a step of it has `fan_out` */
 };
 /* RUN_RUNNING while it is open; then FAILED, CANCELLED, SKIPPED (a step was blocked, or none ran) or SUCCESS. */
 enum run_status round_status(const struct round_row *row);
 int64_t round_step_count(const struct round_row *row);
+
+/* Level 9: what a step stands for, if its job runs for each item. Numbers are on disk. */
+enum step_summary {
+    SUMMARY_NONE,     /* for its own run, or it is still to be decided */
+    SUMMARY_OPEN,     /* for items whose results are to come; `open` counts that wait */
+    SUMMARY_OF_ITEMS, /* for the results of the items */
+    SUMMARY_NO_LIST,  /* the step with `each` has ended without a list */
+};
 
 struct step_row {
     int64_t scheduled_ms; /* of the round, as the steps below get it */
@@ -126,6 +139,9 @@ struct step_row {
     int64_t superseded;      /* of the newest step of a group: how many older ones have joined it */
 
     int64_t frequency; /* level 7: the enum step_frequency of its newest run, so that the steps below need no search */
+
+    int64_t fan_out; /* level 9, in a parent round: the job with `each` for whose items this job runs; 0: none */
+    int64_t summary; /* enum step_summary */
 };
 /* A step that a person has marked as done is a success with REASON_MARKED_DONE; `execution` is its earlier run. */
 int step_status(const struct step_row *step);

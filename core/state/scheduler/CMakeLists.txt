@@ -1,1 +1,1 @@
-chronos_module(scheduler PRECOMPILE state/scheduler/scheduler_internal.h USES chronos_base chronos_schedule chronos_state)
+chronos_module(scheduler PRECOMPILE state/scheduler/scheduler_internal.h USES chronos_base chronos_schedule chronos_state chronos_values)

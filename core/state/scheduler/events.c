@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "state/policy/old_rules.h"
 #include "state/notices/notices.h"
+#include "state/scheduler/items/lists.h"
 #include "state/scheduler/offers_internal.h"
 #include "state/scheduler/pause_table.h"
 #include "state/tables.h"
@@ -190,6 +192,11 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
                                   .execution = id_next(&s->ids, now_ms)};
     struct buffer bytes;
     int64_t ignored;
+    auto_buffer struct buffer list = {.limit = ENTRY_SIZE_MAX};
+    const bool needs_list = job->rules != NULL && job->rules->given.list_output.size > 0;
+    if (needs_list && !list_of_start(s, &events[0]->key, &list, &command.expected_version))
+        return false;
+
     struct flight *flight = flight_begin(s, COMMAND_TRIGGER);
     if (flight == NULL)
         return false;
@@ -207,6 +214,8 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
     buffer_init(&bytes, ENTRY_SIZE_MAX); /* fields are added at the end of a whole command */
     trigger_run_encode(&command, &bytes);
     trigger_cause_encode(cause, &bytes);
+    if (needs_list)
+        command_add_field(&bytes, COMMAND_FIELD_LIST, buffer_bytes(&list));
     buffer_append(&s->arena, bytes.data, bytes.size);
     buffer_deinit(&bytes);
     flight_end(s, flight);

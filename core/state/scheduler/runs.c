@@ -528,7 +528,7 @@ static void attend_jobs(struct scheduler *s)
         job->attention_next = NULL;
         if (job->waiting == 0 || job->in_flight)
             continue;
-        if (job_has_sets(job))
+        if (job->rules != NULL && job_runs_sets(&job->rules->given))
             sets_attend(s, job);
         else
             attend_each_node(s, job);

@@ -8,12 +8,13 @@
 #include "state/rounds/conditions.h"
 #include "state/rows/members.h"
 #include "state/problems/identity.h"
+#include "state/sets/items.h"
 
 struct checking {
     struct state_view *view;
     const struct needy_trigger *trigger;
     const struct job_rules *rules;
-    struct buffer config; /* as JSON, with the overrides; empty if there are none */
+    struct buffer config; /* as JSON, with the overrides; empty if there are none, and the job has no list */
     struct id round;      /* that the trigger repairs; zero: none */
 };
 
@@ -44,6 +45,8 @@ static enum status find_repaired(struct checking *c, struct error *err)
     struct value known;
     enum status status =
         c->trigger->may_repair ? state_find_round_to_repair(c->view, serial, &c->round, err) : STATUS_NOT_FOUND;
+    if (status == STATUS_NOT_FOUND && c->trigger->may_repair)
+        status = state_find_broken_item(c->view, serial, buffer_bytes(&given->params), &c->round, err);
     buffer_init(&params, ENTRY_SIZE_MAX);
     if (status == STATUS_OK)
         status = state_get_passed_params(c->view, &c->round, serial, &params, err);
@@ -99,17 +102,20 @@ static enum status check_param(const struct checking *c, const char *name, struc
                            name);
 }
 
-/* Overrides may replace the text that has the reference. */
+/* Overrides may replace the text that has the reference. A triggered run reads no list of items. */
 static bool is_still_used(const struct checking *c, const char *use)
 {
     char reference[2 * JOB_NAME_TEXT_SIZE];
     (void)snprintf(reference, sizeof reference, ":%s}", use); /* an id and a name fit */
-    return c->config.size == 0 || strstr(c->config.data, reference) != NULL;
+    const bool may_be_unused = cJSON_GetArraySize(c->trigger->overrides) > 0 || texts_have(c->rules->list_output, use);
+    return !may_be_unused || strstr(c->config.data, reference) != NULL;
 }
 
 static enum status check_uses(struct checking *c, struct error *err)
 {
-    if (cJSON_GetArraySize(c->trigger->overrides) > 0) {
+    if (cJSON_GetArraySize(c->trigger->overrides) == 0 && c->rules->fans_out) {
+        json_print(&c->config, c->trigger->config);
+    } else if (cJSON_GetArraySize(c->trigger->overrides) > 0) {
         cJSON *merged = config_merge(c->trigger->config, c->trigger->overrides);
         if (merged == NULL)
             return error_no_memory(err);

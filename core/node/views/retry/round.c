@@ -372,7 +372,8 @@ static enum status add_resume(struct retry_planner *p, struct round_reader *r, c
 enum status plan_completion(struct retry_planner *p, struct round_reader *r, uint64_t serial)
 {
     struct resume_step step = {.serial = serial, .action = RESUME_MARK_DONE, .is_completing = true};
-    return add_resume(p, r, &(struct resume_request){.mark_count = 0}, &(struct resume_plan){&step, 1});
+    return add_resume(p, r, &(struct resume_request){.mark_count = 0},
+                      &(struct resume_plan){.steps = &step, .count = 1});
 }
 
 static enum status plan_surveyed(struct survey *s, struct graph *graph)

@@ -134,14 +134,20 @@ static enum status add_parents(struct apply *a, uint64_t job, struct ancestors *
     return rows_end(&rows, STATUS_OK);
 }
 
-/* Steps share the due time of their round, and a trigger has the present time. */
-static enum status search_jobs(struct apply *a, const struct open_run *run, char ret[NODE_TEXT_SIZE])
+/* Steps share the due time of their round, and a trigger has the present time. With `passes_items`, the jobs that have
+ * run for each item of the round pass the question on. */
+static enum status search_jobs(struct apply *a, const struct open_run *run, bool passes_items, char ret[NODE_TEXT_SIZE])
 {
     struct ancestors ancestors = {.count = 0};
     TRY(add_parents(a, run->serial, &ancestors));
     for (uint32_t i = 0; i < ancestors.count && ret[0] == '\0'; i++) {
         struct files files;
         TRY(find_files(a, ancestors.serials[i], &files));
+        struct step_row step = {.fan_out = 0};
+        if (passes_items)
+            TRY(apply_get_or_zeros(a, KEY(&steps_table, &run->extras.round, ancestors.serials[i]), &step));
+        if (step.fan_out != 0)
+            files.place = FILES_NOWHERE;
         if (files.place != FILES_NOWHERE)
             TRY(search_successes(a, ancestors.serials[i], run->scheduled_ms, &files, ret));
         if (files.place != FILES_ON_NODE)
@@ -158,8 +164,10 @@ enum status step_find_parent_node(struct apply *a, const struct job_spec *spec, 
 
     a->parent_node[0] = '\0';
     TRY(search_runs(a, run->extras.parents, a->parent_node));
+    if (a->parent_node[0] == '\0' && spec->rules.gathers)
+        TRY(search_jobs(a, run, true, a->parent_node));
     if (a->parent_node[0] == '\0')
-        TRY(search_jobs(a, run, a->parent_node));
+        TRY(search_jobs(a, run, false, a->parent_node));
     run->extras.parent_node = texts_one(a->parent_node);
     return STATUS_OK;
 }

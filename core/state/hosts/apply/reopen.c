@@ -48,7 +48,7 @@ enum status rollout_reopen(struct apply *a, const struct id *execution, const st
         return status;
     if (r.plan.serial == 0) {
         r.plan = *plan;
-        r.plan.rules.sets = r.plan.rules.set_names = NO_BYTES;
+        r.plan.rules.sets = r.plan.rules.set_names = r.plan.rules.list = NO_BYTES;
         status = apply_put(a, KEY(&rollout_plans_table, execution), &r.plan);
     }
     r.row.reopened_from = before;

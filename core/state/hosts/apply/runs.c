@@ -41,7 +41,7 @@ static enum status take_repeated(struct apply *a, const struct open_run *run, st
 enum status rollout_put_plan(struct apply *a, const struct job_spec *spec, const struct open_run *run)
 {
     struct job_spec plan = *spec;
-    plan.rules.sets = plan.rules.set_names = NO_BYTES;
+    plan.rules.sets = plan.rules.set_names = plan.rules.list = NO_BYTES;
     const enum status status = run->job_version != spec->version ? take_timeout(a, run->job_version, &plan) : STATUS_OK;
     return status ? status : apply_put(a, KEY(&rollout_plans_table, &run->execution), &plan);
 }

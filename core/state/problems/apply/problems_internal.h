@@ -25,6 +25,7 @@ struct job_problems {
     bool has_closed_work; /* with these values, by a result in this round or else zero */
     uint64_t closed_values;
     struct id round;
+    struct id closed_round;      /* in which that work was missing; zero: unknown */
     int64_t line_group, speaker; /* of a changed problem with problem_follows_group; 0: none */
     int64_t failing_lines;       /* what the change adds to the problems with `is_of_takeover` */
     /* For the event `recovered`: */
@@ -225,6 +226,17 @@ must_use enum status problems_follow_close(struct job_problems *p);
 must_use enum status problem_settle_times(struct job_problems *p, struct problem *problem, const struct id *stopped);
 /* The round has ended, and has `has_closed_problem`. */
 must_use enum status problems_follow_round(struct apply *a, const struct id *round);
+
+/* --- items.c (state/sets/items.h) --- */
+
+struct id problem_newest_round(const struct problem *problem);
+/* A summary has a list now. That covers what its job lacked for the whole list, as opposed to one item. */
+must_use enum status problems_cover_list(struct apply *a, const struct step *summary);
+/* If the closed work was that of an item, reviews the steps that gather it: at once, or when the round ends that may
+ * still run them. */
+must_use enum status problems_follow_item(struct job_problems *p);
+/* Strands the steps of the round that items block, unless an item still has a problem. A dismissal releases them. */
+must_use enum status problems_review_gathers(struct apply *a, const struct id *round);
 
 /* --- results.c --- */
 

@@ -4,6 +4,7 @@
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/sets/items.h"
 #include "state/trials/names.h"
 
 #define PROBLEM_KEY(key) KEY(&problems_table, (key)->serial, (key)->values, (key)->kind, (key)->variant)
@@ -23,7 +24,17 @@ static enum status count_in(struct apply *a, const struct row_key *key, int step
 
 enum status problem_count_round(struct apply *a, const struct id *round, int step)
 {
-    return count_in(a, KEY(&problem_rounds_table, round), step);
+    const struct row_key *key = KEY(&problem_rounds_table, round);
+    uint32_t before;
+    TRY(apply_get_or_zeros(a, key, &before));
+    TRY(count_in(a, key, step));
+    if (before != (step > 0 ? 0 : 1))
+        return STATUS_OK;
+
+    /* An item that problems need counts once for its parent. */
+    struct round_row row;
+    TRY(or_absent(load_round(a, round, &row)));
+    return round_is_item(&row) ? count_in(a, KEY(&problem_rounds_table, &row.parent), step) : STATUS_OK;
 }
 
 static enum status index_line(struct job_problems *p, const struct problem *problem, int step)
@@ -128,6 +139,7 @@ enum status problem_close(struct job_problems *p, const struct problem *problem)
     if (!problem_is_difference(problem->key.kind)) {
         p->has_closed_work = true;
         p->closed_values = problem->key.values;
+        p->closed_round = problem_newest_round(problem);
     }
     problem_about(problem, 0, false, p->about);
     return problem_delete(p, &problem->key);

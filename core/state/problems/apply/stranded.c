@@ -110,6 +110,7 @@ enum status problems_follow_close(struct job_problems *p)
     struct apply *a = p->a;
     struct round_row round;
     bool blocks = false;
+    TRY(problems_follow_item(p));
     enum status status = rows_exist(&a->view, KEY(&blocked_jobs_table, p->serial, p->closed_values), &blocks, a->err);
     if (status || !blocks || or_absent(status = load_round(a, &p->round, &round)))
         return status;
@@ -156,6 +157,7 @@ enum status problem_settle_times(struct job_problems *p, struct problem *problem
     const enum status status = stopped != NULL ? add_blocks_of_backfill(p->a, stopped, p->serial) : STATUS_OK;
     p->has_closed_work = true;
     p->closed_values = problem->key.values;
+    p->closed_round = problem_newest_round(problem);
     return status ? status : problem_settle(p, problem);
 }
 
@@ -169,5 +171,6 @@ enum status problems_follow_round(struct apply *a, const struct id *round)
         if (!status)
             status = judge_blocked_jobs(a, serial, values_key(params.list));
     }
-    return or_absent(status);
+    TRY(or_absent(status));
+    return problems_review_gathers(a, round);
 }

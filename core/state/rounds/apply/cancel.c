@@ -2,16 +2,38 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/conditions.h"
 #include "state/runs/apply/runs_internal.h"
+#include "state/sets/apply/items_internal.h"
+#include "state/sets/apply/sets_internal.h"
 
 enum { RUNS_READ_PER_LINK = 8 }; /* for the budget */
 
-/* The end of a run can end others, and replaces the list of open runs. */
-static enum status cancel_step(struct apply *a, const struct id *round, uint64_t serial, uint32_t *budget)
+/* Lists the open runs among which those of the step are. An item reads only those of its set, because all items of a
+ * list may be cancelled at once. */
+static enum status list_runs_around(struct apply *a, const struct step *step, uint32_t *ret_count)
 {
+    struct round_row round;
+    TRY(need_round(a, &step->round, &round));
+    if (!round_is_item(&round))
+        return list_open_runs(a, step->serial, ret_count);
+
+    struct open_run newest;
+    const enum status status = load_open(a, &step->row.newest_run, &newest);
+    TRY(or_absent(status));
+    if (status == STATUS_OK && run_is_of_set(&newest))
+        return list_runs_of_set(a, &newest, ret_count);
+    if (id_is_zero(&step->row.newest_run))
+        return STATUS_OK; /* It has only a start, which will be skipped. */
+    return list_open_runs(a, step->serial, ret_count);
+}
+
+/* The end of a run can end others, and replaces the list of open runs. */
+static enum status cancel_step(struct apply *a, const struct step *step, uint32_t *budget)
+{
+    const struct id *round = &step->round;
     struct buffer ids;
     struct open_run run;
     uint32_t count = 0;
-    enum status status = list_open_runs(a, serial, &count);
+    enum status status = list_runs_around(a, step, &count);
     buffer_init(&ids, (size_t)count * ID_SIZE);
     for (uint32_t i = 0; i < count && !status; i++) {
         status = need_open(a, &a->state->open_runs[i].execution, &run);
@@ -46,7 +68,8 @@ static enum status cancel_unless_spared(struct apply *a, struct step *step, int6
     if (or_absent(status) || (!status && spec.rules.is_cleanup && cancel < CANCEL_CLEANUPS))
         return status;
     status = cancel_superseded(a, step);
-    return status || step->row.open == 0 ? status : cancel_step(a, &step->round, step->serial, budget);
+    const bool has_own_work = step->row.open > (step->row.summary == SUMMARY_OPEN);
+    return status || !has_own_work ? status : cancel_step(a, step, budget);
 }
 
 static enum status cancel_go_on(struct apply *a, const struct id *round, int64_t cancel, uint64_t serial,
@@ -90,15 +113,14 @@ enum status round_go_on(struct apply *a, const struct id *round, uint32_t *budge
     return status;
 }
 
-enum status round_begin_work(struct apply *a, const struct id *round)
+enum status round_begin_work(struct apply *a, const struct id *round, uint32_t *budget)
 {
     const struct event_row event = {
         .kind = EVENT_DEPENDENTS, .at_ms = a->wall_ms, .count = ROUND_GOES_ON, .round = *round};
-    uint32_t budget = FOLLOW_LINKS_MAX;
     bool is_done = false;
     enum status status = round_count(a, round, 1);
     if (!status)
-        status = round_go_on(a, round, &budget, &is_done);
+        status = round_go_on(a, round, budget, &is_done);
     return status ? status : is_done ? round_count(a, round, -1) : add_event(a, &event);
 }
 
@@ -121,6 +143,22 @@ static enum status cancel_single(struct apply *a, const struct id *execution)
     return status ? status : cancel_open_run(a, &run, REASON_USER);
 }
 
+enum status round_cancel(struct apply *a, const struct id *round, enum round_cancel cancel, uint32_t *budget)
+{
+    struct round_row row;
+    TRY(need_round(a, round, &row));
+    if (row.is_cancelled >= (int64_t)cancel)
+        return STATUS_OK;
+
+    row.is_cancelled = cancel;
+    row.cancel_cursor = 0;
+    row.restarts++;
+    TRY(save_round(a, round, &row));
+    if (row.has_summaries)
+        TRY(items_cancel(a, round, cancel, budget));
+    return round_begin_work(a, round, budget);
+}
+
 enum status apply_round_cancel(struct apply *a)
 {
     struct round round;
@@ -136,9 +174,7 @@ enum status apply_round_cancel(struct apply *a)
         return cancel_single(a, &round.id);
     if (round.row.is_cancelled >= (has_rule(a, RULE_CLEANUPS) ? CANCEL_CLEANUPS : CANCEL_STEPS))
         return STATUS_OK;
-    round.row.is_cancelled++;
-    round.row.cancel_cursor = 0;
-    round.row.restarts++;
-    status = save_round(a, &round.id, &round.row);
-    return status ? status : round_begin_work(a, &round.id);
+
+    uint32_t budget = FOLLOW_LINKS_MAX;
+    return round_cancel(a, &round.id, (enum round_cancel)(round.row.is_cancelled + 1), &budget);
 }

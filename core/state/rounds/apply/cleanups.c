@@ -192,6 +192,8 @@ static enum status reopen(struct apply *a, struct step *repaired, uint64_t seria
     struct parents parents;
     struct step step;
     enum status status = load_step(a, &repaired->round, serial, &step);
+    if (!status && step.row.fan_out != 0 && (uint64_t)step.row.fan_out != serial)
+        return STATUS_OK; /* it runs only in items */
     if (status || step.row.is_waiting || (status = look_at_parents(a, &step, &parents)) || !parents.are_met)
         return or_absent(status);
     step.row.flags = (step.row.flags & STEP_IS_COLLECTED) | STEP_AWAITS_ABOVE |

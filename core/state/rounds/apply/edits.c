@@ -1,6 +1,7 @@
 /* What an edit of a job means for the rounds that are open. */
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/read.h"
+#include "state/sets/items.h"
 
 enum { RUNS_READ_MAX = 2 * JOB_WAITING_MAX }; /* of all jobs above the edited one */
 
@@ -20,6 +21,13 @@ static enum status expect_in_round(struct apply *a, const struct id *round, uint
     if (status || (above.row.flags & (STEP_IS_ALONE | STEP_IS_COMPLETING)) != 0 ||
         (step_has_result(&above.row) && above.row.followed == INT64_MAX))
         return or_absent(status);
+    if (has_rule(a, RULE_ITEMS)) {
+        struct job_spec spec;
+        TRY(need_spec(a, serial, &spec));
+        TRY(state_round_admits(&a->view, round, &spec, &is_reached, a->err));
+        if (!is_reached)
+            return STATUS_OK;
+    }
     status = round_reaches(a, &above, serial, &is_reached);
     if (status || !is_reached)
         return status;

@@ -197,6 +197,8 @@ static enum status record_output(struct recording *r, const struct value_referen
         return STATUS_OK;
     enum status status =
         state_find_referred_output(&a->view, run_round(r->run), r->spec->serial, reference, &serial, &value, a->err);
+    if (status == STATUS_TOO_LARGE)
+        return STATUS_OK; /* the run fails when it starts */
     if (status || (status = apply_keep(a, kept, value_as_list(&value))))
         return or_absent(status);
     value.name = NULL;

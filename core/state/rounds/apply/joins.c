@@ -8,6 +8,7 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/conditions.h"
 #include "state/rows/members.h"
+#include "state/sets/apply/items_internal.h"
 
 /* --- decisions --- */
 
@@ -328,11 +329,16 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
     struct job_spec spec;
     struct step step;
     bool is_apart = false, is_resumed = false;
+    bool is_passed = true;
+    TRY(need_spec(a, serial, &spec));
+    TRY(items_pass_result(a, arrived, &spec, &is_passed));
+    if (!is_passed)
+        return STATUS_OK;
+
     enum status status = resume_arrive(a, arrived, serial, &is_resumed);
     if (status || is_resumed || (arrived->row.flags & STEP_IS_COMPLETING) != 0)
         return status;
-    status = need_spec(a, serial, &spec);
-    if (!status && !run_status_is_failure((enum run_status)arrived->row.end.status))
+    if (!run_status_is_failure((enum run_status)arrived->row.end.status))
         status = is_fallback(a, &spec, &is_apart);
     if (status || is_apart)
         return status;
@@ -440,8 +446,11 @@ static enum status follow_result(struct apply *a, const struct event_row *event,
         step->row.open--;
         return step_settle_stored(a, step);
     }
+    if (!status && event->count == STEP_SUMS_UP)
+        return summaries_settle(a, step, budget, ret_is_done);
     if (status || !step_has_result(&step->row) || step->row.results != event->count)
         return status; /* a repair has begun since, whose result has an event of its own */
+    TRY(fan_out_follow_result(a, step));
     status = visit_dependents(a, &arrival, budget, ret_is_done);
     return status || !*ret_is_done || !step->row.is_awaited ? status : cleanups_wake(a, step);
 }

@@ -6,6 +6,7 @@
 #include "state/rounds/apply/pairs.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/resume.h"
+#include "state/sets/apply/items_internal.h"
 
 /* --- the first pass --- */
 
@@ -84,6 +85,10 @@ static enum status void_step(struct apply *a, const struct id *round, const stru
                    : action == RESUME_MARK_DONE ? STEP_IS_TO_MARK
                                                 : 0);
     row->cursor = row->delay_ms = 0;
+    struct round_row head;
+    TRY(need_round(a, round, &head));
+    if (round_is_item(&head))
+        row->flags |= ROUND_OF_SET;
     if (action != RESUME_MARK_DONE) {
         if (row->started_ms == 0 && !(row->end.is_planned && id_is_zero(&row->execution)))
             row->newest_run = (struct id){{0}}; /* a run that did work stays known, in case none follows */
@@ -313,6 +318,8 @@ static enum status pass_item(struct apply *a, const struct id *round, int64_t wo
     --*budget;
     if (serial == 0)
         return STATUS_OK;
+    if (planned.action == RESUME_ITEMS)
+        return work == ROUND_WORK_VOID ? summary_resume(a, round, serial) : STATUS_OK;
     if (work == ROUND_WORK_VOID)
         return void_step(a, round, &planned, items.size == RESUME_ITEM_SIZE);
     enum status status = load_resumed(a, round, serial, &step);
@@ -392,54 +399,115 @@ static enum status put_mark(struct apply *a, const struct id *round, uint64_t se
 }
 
 /* `round` NULL: only checks them. */
-static enum status take_marks(struct apply *a, struct reader marks, const struct id *round)
+static enum status take_marks(struct apply *a, struct reader *marks, const struct id *round)
 {
     enum status status = STATUS_OK;
-    for (uint32_t count = take_u32(&marks); count > 0 && !status && !marks.failed; count--) {
-        const uint64_t serial = take_u64(&marks);
-        const struct bytes outputs = take_blob(&marks);
-        marks.failed |= serial == 0;
+    for (uint32_t count = take_u32(marks); count > 0 && !status && !marks->failed; count--) {
+        const uint64_t serial = take_u64(marks);
+        const struct bytes outputs = take_blob(marks);
+        marks->failed |= serial == 0;
         if (round != NULL)
             status = put_mark(a, round, serial, outputs);
     }
-    return status || reader_done(&marks) ? status : apply_malformed(a);
+    return status;
 }
 
-static enum status begin_resume(struct apply *a, const struct id *round, struct bytes items)
+/* What the command says about one round. */
+struct resumed {
+    struct id round;
+    int64_t restarts;
+    struct bytes items;
+};
+
+static struct resumed take_resumed(struct reader *body)
 {
+    struct resumed resumed = {.round = take_id(body)};
+    resumed.restarts = take_i64(body);
+    resumed.items = take_blob(body);
+    return resumed;
+}
+
+/* Whether the round is still as its plan has found it, and takes a resume now. */
+static bool fits_plan(const struct round *round, const struct resumed *resumed)
+{
+    const bool is_unchanged = round->row.restarts == resumed->restarts && !round->row.lost_parts;
+    return is_unchanged && !round_is_busy(round) && id_compare(&round->id, &resumed->round) == 0;
+}
+
+/* Reads the plans of the items, which end the command. *ret_fit: all of them fit their rounds. */
+static enum status check_plans_of_items(struct apply *a, struct reader plans, bool *ret_fit)
+{
+    *ret_fit = true;
+    while (has_rule(a, RULE_ITEMS) && plans.at < plans.end && !plans.failed) {
+        const struct resumed resumed = take_resumed(&plans);
+        struct round item = {.id = resumed.round};
+        const enum status status = state_get_round(&a->view, &item.id, &item.row, a->err);
+        TRY(or_absent(status));
+        *ret_fit &= status == STATUS_OK && round_is_item(&item.row) && fits_plan(&item, &resumed);
+    }
+    return reader_done(&plans) ? STATUS_OK : apply_malformed(a);
+}
+
+/* `marks` NULL: the round has none. */
+static enum status begin_resume(struct apply *a, const struct resumed *resumed, struct reader *marks, uint32_t *budget)
+{
+    const struct id *round = &resumed->round;
+    TRY(round_list(a, round));
+    TRY(round_add_people(a, round, texts_one(a->origin.principal)));
+    TRY(round_put_values(a, &round_outputs_table, round, 0, &(struct values_row){.list = resumed->items}));
+    if (marks != NULL)
+        TRY(take_marks(a, marks, round));
+    TRY(correction_begin(a, round));
+
     struct round_row row;
-    enum status status = round_list(a, round);
-    if (status || (status = round_add_people(a, round, texts_one(a->origin.principal))) ||
-        (status = round_put_values(a, &round_outputs_table, round, 0, &(struct values_row){.list = items})) ||
-        (status = take_marks(a, a->body, round)) || (status = correction_begin(a, round)) ||
-        (status = need_round(a, round, &row)))
-        return status;
+    TRY(need_round(a, round, &row));
     row.resumes++;
     row.restarts++;
     row.repeated_ms = has_rule(a, RULE_STEPS_WAIT) ? a->wall_ms : 0;
     row.work = ROUND_WORK_VOID;
-    status = save_round(a, round, &row);
-    return status ? status : round_begin_work(a, round);
+    TRY(save_round(a, round, &row));
+    return round_begin_work(a, round, budget);
+}
+
+/* Whether the turn of another round, or the parent of an item, stands in the way. */
+static enum status is_held_back(struct apply *a, const struct round *round, bool *ret)
+{
+    struct id in_front;
+    uint64_t gather;
+    TRY(state_find_round_in_front(&a->view, round, &in_front, a->err));
+    TRY(state_parent_is_busy(&a->view, round, ret, &gather, a->err));
+    *ret |= !id_is_zero(&in_front);
+    return STATUS_OK;
 }
 
 enum status apply_round_resume(struct apply *a)
 {
+    const struct resumed resumed = take_resumed(&a->body);
+    a->result->id = resumed.round;
+    struct reader marks = a->body, plans = a->body;
+    bool items_fit = false;
+    TRY(take_marks(a, &plans, NULL));
+    TRY(check_plans_of_items(a, plans, &items_fit));
+
     struct round round;
-    a->result->id = take_id(&a->body);
-    const int64_t restarts = take_i64(&a->body);
-    const struct bytes items = take_blob(&a->body);
-    enum status status = take_marks(a, a->body, NULL);
-    if (!status)
-        status = state_find_round(&a->view, &a->result->id, &round, a->err);
+    const enum status status = state_find_round(&a->view, &resumed.round, &round, a->err);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
-    if (round.row.restarts != restarts || round.row.lost_parts || round_is_busy(&round) ||
-        id_compare(&round.id, &a->result->id) != 0)
+
+    bool is_held = false;
+    TRY(is_held_back(a, &round, &is_held));
+    if (!fits_plan(&round, &resumed) || !items_fit || is_held)
         return apply_refuse(a, STATUS_STALE);
-    struct id in_front;
-    TRY(state_find_round_in_front(&a->view, &round, &in_front, a->err));
-    if (!id_is_zero(&in_front))
-        return apply_refuse(a, STATUS_STALE);
-    status = round.is_single ? give_rows(a, &round) : STATUS_OK;
-    return status ? status : begin_resume(a, &round.id, items);
+
+    /* The items come first, so that the summaries wait for them. */
+    uint32_t budget = FOLLOW_LINKS_MAX;
+    while (plans.at < plans.end) {
+        const struct resumed item = take_resumed(&plans);
+        TRY(begin_resume(a, &item, NULL, &budget));
+    }
+
+    budget = FOLLOW_LINKS_MAX;
+    if (round.is_single)
+        TRY(give_rows(a, &round));
+    return begin_resume(a, &resumed, &marks, &budget);
 }

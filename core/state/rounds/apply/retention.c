@@ -1,6 +1,7 @@
 /* A round's rows go with its last run, in limited steps. */
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/read.h"
+#include "state/sets/apply/items_internal.h"
 
 enum { DELETED_AT_ONCE = 16, DELETED_BY_SWEEP = 4 * SWEEP_DELETE_MAX }; /* steps and rows of values */
 
@@ -39,6 +40,7 @@ enum status round_delete(struct apply *a, const struct id *round, struct round_r
 {
     uint32_t budget = DELETED_AT_ONCE;
     a->state->work.executions_bytes -= (uint64_t)row->charged_bytes;
+    TRY(items_forget_round(a, round, row));
     enum status status = apply_drop(a, KEY(&corrections_table, round));
     if (status || (status = delete_rows(a, round, &budget)) || budget > 0)
         return status;

@@ -15,6 +15,7 @@
 #include "state/rounds/apply/pairs.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/runs_internal.h"
+#include "state/sets/apply/items_internal.h"
 #include "state/sets/apply/sets_internal.h"
 
 /* --- the first runs of a round --- */
@@ -170,7 +171,14 @@ static enum status find_replayed(struct apply *a, uint64_t serial, const struct 
         status = load_step(a, replayed, serial, ret);
     *ret_repairs = !status && step_has_result(&ret->row) && !round.is_cancelled &&
                    (ret->row.end.status != RUN_SUCCESS || (only_missing && (ret->row.flags & STEP_IS_PARTIAL) != 0));
-    return status;
+    if (!*ret_repairs)
+        return status;
+
+    bool is_busy = false;
+    uint64_t gather;
+    TRY(state_parent_is_busy(&a->view, &(struct round){.id = *replayed, .row = round}, &is_busy, &gather, a->err));
+    *ret_repairs = !is_busy && ret->row.fan_out == 0; /* one run cannot stand for all items */
+    return STATUS_OK;
 }
 
 /* The step that a trigger repairs. */
@@ -181,6 +189,8 @@ static enum status find_broken(struct apply *a, const struct job_spec *spec, con
     if (run->extras.no_dependents || run->overrides.size > 0)
         return STATUS_OK;
     enum status status = state_find_broken_round(&a->view, spec->serial, &round, a->err);
+    if (status == STATUS_NOT_FOUND && spec->rules.depends_count > 0 && has_rule(a, RULE_ITEMS))
+        status = state_find_broken_item(&a->view, spec->serial, cause->params, &round, a->err);
     struct counting_jobs jobs = {.has_counting = false};
     if (!status && has_rule(a, RULE_WORK_IDENTITY)) /* see state_find_round_to_repair */
         TRY(state_find_counting_jobs(&a->view, spec->serial, &jobs, a->err));
@@ -192,6 +202,29 @@ static enum status find_broken(struct apply *a, const struct job_spec *spec, con
     if (!status)
         status = step_fits_trigger(a, spec, ret, cause, ret_repairs);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A run that repairs an item does the work of that item, so it takes the values of its step. */
+static enum status join_item(struct apply *a, const struct step *repaired, struct open_run *first)
+{
+    struct round_row round;
+    TRY(need_round(a, &repaired->round, &round));
+    if (!round_is_item(&round))
+        return STATUS_OK;
+
+    first->extras.round_flags |= ROUND_OF_SET;
+    if (first->trigger == TRIGGER_MANUAL)
+        first->extras.params = NO_BYTES;
+    return STATUS_OK;
+}
+
+/* The outputs before the list of an item are in its parent. */
+static enum status take_replayed_values(struct apply *a, const struct step *step, const struct id *replayed)
+{
+    struct round_row round;
+    TRY(need_round(a, replayed, &round));
+    const struct source sources[] = {{0, *replayed}, {0, round.parent}};
+    return step_take_values(a, step, (struct bytes){sources, round_is_item(&round) ? sizeof sources : sizeof *sources});
 }
 
 /* A trigger or a replay. It gets rows at once if it has values that no run carries. A replay that repairs nothing takes
@@ -225,9 +258,11 @@ static enum status begin_asked(struct apply *a, const struct job_spec *spec, con
     }
     if (status || !(repairs || takes_values || first->pinned || cause.outputs.size > 0))
         return status;
+    if (repairs)
+        TRY(join_item(a, &step, first));
     status = repairs ? repair(a, &step, first, count, &cause) : begin_with_step(a, first, spec->serial, count, &step);
     if (!status && takes_values && !(status = round_copy_people(a, &step.round, replayed)))
-        status = step_take_values(a, &step, (struct bytes){&(struct source){0, *replayed}, sizeof(struct source)});
+        status = take_replayed_values(a, &step, replayed);
     if (!status && takes_values)
         status = correction_pass_on(a, &step.round, replayed, cause.params);
     if (!status && !id_is_zero(&cause.given_in))
@@ -337,7 +372,8 @@ enum status round_admit(struct apply *a, const struct job_spec *spec, const stru
                                     : STATUS_OK;
     if (!status)
         status = run_take_inputs(a, spec, has_step ? &step : NULL, run);
-    if (spec->rules.set_count > 0)
+    const bool is_for_whole_list = !status && has_step && step.row.fan_out != 0;
+    if (job_runs_sets(&spec->rules) && !is_for_whole_list)
         set_flag_run(spec, run);
     if (!status && (spec->rules.deadline != 0 || (starts && run->trigger != TRIGGER_DEPENDENCY)))
         status = deadlines_begin(a, spec, run, starts && run->trigger != TRIGGER_DEPENDENCY);

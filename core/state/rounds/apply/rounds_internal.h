@@ -201,7 +201,10 @@ must_use enum status resume_arrive(struct apply *a, const struct step *arrived, 
  * for the next part. */
 enum { ROUND_GOES_ON = 1 };
 must_use enum status round_go_on(struct apply *a, const struct id *round, uint32_t *budget, bool *ret_is_done);
-must_use enum status round_begin_work(struct apply *a, const struct id *round); /* the first part, and the event */
+/* Does the first part, and adds that event. */
+must_use enum status round_begin_work(struct apply *a, const struct id *round, uint32_t *budget);
+/* Cancels an open round, unless it is cancelled that far already. */
+must_use enum status round_cancel(struct apply *a, const struct id *round, enum round_cancel cancel, uint32_t *budget);
 must_use enum status resume_go_on(struct apply *a, const struct id *round, uint32_t *budget);
 
 /* --- retention.c --- */

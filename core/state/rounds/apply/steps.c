@@ -6,6 +6,7 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/apply/turn.h"
 #include "state/runs/apply/runs_internal.h"
+#include "state/sets/apply/items_internal.h"
 
 /* --- rows --- */
 
@@ -38,6 +39,8 @@ static enum status count_step(struct apply *a, struct step *step, int counted)
         status = put_listed(a, &step->round, step->serial);
     round.counts[counted - 1]++;
     step->row.counted = counted;
+    if (!status && round.has_ended_once)
+        status = summary_follow_step(a, &(struct round){.id = step->round, .row = round}, step);
     return status ? status : save_round(a, &step->round, &round);
 }
 
@@ -82,7 +85,7 @@ enum status round_list(struct apply *a, const struct id *round)
 {
     struct round_row row;
     enum status status = need_round(a, round, &row);
-    if (status || row.is_listed)
+    if (status || row.is_listed || round_is_item(&row))
         return status;
     row.is_listed = 1;
     if ((status = put_listed(a, round, 0)) || (status = put_listed(a, round, (uint64_t)row.first)) ||
@@ -109,6 +112,8 @@ static enum status leave_backfill(struct apply *a, const struct id *round, const
 static enum status end_round(struct apply *a, const struct id *round, struct round_row *row)
 {
     TRY(round_turn_release(a, row));
+    if (round_is_item(row))
+        TRY(item_end(a, round, row));
     enum status status = row->has_closed_problem ? problems_follow_round(a, round) : STATUS_OK;
     row->has_closed_problem = 0;
     if (!status && !id_is_zero(&row->backfill))
@@ -138,6 +143,8 @@ enum status round_count(struct apply *a, const struct id *round, int64_t change)
         return status;
     if (row.completed_ms != 0)
         TRY(round_turn_take_in(a, round, &row));
+    if (row.completed_ms != 0 && round_is_item(&row))
+        TRY(item_reopen(a, round, &row));
     row.completed_ms = 0;
     if (row.active <= 0 && row.waiting == 0)
         return end_round(a, round, &row);
@@ -187,6 +194,7 @@ void step_reopen(struct step_row *step)
     if (!step_has_result(step))
         return;
     step->end = (struct step_end){.status = RUN_PENDING};
+    step->summary = SUMMARY_NONE;
     step->execution = step->superseded_by = (struct id){{0}};
     step->flags &= ~(int64_t)STEP_HAS_NEWER_RESULT;
     step->error[0] = '\0';
@@ -244,7 +252,7 @@ enum status step_settle(struct apply *a, struct step *step, struct job_marks *ma
         status = save_step(a, step);
     if (!status && is_announced)
         status = announce(a, step);
-    if ((row->flags & STEP_HAS_NEWER_RESULT) != 0)
+    if ((row->flags & STEP_HAS_NEWER_RESULT) != 0 || step_has_items(row)) /* other steps have counted for the job */
         return status;
     if (!status && run_status_is_failure((enum run_status)row->end.status) && (row->flags & ROUND_IS_OLD) == 0 &&
         !marks->deleted &&

@@ -3,16 +3,17 @@
 #include "lib/base/codec.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/values.h"
+#include "state/sets/items.h"
 
 enum { GROUP_STEPS_MAX = JOB_WAITING_MAX }; /* a step that has superseded so many keeps its own run */
 
 /* --- equal work --- */
 
-/* A backfill, a catch-up, a repair and a call ask for a run of their own. */
+/* A backfill, a catch-up, a repair, a call and an item ask for a run of their own. */
 static bool needs_own_run(const struct open_run *run, const struct round_row *round)
 {
     const int64_t flags = run->extras.round_flags;
-    return (flags & (ROUND_IS_OLD | ROUND_IS_REPAIR)) != 0 ||
+    return (flags & (ROUND_IS_OLD | ROUND_IS_REPAIR)) != 0 || round_is_item(round) ||
            (flags & (ROUND_WAITS | ROUND_IS_MANUAL)) == ROUND_WAITS ||
            (round->trigger != TRIGGER_SCHEDULE && round->trigger != TRIGGER_MANUAL);
 }

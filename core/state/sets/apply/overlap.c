@@ -129,7 +129,7 @@ static enum status replace_peers(struct apply *a, const struct job_spec *spec, s
 /* The steps of all sets share the places of their job. */
 static uint32_t places_of(const struct job_spec *spec)
 {
-    if (spec->rules.set_count > 0)
+    if (job_runs_sets(&spec->rules))
         return policy_places(CONCURRENCY_ALLOW, spec->max_concurrent);
     return spec->rules.on_all_hosts ? STEP_ROLLOUTS_MAX : policy_places(spec->concurrency, spec->max_concurrent);
 }

@@ -1,0 +1,393 @@
+/* Opens the summaries of a parent round, and gives them the result and the outputs of their items. A summary succeeds
+ * only if each item of the list has done the work of its job, or had nothing to do. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "lib/base/cleanup.h"
+#include "lib/base/time_order.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/problems/classes.h"
+#include "state/rows/members.h"
+#include "state/sets/apply/items_internal.h"
+
+enum { ITEMS_READ_PER_LINK = 4 }; /* for the budget */
+
+/* --- opening --- */
+
+enum status summary_load(struct apply *a, const struct step *first, uint64_t serial, struct step *ret)
+{
+    TRY(or_absent(load_step(a, &first->round, serial, ret)));
+    TRY(step_set_waiting(a, ret, false));
+    step_reopen(&ret->row);
+
+    struct step_row *row = &ret->row;
+    row->scheduled_ms = first->row.scheduled_ms;
+    row->origin = first->row.origin;
+    row->source = first->row.source;
+    row->fan_out = (int64_t)first->serial;
+    row->flags = first->row.flags & (serial == first->serial ? ROUND_INHERITED | STEP_IS_COLLECTED : ROUND_INHERITED);
+    row->execution = row->newest_run = (struct id){{0}};
+    return STATUS_OK;
+}
+
+enum status summary_open(struct apply *a, struct step *step)
+{
+    if (step->row.summary == SUMMARY_OPEN)
+        return save_step(a, step);
+
+    step_reopen(&step->row);
+    step->row.summary = SUMMARY_OPEN;
+    step->row.open++;
+    TRY(save_step(a, step));
+    return round_count(a, &step->round, 1);
+}
+
+enum status summary_close(struct apply *a, struct step *step)
+{
+    if (step->row.summary != SUMMARY_OPEN)
+        return STATUS_OK;
+
+    step->row.summary = SUMMARY_NONE;
+    step->row.open--;
+    return round_count(a, &step->round, -1);
+}
+
+enum status summaries_settle_later(struct apply *a, const struct id *round, uint64_t fan_out)
+{
+    return add_event(a, &(struct event_row){.kind = EVENT_DEPENDENTS,
+                                            .serial = (int64_t)fan_out,
+                                            .at_ms = a->wall_ms,
+                                            .count = STEP_SUMS_UP,
+                                            .round = *round});
+}
+
+/* The new result will count as a repair, so the steps that gather are decided again. */
+static enum status reopen(struct apply *a, struct step *summary)
+{
+    summary->row.flags |= ROUND_IS_REPAIR | ROUND_WAITS | ROUND_IS_MANUAL;
+    TRY(summary_open(a, summary));
+
+    struct fan_out_row fan_out;
+    TRY(apply_need(a, KEY(&fan_outs_table, &summary->round, summary->row.fan_out), &fan_out));
+    if (fan_out.counts[RUN_RUNNING] > 0)
+        return STATUS_OK;
+
+    TRY(round_count(a, &summary->round, 1));
+    return summaries_settle_later(a, &summary->round, (uint64_t)summary->row.fan_out);
+}
+
+enum status summary_follow_step(struct apply *a, const struct round *item, const struct step *step)
+{
+    struct step summary;
+    TRY(or_absent(load_step(a, &item->row.parent, step->serial, &summary)));
+    if (summary.row.summary != SUMMARY_OF_ITEMS || summary.row.fan_out != item->row.first)
+        return STATUS_OK;
+
+    struct item_row row;
+    const enum status status = state_find_item(&a->view, item, &row, a->err);
+    if (status)
+        return or_absent(status);
+
+    summary.row.flags |= step->row.flags & ROUND_IS_OLD;
+    return reopen(a, &summary);
+}
+
+enum status summary_resume(struct apply *a, const struct id *round, uint64_t serial)
+{
+    struct step summary;
+    TRY(or_absent(load_step(a, round, serial, &summary)));
+    if (step_has_items(&summary.row))
+        return reopen(a, &summary);
+
+    /* An edit has added the job to the items. */
+    uint64_t fan_out = 0;
+    struct step first;
+    TRY(state_find_fan_out(&a->view, serial, &fan_out, a->err));
+    TRY(or_absent(load_step(a, round, fan_out, &first)));
+    if (!step_has_items(&first.row))
+        return STATUS_OK;
+
+    TRY(summary_load(a, &first, serial, &summary));
+    TRY(reopen(a, &summary));
+    return problems_cover_list(a, &summary);
+}
+
+/* --- the result of one item --- */
+
+/* What the step of an item means for the summary. A later one outweighs an earlier one. */
+enum share {
+    SHARE_DONE,     /* or it had nothing to do */
+    SHARE_FAILED,   /* or a failure has blocked it */
+    SHARE_UNWANTED, /* cancelled or skipped, by a person or a setting */
+    SHARE_MISSED,   /* skipped, with a problem */
+    SHARE_ABSENT,   /* an edit has kept the job from the item */
+    SHARE_COUNT
+};
+
+struct item_result {
+    enum share share;
+    struct step_end end; /* a step that a failure has blocked has the status of that failure */
+};
+
+static enum status classify(struct apply *a, const struct step *step, struct item_result *ret)
+{
+    const int status = step_status(&step->row);
+    *ret = (struct item_result){SHARE_DONE, step->row.end};
+    if (status == RUN_SUCCESS || status == STEP_NOT_PLANNED)
+        return STATUS_OK;
+
+    if (ret->end.status == RUN_SUCCESS) /* some hosts lack it */
+        ret->end = step_end_of(step->serial, RUN_SKIPPED, (enum reason)ret->end.reason);
+    if (ret->end.reason == REASON_PARENT && ret->end.culprit != 0) {
+        struct step culprit;
+        TRY(or_absent(load_step(a, &step->round, (uint64_t)ret->end.culprit, &culprit)));
+        if (run_status_is_failure((enum run_status)culprit.row.end.status))
+            ret->end.status = RUN_FAILED;
+    }
+
+    if (run_status_is_failure((enum run_status)ret->end.status))
+        ret->share = SHARE_FAILED;
+    else
+        ret->share = work_end_of(&ret->end, false) == WORK_NOT_WANTED ? SHARE_UNWANTED : SHARE_MISSED;
+    return STATUS_OK;
+}
+
+/* --- the results of all items --- */
+
+struct sum {
+    struct step *summary;
+    struct bytes names;                    /* texts: the outputs of the job */
+    struct buffer arrays[JOB_OUTPUTS_MAX]; /* one for each */
+    int64_t counts[SHARE_COUNT];
+    struct step_end ends[SHARE_COUNT]; /* of the first item with this share */
+    int64_t count, unplanned;
+    struct id first_item;
+};
+
+static void add_element(struct buffer *array, const struct item_row *item, enum run_status status,
+                        const struct value *output)
+{
+    buffer_append_char(array, array->size == 0 ? '[' : ',');
+    struct json_writer w = json_writer_on(array);
+    json_object_begin(&w);
+    json_key(&w, "params");
+    values_write_object(&w, item->values);
+    json_member_string(&w, "status", run_status_name(status));
+
+    json_key(&w, "value");
+    if (output == NULL)
+        json_raw(&w, "null", strlen("null"));
+    else if (output->kind == VALUE_JSON)
+        json_raw(&w, output->text, strlen(output->text));
+    else
+        json_string(&w, output->text);
+    json_object_end(&w);
+}
+
+static enum status add_outputs(struct apply *a, struct sum *sum, const struct item_row *item, enum run_status status)
+{
+    struct values_row outputs = {.list = NO_BYTES};
+    if (status == RUN_SUCCESS && sum->names.size > 0)
+        TRY(apply_get_or_zeros(a, KEY(&round_outputs_table, &item->round, sum->summary->serial), &outputs));
+
+    const char *name = NULL;
+    for (int i = 0; i < JOB_OUTPUTS_MAX && (name = texts_next(sum->names, name)) != NULL; i++) {
+        struct value output;
+        const bool has_value = !outputs.is_of_failure && values_find(outputs.list, name, &output);
+        add_element(&sum->arrays[i], item, status, has_value ? &output : NULL);
+    }
+    return STATUS_OK;
+}
+
+/* The people who have repeated an item count for the approval of the steps that gather it. */
+static enum status add_people(struct apply *a, const struct step *summary, const struct step *step)
+{
+    if ((step->row.flags & ROUND_IS_REPAIR) == 0)
+        return STATUS_OK;
+    return round_copy_people(a, &summary->round, &step->round);
+}
+
+static enum status add_item(struct apply *a, struct sum *sum, const struct item_row *item)
+{
+    struct step step;
+    struct item_result result = {.share = SHARE_ABSENT};
+    const enum status status = load_step(a, &item->round, sum->summary->serial, &step);
+    TRY(or_absent(status));
+    if (status == STATUS_OK)
+        TRY(classify(a, &step, &result));
+
+    if (sum->count++ == 0)
+        sum->first_item = item->round;
+    if (sum->counts[result.share]++ == 0)
+        sum->ends[result.share] = result.end;
+    sum->unplanned += result.end.is_planned;
+
+    struct step_row *row = &sum->summary->row;
+    if (step.row.started_ms != 0 && (row->started_ms == 0 || step.row.started_ms < row->started_ms))
+        row->started_ms = step.row.started_ms;
+    row->completed_ms = later(row->completed_ms, step.row.completed_ms);
+    row->frequency = later(row->frequency, step.row.frequency);
+
+    TRY(add_people(a, sum->summary, &step));
+    return add_outputs(a, sum, item, (enum run_status)result.end.status);
+}
+
+static enum status add_items(struct apply *a, struct sum *sum)
+{
+    struct rows rows = apply_rows(a, KEY(&items_table, &sum->summary->round, sum->summary->row.fan_out));
+    struct item_row item;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &item))
+        status = add_item(a, sum, &item);
+    return rows_end(&rows, status);
+}
+
+/* Whether a calendar has left out the job in this item, or a job above it. That holds for all items alike. */
+static enum status is_left_out_by_calendar(struct apply *a, const struct id *item, uint64_t serial, bool *ret)
+{
+    struct ancestors jobs;
+    TRY(find_ancestors(a, serial, &jobs));
+    for (uint32_t i = 0; i <= jobs.count && !*ret; i++) {
+        struct step step;
+        TRY(or_absent(load_step(a, item, i < jobs.count ? jobs.serials[i] : serial, &step)));
+        *ret = step.row.end.is_planned && step.row.end.reason != REASON_PARENT;
+    }
+    return STATUS_OK;
+}
+
+/* Sets the end and the error of the summary. `total`: the length of the list. */
+static enum status decide(struct apply *a, const struct sum *sum, int64_t total)
+{
+    struct step_row *row = &sum->summary->row;
+    const int64_t failed = sum->counts[SHARE_FAILED], skipped = sum->counts[SHARE_UNWANTED] + sum->counts[SHARE_MISSED];
+    if (sum->count < total) {
+        row->end = step_end_of(sum->summary->serial, RUN_SKIPPED, REASON_NONE);
+        (void)snprintf(row->error, sizeof row->error, "retention has deleted %" PRId64 " of %" PRId64 " items",
+                       total - sum->count, total);
+    } else if (failed > 0) {
+        const struct step_end *first = &sum->ends[SHARE_FAILED];
+        row->end =
+            (struct step_end){RUN_FAILED, skipped > 0 ? REASON_PARENT : REASON_NONE, 0, first->culprit, REASON_NONE};
+        (void)snprintf(row->error, sizeof row->error, "%" PRId64 " of %" PRId64 " items failed%s", failed, total,
+                       skipped > 0 ? ", and others were cancelled or skipped" : "");
+    } else if (skipped > 0) {
+        row->end = sum->ends[sum->counts[SHARE_MISSED] > 0 ? SHARE_MISSED : SHARE_UNWANTED];
+        (void)snprintf(row->error, sizeof row->error, "%" PRId64 " of %" PRId64 " items were cancelled or skipped",
+                       skipped, total);
+    } else {
+        bool is_left_out = false;
+        if (total > 0 && sum->unplanned == total)
+            TRY(is_left_out_by_calendar(a, &sum->first_item, sum->summary->serial, &is_left_out));
+        row->end = is_left_out ? sum->ends[SHARE_DONE] : (struct step_end){.status = RUN_SUCCESS};
+        row->error[0] = '\0';
+    }
+    return STATUS_OK;
+}
+
+/* An array that is too large leaves a marker, so that its reader fails and takes no default. */
+static void add_array(struct buffer *outputs, const char *job, const char *name, struct buffer *array)
+{
+    buffer_append_string(array, array->size == 0 ? "[]" : "]");
+    if (!array->failed && outputs->size + array->size <= ALL_GATHERED_BYTES_MAX) {
+        values_add(outputs, name, VALUE_JSON, array->data);
+        return;
+    }
+
+    char why[ERROR_TEXT_SIZE];
+    (void)snprintf(why, sizeof why,
+                   "the output %s.%s of all items is too large: it must stay below %d KiB, and all outputs of the job "
+                   "below %d KiB; pass large results in files",
+                   job, name, GATHERED_BYTES_MAX / 1024, ALL_GATHERED_BYTES_MAX / 1024);
+    values_add(outputs, name, VALUE_TEXT, why);
+
+    struct value marker;
+    if (!outputs->failed && values_find(buffer_bytes(outputs), name, &marker))
+        values_set_distinct(outputs, &marker, true);
+}
+
+/* A list that lacks items gives no outputs. */
+static enum status put_outputs(struct apply *a, struct sum *sum, const struct job_spec *spec, bool is_whole)
+{
+    auto_buffer struct buffer outputs = {.limit = ENTRY_SIZE_MAX};
+    const char *name = NULL;
+    for (int i = 0; is_whole && i < JOB_OUTPUTS_MAX && (name = texts_next(sum->names, name)) != NULL; i++) {
+        add_array(&outputs, spec->name, name, &sum->arrays[i]);
+        if (sum->arrays[i].failed == STATUS_NO_MEMORY)
+            return error_no_memory(a->err);
+    }
+    if (outputs.failed)
+        return apply_buffer_failed(a, &outputs, "the outputs of all items");
+
+    const struct step *summary = sum->summary;
+    const bool has_failed = outputs.size > 0 && summary->row.end.status != RUN_SUCCESS && !summary->row.end.is_planned;
+    return round_put_values(a, &round_outputs_table, &summary->round, summary->serial,
+                            &(struct values_row){.list = buffer_bytes(&outputs), .is_of_failure = has_failed});
+}
+
+static enum status sum_up(struct apply *a, struct sum *sum, const struct job_spec *spec, int64_t total)
+{
+    struct step *summary = sum->summary;
+    TRY(add_items(a, sum));
+    if (sum->counts[SHARE_ABSENT] > 0) { /* A skipped run gives the job a problem. */
+        TRY(put_outputs(a, sum, spec, false));
+        return step_skip_for(a, summary, REASON_PARENT, moved_step_error);
+    }
+
+    summary->row.summary = SUMMARY_OF_ITEMS;
+    if (summary->row.completed_ms == 0)
+        summary->row.completed_ms = a->wall_ms;
+    TRY(decide(a, sum, total));
+    return put_outputs(a, sum, spec, sum->count == total);
+}
+
+static enum status settle(struct apply *a, struct step *summary, int64_t total)
+{
+    TRY(summary_close(a, summary));
+    summary->row.end = (struct step_end){.status = RUN_PENDING};
+    summary->row.execution = (struct id){{0}};
+
+    struct job_spec spec;
+    enum status status = load_spec(a, summary->serial, &spec);
+    if (status == STATUS_NOT_FOUND) { /* The job is deleted. */
+        summary->row.summary = SUMMARY_OF_ITEMS;
+        summary->row.end = (struct step_end){.status = RUN_SKIPPED, .reason = REASON_PARENT, .is_planned = 1};
+        return step_settle_stored(a, summary);
+    }
+    TRY(status);
+
+    struct sum sum = {.summary = summary, .names = spec.rules.outputs};
+    for (int i = 0; i < JOB_OUTPUTS_MAX; i++)
+        buffer_init(&sum.arrays[i], GATHERED_BYTES_MAX - 1);
+    status = sum_up(a, &sum, &spec, total);
+    for (int i = 0; i < JOB_OUTPUTS_MAX; i++)
+        buffer_deinit(&sum.arrays[i]);
+    TRY(status);
+    return step_settle_stored(a, summary);
+}
+
+enum status summaries_settle(struct apply *a, const struct step *first, uint32_t *budget, bool *ret_is_done)
+{
+    struct fan_out_row fan_out;
+    enum status status = apply_get(a, KEY(&fan_outs_table, &first->round, first->serial), &fan_out);
+    if (status || fan_out.counts[RUN_RUNNING] > 0)
+        return or_absent(status);
+
+    for (uint64_t serial = 0;;) {
+        status = round_next_serial(&a->view, &steps_table, &first->round, serial, &serial, a->err);
+        if (status)
+            return or_absent(status);
+
+        struct step step;
+        TRY(need_step(a, &first->round, serial, &step));
+        if (step.row.summary != SUMMARY_OPEN || (uint64_t)step.row.fan_out != first->serial)
+            continue;
+
+        *ret_is_done = *budget > 0;
+        if (!*ret_is_done)
+            return STATUS_OK;
+        TRY(settle(a, &step, fan_out.total));
+
+        const uint32_t cost = 1 + (uint32_t)(fan_out.total / ITEMS_READ_PER_LINK);
+        *budget -= cost < *budget ? cost : *budget;
+    }
+}

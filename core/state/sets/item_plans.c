@@ -1,0 +1,136 @@
+#include "state/sets/item_plans.h"
+
+#include "lib/base/cleanup.h"
+
+enum { LATER_SEARCHES_MAX = 10 }; /* Each reads the runs of all items, and all items have one due time. */
+
+struct planning {
+    struct item_plans *plans;
+    struct state_view *view;
+    struct error *err;
+    uint32_t planned; /* items so far */
+
+    /* The jobs of the list that the request names: */
+    uint64_t from[ITEM_JOBS_MAX], marked[ITEM_JOBS_MAX];
+    uint32_t from_count, marked_count;
+};
+
+static enum status read_request(struct planning *p)
+{
+    const struct resume_request *request = p->plans->request;
+    const struct item_jobs *jobs = &p->plans->jobs;
+    for (uint32_t i = 0; i < request->from_count && p->from_count < ITEM_JOBS_MAX; i++)
+        if (item_jobs_have(jobs, request->from[i]))
+            p->from[p->from_count++] = request->from[i];
+
+    for (uint32_t i = 0; i < request->mark_count && p->marked_count < ITEM_JOBS_MAX; i++) {
+        const struct resume_mark *mark = &request->marks[i];
+        if (!item_jobs_have(jobs, mark->serial))
+            continue;
+        if (mark->outputs.size > 0 || mark->is_kept)
+            return error_set(p->err, STATUS_INVALID,
+                             "each item has outputs of its own; give them with a retry of the item's round");
+        p->marked[p->marked_count++] = mark->serial;
+    }
+    return STATUS_OK;
+}
+
+/* Makes the request for one item: it marks only the steps that the item lacks. */
+static enum status make_request(const struct planning *p, const struct id *item, struct resume_mark *marks,
+                                struct resume_request *ret)
+{
+    *ret = (struct resume_request){
+        .from = p->from, .from_count = p->from_count, .marks = marks, .repeat = p->plans->request->repeat};
+    for (uint32_t i = 0; i < p->marked_count; i++) {
+        struct step_row step;
+        const enum status status = state_get_step(p->view, item, p->marked[i], &step, p->err);
+        TRY(or_absent(status));
+        if (status || !step_has_result(&step))
+            continue;
+        if (step_status(&step) != RUN_SUCCESS && step_status(&step) != STEP_NOT_PLANNED)
+            marks[ret->mark_count++] = (struct resume_mark){.serial = p->marked[i]};
+    }
+    return STATUS_OK;
+}
+
+static void add_to_sums(struct item_plans *plans, const struct resume_plan *plan)
+{
+    for (uint32_t i = 0; i < plans->jobs.count; i++) {
+        const struct resume_step *step = resume_plan_find(plan, plans->jobs.serials[i]);
+        if (step == NULL || step->action == RESUME_KEEP)
+            continue;
+
+        struct resume_step *sum = &plans->sums[i];
+        sum->item_count++;
+        sum->is_lost |= step->is_lost;
+        sum->is_changed |= step->is_changed;
+        sum->is_overtaken |= step->is_overtaken;
+        sum->has_newer_result |= step->has_newer_result;
+    }
+}
+
+static enum status plan_item(struct planning *p, const struct id *id)
+{
+    struct resume_mark marks[ITEM_JOBS_MAX];
+    struct resume_request request;
+    TRY(make_request(p, id, marks, &request));
+    if (p->plans->request->from_count > 0 && request.from_count + request.mark_count == 0)
+        return STATUS_OK;
+
+    struct round item = {.id = *id};
+    struct resume_plan plan;
+    TRY(state_get_round(p->view, id, &item.row, p->err));
+    TRY(resume_plan_init_part(&plan, p->view, &item, &request, p->planned < LATER_SEARCHES_MAX, p->err));
+    p->planned++;
+    resume_plan_encode(&item, &plan, p->plans->out);
+    add_to_sums(p->plans, &plan);
+    resume_plan_deinit(&plan);
+    if (p->plans->out->failed)
+        return error_set(p->err, p->plans->out->failed, "the plans of the items do not fit; retry single items");
+    return STATUS_OK;
+}
+
+/* Plans the item if the request concerns it. An item that cannot be repeated stops only a request for all items. */
+static enum status consider_item(struct planning *p, const struct item_row *item)
+{
+    const bool takes_all = p->from_count > 0 && p->plans->request->all_items;
+    const bool lacks_work = item->status != RUN_SUCCESS && item->status != RUN_RUNNING;
+    const bool may_lack_work = item->status == RUN_RUNNING || p->plans->has_added_job;
+    if (!takes_all && !lacks_work && !(may_lack_work && p->from_count == 0))
+        return STATUS_OK;
+
+    const enum status status = plan_item(p, &item->round);
+    if (status != STATUS_CONFLICT || takes_all)
+        return status;
+    if (lacks_work && p->plans->left_out->code == STATUS_OK)
+        *p->plans->left_out = *p->err;
+    return STATUS_OK;
+}
+
+enum status item_plans_make(struct item_plans *plans, struct state_view *view, struct error *err)
+{
+    struct planning p = {.plans = plans, .view = view, .err = err};
+    TRY(read_request(&p));
+    if (plans->request->from_count > 0 && p.from_count + p.marked_count == 0)
+        return STATUS_OK;
+
+    struct fan_out_row fan_out;
+    TRY(row_get(view, KEY(&fan_outs_table, plans->parent, plans->jobs.serials[0]), &fan_out, err));
+
+    struct rows rows = rows_of(view, KEY(&items_table, plans->parent, plans->jobs.serials[0]), err);
+    struct item_row item;
+    enum status status = STATUS_OK;
+    int64_t count = 0;
+    for (; !status && rows_next(&rows, &item); count++)
+        status = consider_item(&p, &item);
+    TRY(rows_end(&rows, status));
+
+    /* The steps that gather could never have the whole list again. */
+    if (count < fan_out.total && (p.planned > 0 || p.from_count > 0))
+        return error_set(err, STATUS_CONFLICT,
+                         "retention has deleted items of this round; repeat the job that lists them, or single items");
+    if (p.planned == 0 && p.from_count > 0 && plans->left_out->code == STATUS_OK)
+        (void)error_set(plans->left_out, STATUS_CONFLICT,
+                        "no item has ended without a success; to repeat all items, use all_items (--all)");
+    return STATUS_OK;
+}

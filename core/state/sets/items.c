@@ -1,0 +1,353 @@
+#include "state/sets/items.h"
+
+#include "state/problems/identity.h"
+#include "state/rounds/correction.h"
+#include "state/state_internal.h"
+
+/* --- jobs --- */
+
+enum status state_find_fan_out(struct state_view *view, uint64_t serial, uint64_t *ret, struct error *err)
+{
+    /* All parents of a job that runs for each item do so too, so the first parent is enough. */
+    *ret = 0;
+    for (int depth = 0; depth < ITEM_JOBS_MAX; depth++) {
+        struct job_spec spec;
+        const enum status status = state_get_spec(view, serial, &spec, err);
+        if (status)
+            return or_absent(status);
+        if (spec.rules.fans_out)
+            *ret = serial;
+        if (job_ends_items(&spec.rules) || spec.rules.depends_count == 0)
+            break;
+
+        struct rows parents = rows_of(view, KEY(&parents_table, serial), err);
+        const enum status of_parent = rows_first_key(&parents);
+        if (of_parent)
+            return or_absent(of_parent);
+        serial = key_number(&parents.key, 1);
+    }
+    return STATUS_OK;
+}
+
+bool item_jobs_have(const struct item_jobs *jobs, uint64_t serial)
+{
+    for (uint32_t i = 0; i < jobs->count; i++)
+        if (jobs->serials[i] == serial)
+            return true;
+    return false;
+}
+
+static enum status add_item_job(struct state_view *view, uint64_t serial, struct item_jobs *jobs, struct error *err)
+{
+    struct job_spec spec;
+    TRY(state_get_spec(view, serial, &spec, err));
+    if (job_ends_items(&spec.rules) || item_jobs_have(jobs, serial))
+        return STATUS_OK;
+
+    if (jobs->count == ITEM_JOBS_MAX)
+        jobs->has_more = true;
+    else
+        jobs->serials[jobs->count++] = serial;
+    return STATUS_OK;
+}
+
+enum status state_list_item_jobs(struct state_view *view, uint64_t fan_out, struct item_jobs *ret, struct error *err)
+{
+    *ret = (struct item_jobs){.serials = {fan_out}, .count = 1};
+    for (uint32_t i = 0; i < ret->count; i++) {
+        struct rows children = rows_of(view, KEY(&children_table, ret->serials[i]), err);
+        enum status status = STATUS_OK;
+        while (!status && !ret->has_more && rows_next_key(&children))
+            status = add_item_job(view, key_number(&children.key, 1), ret, err);
+        TRY(rows_end(&children, status));
+    }
+    return STATUS_OK;
+}
+
+enum status state_expect_item_count(struct state_view *view, const struct job_spec *spec, int64_t *ret,
+                                    struct error *err)
+{
+    *ret = 0;
+    for (struct value_set item = {.key = 0}; sets_next(spec->rules.list, &item);)
+        ++*ret;
+    if (*ret > 0)
+        return STATUS_OK;
+
+    struct job_tally tally;
+    TRY(row_get_or_zeros(view, KEY(&tallies_table, spec->serial), &tally, err));
+    *ret = id_is_zero(&tally.newest_list) ? -1 : tally.item_count;
+    return STATUS_OK;
+}
+
+/* --- which steps a round has --- */
+
+enum status state_find_item(struct state_view *view, const struct round *round, struct item_row *ret, struct error *err)
+{
+    const struct round_row *row = &round->row;
+    if (!round_is_item(row))
+        return STATUS_NOT_FOUND;
+
+    TRY(row_get(view, KEY(&items_table, &row->parent, row->first, row->item_index), ret, err));
+    return id_compare(&ret->round, &round->id) == 0 ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+/* A join across rounds can be the first step of a round, too. */
+static enum status is_asked_for(struct state_view *view, const struct round *round, bool *ret, struct error *err)
+{
+    struct step_row first;
+    TRY(row_get_or_zeros(view, KEY(&steps_table, &round->id, round->row.first), &first, err));
+    *ret = (first.flags & STEP_IS_COLLECTED) == 0;
+    return STATUS_OK;
+}
+
+enum status state_step_fans_out(struct state_view *view, const struct id *round, const struct job_spec *spec, bool *ret,
+                                struct error *err)
+{
+    *ret = false;
+    if (!spec->rules.fans_out)
+        return STATUS_OK;
+
+    struct round found = {.id = *round};
+    TRY(row_get(view, KEY(&rounds_table, round), &found.row, err));
+
+    bool is_triggered = false;
+    if ((uint64_t)found.row.first == spec->serial)
+        TRY(is_asked_for(view, &found, &is_triggered, err));
+    *ret = !round_is_item(&found.row) && !is_triggered;
+    return STATUS_OK;
+}
+
+enum status state_round_is_partial(struct state_view *view, const struct round *round, bool *ret, struct error *err)
+{
+    *ret = round_is_item(&round->row);
+    if (*ret || round->row.has_summaries)
+        return STATUS_OK;
+
+    uint64_t fan_out = 0;
+    TRY(state_find_fan_out(view, (uint64_t)round->row.first, &fan_out, err));
+    return fan_out != 0 ? is_asked_for(view, round, ret, err) : STATUS_OK;
+}
+
+enum status state_round_admits(struct state_view *view, const struct id *round, const struct job_spec *spec, bool *ret,
+                               struct error *err)
+{
+    struct round found = {.id = *round};
+    TRY(row_get_or_zeros(view, KEY(&rounds_table, round), &found.row, err));
+    if (job_ends_items(&spec->rules)) {
+        bool is_partial = false;
+        TRY(state_round_is_partial(view, &found, &is_partial, err));
+        *ret = !is_partial;
+        return STATUS_OK;
+    }
+
+    *ret = !round_is_item(&found.row);
+    if (*ret)
+        return STATUS_OK;
+
+    struct step_row summary;
+    TRY(row_get_or_zeros(view, KEY(&steps_table, &found.row.parent, spec->serial), &summary, err));
+    *ret = summary.fan_out == found.row.first;
+    return *ret ? STATUS_OK : row_exists(view, KEY(&steps_table, round, spec->serial), ret, err);
+}
+
+/* --- problems --- */
+
+static enum status step_has_problem(struct state_view *view, const struct id *round, uint64_t serial,
+                                    const struct step_row *step, bool *ret, struct error *err)
+{
+    struct values_row params;
+    TRY(row_get_or_zeros(view, KEY(&round_params_table, round, serial), &params, err));
+    const struct work_key work = {serial, step_work_values(step, params.list), step->run_ms};
+
+    struct rows rows = rows_of(view, KEY(&problems_table, serial, work.values), err);
+    struct problem problem;
+    bool has_times = false;
+    while (!*ret && rows_next(&rows, &problem)) {
+        const bool is_cause = (problem.troubles & (TROUBLE_FAILED | TROUBLE_MISSED)) != 0;
+        has_times |= is_cause && problem.key.kind == PROBLEM_TIMES;
+        *ret = is_cause && problem.key.kind == PROBLEM_WORK && problem.since_ms <= work.due_ms;
+    }
+    TRY(rows_end(&rows, STATUS_OK));
+    if (*ret || !has_times)
+        return STATUS_OK;
+
+    struct row_key key;
+    struct problem_time time;
+    const enum status status = state_find_problem_time(view, &work, &key, &time, err);
+    *ret = status == STATUS_OK;
+    return or_absent(status);
+}
+
+static enum status item_has_problem(struct state_view *view, const struct id *round, bool *ret, struct error *err)
+{
+    struct rows rows = rows_after(view, KEY(&steps_table, round), KEY(&steps_table, round, 0), err);
+    struct step_row step;
+    enum status status = STATUS_OK;
+    while (!status && !*ret && rows_next(&rows, &step))
+        if (step_status(&step) != RUN_SUCCESS && !id_is_zero(&step.execution))
+            status = step_has_problem(view, round, key_number(&rows.key, 1), &step, ret, err);
+    return rows_end(&rows, status);
+}
+
+enum status state_items_have_problem(struct state_view *view, const struct id *round, uint64_t serial, bool *ret,
+                                     struct error *err)
+{
+    struct step_row summary;
+    TRY(row_get_or_zeros(view, KEY(&steps_table, round, serial), &summary, err));
+    *ret = summary.summary == SUMMARY_OPEN; /* a repetition may still succeed */
+    if (summary.summary != SUMMARY_OF_ITEMS)
+        return STATUS_OK;
+
+    struct rows rows = rows_of(view, KEY(&items_table, round, summary.fan_out), err);
+    struct item_row item;
+    enum status status = STATUS_OK;
+    while (!status && !*ret && rows_next_borrowed(&rows, &item))
+        if (item.status != RUN_SUCCESS)
+            status = item_has_problem(view, &item.round, ret, err);
+    return rows_end(&rows, status);
+}
+
+/* --- repetitions --- */
+
+/* Sets *ret if a child of the summary that is no summary itself is open. */
+static enum status find_open_child(struct state_view *view, const struct round *item, uint64_t serial, uint64_t *ret,
+                                   struct error *err)
+{
+    struct rows children = rows_of(view, KEY(&children_table, serial), err);
+    enum status status = STATUS_OK;
+    while (!status && *ret == 0 && rows_next_key(&children)) {
+        struct step_row child;
+        status =
+            row_get_or_zeros(view, KEY(&steps_table, &item->row.parent, key_number(&children.key, 1)), &child, err);
+        if (!status && child.open > 0 && child.fan_out != item->row.first)
+            *ret = key_number(&children.key, 1);
+    }
+    return rows_end(&children, status);
+}
+
+enum status state_parent_is_busy(struct state_view *view, const struct round *item, bool *ret, uint64_t *ret_gather,
+                                 struct error *err)
+{
+    *ret = false;
+    *ret_gather = 0;
+    struct item_row row;
+    const enum status status = state_find_item(view, item, &row, err);
+    if (status)
+        return or_absent(status);
+
+    struct round_row parent;
+    TRY(row_get(view, KEY(&rounds_table, &item->row.parent), &parent, err));
+    if (parent.active == 0)
+        return STATUS_OK;
+
+    struct item_jobs jobs;
+    TRY(state_list_item_jobs(view, (uint64_t)item->row.first, &jobs, err));
+    for (uint32_t i = 0; i < jobs.count; i++)
+        TRY(find_open_child(view, item, jobs.serials[i], ret_gather, err));
+    *ret = *ret_gather != 0 || parent.is_cancelled || parent.is_restored;
+    return STATUS_OK;
+}
+
+/* Whether the parameters have all values that tell the item apart. */
+static bool names_item(struct bytes params, struct bytes item)
+{
+    for (struct value value = {.name = NULL}; values_next(item, &value);)
+        if (value.is_distinct && !values_include(params, value_as_list(&value)))
+            return false;
+    return true;
+}
+
+/* Finds the item of the job's newest list that has these values. */
+static enum status find_named_item(struct state_view *view, uint64_t fan_out, struct bytes params, struct id *ret,
+                                   struct error *err)
+{
+    struct job_tally tally;
+    TRY(row_get_or_zeros(view, KEY(&tallies_table, fan_out), &tally, err));
+
+    struct rows rows = rows_of(view, KEY(&items_table, &tally.newest_list, fan_out), err);
+    struct item_row item;
+    bool is_found = false;
+    while (!is_found && rows_next_borrowed(&rows, &item))
+        is_found = names_item(params, item.values);
+    if (is_found)
+        *ret = item.round;
+    TRY(rows_end(&rows, STATUS_OK));
+    return is_found ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+enum status state_find_broken_item(struct state_view *view, uint64_t serial, struct bytes params, struct id *ret,
+                                   struct error *err)
+{
+    uint64_t fan_out = 0;
+    TRY(state_find_fan_out(view, serial, &fan_out, err));
+    if (fan_out == 0)
+        return STATUS_NOT_FOUND;
+
+    struct round item = {.is_single = false};
+    struct step_row step;
+    TRY(find_named_item(view, fan_out, params, &item.id, err));
+    TRY(state_get_round(view, &item.id, &item.row, err));
+    TRY(state_get_step(view, &item.id, serial, &step, err));
+
+    bool is_busy = false;
+    uint64_t gather;
+    TRY(state_parent_is_busy(view, &item, &is_busy, &gather, err));
+    const bool lacks_work = step_has_result(&step) && step.end.status != RUN_SUCCESS;
+    if (!lacks_work || is_busy || item.row.is_cancelled)
+        return STATUS_NOT_FOUND;
+
+    *ret = item.id;
+    return STATUS_OK;
+}
+
+enum status state_has_newest_list(struct state_view *view, const struct id *round, bool *ret, struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&fan_outs_table, round), err);
+    enum status status = STATUS_OK;
+    *ret = false;
+    while (!status && !*ret && rows_next_key(&rows)) {
+        struct job_tally tally;
+        status = row_get_or_zeros(view, KEY(&tallies_table, key_number(&rows.key, 1)), &tally, err);
+        *ret = !status && id_compare(&tally.newest_list, round) == 0;
+    }
+    return rows_end(&rows, status);
+}
+
+/* --- tables. Tags are on disk: append only --- */
+
+static const struct member_field fan_out_fields[] = {
+    INT(1, fan_out_row, total),
+    INT(11, fan_out_row, counts[RUN_RUNNING]),
+    INT(12, fan_out_row, counts[RUN_SUCCESS]),
+    INT(13, fan_out_row, counts[RUN_FAILED]),
+    INT(15, fan_out_row, counts[RUN_CANCELLED]),
+    INT(17, fan_out_row, counts[RUN_SKIPPED]),
+};
+static const struct member_field item_fields[] = {ID(1, item_row, round), INT(2, item_row, status),
+                                                  BYTES(3, item_row, values)};
+
+static bool item_is_possible(const void *row)
+{
+    const struct item_row *item = row;
+    return item->status > RUN_PENDING && item->status < RUN_STATUS_COUNT;
+}
+
+const struct row_table fan_outs_table = {
+    .name = "fan_outs",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(202), KEY_ID, KEY_U64},
+    ROW_FIELDS(fan_out_row, fan_out_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+const struct row_table items_table = {
+    .name = "items",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(203), KEY_ID, KEY_U64, KEY_U32},
+    ROW_FIELDS(item_row, item_fields),
+    .owns_bytes = true,
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "ITEMS_MAX for each list; the round of the item", &rounds_table},
+    .is_possible = item_is_possible,
+    .needs = {&fan_outs_table, {0, 1}, "its list is not there"},
+};

@@ -1,0 +1,122 @@
+/* Fan-out and fan-in (feature level 9; docs/guides/pipelines.md). Conventions: state/state.h.
+ *
+ * A step with `each` starts a round for each item of its list. Such a round is an ordinary round of a set, whose first
+ * job is the one with `each`, and whose row names its parent round. The jobs from there up to a job with `gather` run
+ * only in these rounds. In the parent round each of them has a summary: a step that never runs, is open while its
+ * items are, and then has their result and their outputs. Only summaries start a gathering job.
+ *
+ *   fan_outs_table  parent round, job with `each`: the counts of its present list
+ *   items_table     the same, index in the list: the item, until retention deletes its round
+ *
+ * Each item counts among the `runs` of its parent, so the parent's rows outlast it. */
+#ifndef CHRONOS_STATE_SETS_ITEMS_H
+#define CHRONOS_STATE_SETS_ITEMS_H
+
+#include "state/rounds/read.h"
+#include "state/sets/sets.h"
+
+enum {
+    ITEMS_MAX = JOB_SETS_MAX,
+    ITEM_JOBS_MAX = 20,                  /* that run for each item of one list, with the job that has `each` */
+    GATHERED_BYTES_MAX = 128 * 1024,     /* an array stays below this */
+    ALL_GATHERED_BYTES_MAX = 512 * 1024, /* the arrays of one job together */
+};
+
+/* --- jobs, as they are now --- */
+
+/* Whether the job runs once per round, even if its parents run for each item. */
+static inline bool job_ends_items(const struct job_rules *rules)
+{
+    return rules->gathers != 0 || rules->fans_out != 0;
+}
+
+/* Finds the job with `each` for whose items this job runs, which may be the job itself. *ret 0: it runs once. */
+must_use enum status state_find_fan_out(struct state_view *view, uint64_t serial, uint64_t *ret, struct error *err);
+
+struct item_jobs {
+    uint64_t serials[ITEM_JOBS_MAX]; /* the job with `each`, and then the nearest first */
+    uint32_t count;
+    bool has_more; /* than ITEM_JOBS_MAX */
+};
+bool item_jobs_have(const struct item_jobs *jobs, uint64_t serial);
+/* Lists the jobs that run for each item of the job `fan_out`. */
+must_use enum status state_list_item_jobs(struct state_view *view, uint64_t fan_out, struct item_jobs *ret,
+                                          struct error *err);
+
+/* The length of the job's literal list, or else of its newest list. *ret -1: it has had none. */
+must_use enum status state_expect_item_count(struct state_view *view, const struct job_spec *spec, int64_t *ret,
+                                             struct error *err);
+
+/* --- rounds --- */
+
+struct fan_out_row {
+    int64_t total;
+    int64_t counts[RUN_STATUS_COUNT]; /* of the items, by round_status; RUN_RUNNING: the open ones */
+};
+
+struct item_row {
+    struct id round;
+    int64_t status;      /* round_status */
+    struct bytes values; /* only those of the list (state/rounds/values.h) */
+};
+
+static inline bool round_is_item(const struct round_row *round)
+{
+    return !id_is_zero(&round->parent);
+}
+
+/* Whether the step stands for the items of a list, which may be empty. */
+static inline bool step_has_items(const struct step_row *step)
+{
+    return step->summary == SUMMARY_OPEN || step->summary == SUMMARY_OF_ITEMS;
+}
+
+/* Whether this output of a summary stands for an array that is too large. Its text then says so. No other output is
+ * marked as distinct. */
+static inline bool output_is_too_large(const struct value *output)
+{
+    return output->is_distinct;
+}
+
+/* Finds the row of the item that has this round. NOT_FOUND: it is no item, or its parent has a newer list. */
+must_use enum status state_find_item(struct state_view *view, const struct round *round, struct item_row *ret,
+                                     struct error *err);
+
+/* Whether the step of this job expands a list when it starts in this round. It does not in the round of an item, or
+ * if a person has triggered the job itself. */
+must_use enum status state_step_fans_out(struct state_view *view, const struct id *round, const struct job_spec *spec,
+                                         bool *ret, struct error *err);
+
+/* Whether the round ends in front of a gathering job: it is an item, or has begun at a job that runs for each item. */
+must_use enum status state_round_is_partial(struct state_view *view, const struct round *round, bool *ret,
+                                            struct error *err);
+
+/* Whether the results of the round reach this job. A partial round reaches no gathering job, and an item only the
+ * jobs that have a summary, or a step in it already. */
+must_use enum status state_round_admits(struct state_view *view, const struct id *round, const struct job_spec *spec,
+                                        bool *ret, struct error *err);
+
+/* Whether an item of the summary lacks work that an open problem lists. False for any other step. */
+must_use enum status state_items_have_problem(struct state_view *view, const struct id *round, uint64_t serial,
+                                              bool *ret, struct error *err);
+
+/* Whether the parent of an item takes no repetition of it now: a step that gathers the item is open, or the parent is
+ * being cancelled or was restored. *ret_gather: that step; 0: there is none. */
+must_use enum status state_parent_is_busy(struct state_view *view, const struct round *item, bool *ret,
+                                          uint64_t *ret_gather, struct error *err);
+
+/* Finds the item that a trigger of the job with these parameters repairs: one of the job's newest round, in which the
+ * job has ended without a success. NOT_FOUND: there is none. */
+must_use enum status state_find_broken_item(struct state_view *view, uint64_t serial, struct bytes params,
+                                            struct id *ret, struct error *err);
+
+/* Whether the round has the newest list of one of its jobs. */
+must_use enum status state_has_newest_list(struct state_view *view, const struct id *round, bool *ret,
+                                           struct error *err);
+
+/* --- the list in a TRIGGER that answers the START of a step with `list_output` --- */
+
+enum { COMMAND_FIELD_LIST = 80 /* a byte with an enum list_verdict, and then the sets or the text */ };
+enum list_verdict { LIST_VALID, LIST_REFUSED /* also if the step needs no list */ };
+
+#endif

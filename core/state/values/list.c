@@ -1,0 +1,154 @@
+#include "state/values/list.h"
+
+#include <stdlib.h>
+
+#include "lib/base/cleanup.h"
+#include "state/sets/items.h"
+#include "state/values/values_internal.h"
+
+struct reading {
+    const struct params *params;
+    bool is_literal;
+    struct buffer *sets;
+    struct error *err;
+    uint32_t count;
+    uint64_t works[ITEMS_MAX]; /* values_key of each item, without the values that equal their defaults */
+};
+
+/* NULL: no parameter is the obvious one. */
+static const char *find_sole_param(const struct params *params)
+{
+    const char *name = NULL;
+    for (uint32_t i = 0; i < params->count; i++) {
+        if (params->count > 1 && params->items[i].default_text != NULL)
+            continue;
+        if (name != NULL)
+            return NULL;
+        name = params->items[i].name;
+    }
+    return name;
+}
+
+static enum status add_member(cJSON *object, const char *name, const cJSON *value, struct error *err)
+{
+    cJSON *copy = cJSON_Duplicate(value, true);
+    if (cJSON_AddItemToObject(object, name, copy))
+        return STATUS_OK;
+    cJSON_Delete(copy);
+    return error_no_memory(err);
+}
+
+/* Fills the empty object `given` with the item's value for each parameter. */
+static enum status find_given(const struct reading *r, const cJSON *item, cJSON *given)
+{
+    if (!cJSON_IsObject(item)) {
+        const char *name = find_sole_param(r->params);
+        if (name == NULL)
+            return error_set(r->err, STATUS_INVALID, "must be an object, because the job has several parameters");
+        return add_member(given, name, item, r->err);
+    }
+
+    for (const cJSON *member = item->child; member != NULL; member = member->next)
+        if (r->is_literal || params_declare(r->params, member->string))
+            TRY(add_member(given, member->string, member, r->err));
+    return STATUS_OK;
+}
+
+static enum status read_values(const struct reading *r, const cJSON *item, struct buffer *values)
+{
+    auto_json cJSON *given = cJSON_CreateObject();
+    if (given == NULL)
+        return error_no_memory(r->err);
+    TRY(find_given(r, item, given));
+
+    const enum status status = params_read(r->params, given, false, values, r->err);
+    const char *name = strrchr(r->err->field, '/');
+    if (status == STATUS_INVALID && name != NULL && name != r->err->field)
+        return error_wrap(r->err, "parameter \"%s\"", name + 1);
+    TRY(status);
+
+    /* A row of nulls or an object with other names would silently run with the defaults. */
+    if (values->size == 0 && !r->is_literal)
+        return error_set(r->err, STATUS_INVALID, "has no value for any parameter of the job");
+    return STATUS_OK;
+}
+
+static enum status add_item(struct reading *r, const cJSON *item)
+{
+    if (r->count == ITEMS_MAX)
+        return error_set(r->err, STATUS_INVALID, "the list has more than %d items", ITEMS_MAX);
+
+    auto_buffer struct buffer values = {.limit = RUN_PARAMS_BYTES_MAX};
+    if (read_values(r, item, &values) != STATUS_OK)
+        return error_wrap(r->err, "item %u of the list", r->count + 1);
+
+    params_mark_distinct(r->params, &values);
+    r->works[r->count] = values_key(buffer_bytes(&values));
+    for (uint32_t i = 0; i < r->count; i++)
+        if (r->works[i] == r->works[r->count])
+            return error_set(r->err, STATUS_INVALID,
+                             "item %u of the list has the same values as item %u, so its work would be done twice",
+                             r->count + 1, i + 1);
+    r->count++;
+
+    params_mark_set(r->params, &values);
+    sets_add(r->sets, buffer_bytes(&values));
+    if (r->sets->failed == STATUS_TOO_LARGE)
+        return error_set(r->err, STATUS_INVALID, "the list is larger than %zu KiB", r->sets->limit / 1024);
+    return r->sets->failed ? error_no_memory(r->err) : STATUS_OK;
+}
+
+static enum status read_array(struct reading *r, const cJSON *list)
+{
+    if (!cJSON_IsArray(list))
+        return error_set(r->err, STATUS_INVALID, "the list is JSON, but no array");
+    for (const cJSON *item = list->child; item != NULL; item = item->next)
+        TRY(add_item(r, item));
+    return STATUS_OK;
+}
+
+static enum status read_lines(struct reading *r, const char *text)
+{
+    auto_free char *copy = strdup(text);
+    if (copy == NULL)
+        return error_no_memory(r->err);
+
+    char *rest = NULL;
+    for (char *line = strtok_r(copy, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+        char *last = line + strlen(line) - 1;
+        if (*last == '\r')
+            *last = '\0';
+        if (line[strspn(line, " \t\r")] != '\0')
+            TRY(add_item(r, &(cJSON){.type = cJSON_String, .valuestring = line}));
+    }
+    return STATUS_OK;
+}
+
+static enum status refuse_without_params(struct error *err)
+{
+    return error_set(err, STATUS_INVALID, "needs a parameter for the items to fill, such as params: [customer]");
+}
+
+enum status list_read_output(const struct params *params, const struct value *output, struct buffer *sets,
+                             struct error *err)
+{
+    struct reading r = {.params = params, .sets = sets, .err = err};
+    if (params == NULL)
+        return refuse_without_params(err);
+    if (output->kind == VALUE_TEXT && output->text[strspn(output->text, " \t\r\n")] != '[')
+        return read_lines(&r, output->text);
+
+    auto_json cJSON *list = NULL;
+    const enum status status = json_parse_request(output->text, strlen(output->text), &list, err);
+    if (status == STATUS_NO_MEMORY)
+        return status;
+    if (status != STATUS_OK)
+        return error_set(err, STATUS_INVALID, "the list begins with \"[\", but is not valid JSON");
+    return read_array(&r, list);
+}
+
+enum status list_read_literal(const struct params *params, const cJSON *list, struct buffer *sets, struct error *err)
+{
+    struct reading r = {.params = params, .is_literal = true, .sets = sets, .err = err};
+    return params != NULL ? read_array(&r, list) : refuse_without_params(err);
+}

@@ -1,0 +1,518 @@
+# ctest: tier=ci
+"""`each` on a step, and `gather`: each item's work happens once, and no gathering step takes a part of its list for the whole."""
+import json
+import unittest
+from pathlib import Path
+
+from support.world import Fleet, Node, listens
+
+from support.harness import wait_for
+from support.world_cases.problems import Case
+
+# A run notes "JOB" or "JOB-ITEM". Files of that name make it wait (slow-), have nothing to do (idle-) or fail (bad-).
+WORK = """cd {folder}; word="{name}${{CHRONOS_PARAM_WHO:+-$CHRONOS_PARAM_WHO}}"; echo "$word" >>did; printf %s "$GOT" >"got-$word"
+if [ -e "slow-$word" ] || [ -e slow-{name} ]; then sleep 60; fi
+if [ -e "idle-$word" ]; then exit 3; fi
+if [ -e "bad-$word" ]; then exit 1; fi
+"""
+LISTS = '{ echo "list<<END"; cat list; echo; echo END; } >>"$CHRONOS_OUTPUTS"; echo token=t1 >>"$CHRONOS_OUTPUTS"'
+COUNTS = 'echo "count=n$CHRONOS_PARAM_WHO" >>"$CHRONOS_OUTPUTS"'
+ALL = ["extract-a", "extract-b", "extract-c", "list", "load-a", "load-b", "load-c", "report"]
+
+
+def on(condition, job):
+    return [{"job": job, "on": condition}]
+
+
+class ItemsCase(Case):
+    def step(self, name, then="", **fields):
+        start = {} if "depends_on" in fields else {"schedule": "@manually"}
+        command = WORK.format(folder=self.folder, name=name) + then
+        return self.node.create(name=name, command=command, **{"skip_exit_codes": [3], **start, **fields})
+
+    def pipeline(self, items="a\nb\nc", source=None, extract=None, load=None, report=None):
+        self.lists(items)
+        self.step("list", LISTS, outputs=["list", "token"], **source or {})
+        self.step("extract", **{"depends_on": ["list"], "params": ["who"], "each": "${output:list.list}", **(extract or {})})
+        self.step("load", COUNTS, **{"depends_on": ["extract"], "outputs": ["count"], "env": {"GOT": "${output:list.token}"}, **(load or {})})
+        self.step("report", **{"depends_on": ["load"], "gather": True, "env": {"GOT": "${output:load.count}"}, **(report or {})})
+
+    def lists(self, items):
+        (self.folder / "list").write_text(items)
+
+    def files(self, *names):
+        for kind in ("bad", "slow", "idle"):
+            for old in self.folder.glob(f"{kind}-*"):
+                old.unlink()
+        for name in names:
+            (self.folder / name).touch()
+
+    def did(self):
+        """The words since the last call."""
+        notes = self.folder / "did"
+        words = notes.read_text().splitlines() if notes.exists() else []
+        notes.write_text("")
+        return sorted(words)
+
+    def gathered(self, job="report"):
+        return [(one["params"]["who"], one["status"], one["value"]) for one in json.loads((self.folder / f"got-{job}").read_text())]
+
+    def start(self, job="list", **params):
+        self.round = self.trigger(job, **params)
+
+    def end(self):
+        """Waits for the end of the round, and returns its status and those of its steps."""
+        def has_ended():
+            found = self.api("GET", f"/rounds/{self.round}")
+            return found["completed_at"] and found
+        found = wait_for(has_ended, "the end of the round")
+        self.node.clock.step(1)
+        return found["status"], {step["job_name"]: step["status"] for step in found["steps"]}
+
+    def play(self, *files):
+        self.files(*files)
+        self.start()
+        return self.end()
+
+    def item(self, who, job="extract"):
+        return next(run["round"] for run in self.node.executions(job) if run.get("params", {}).get("who") == who)
+
+    def resume(self, round_id=None, status=None, **body):
+        answer = self.api("POST", f"/rounds/{round_id or self.round}/resume", body, status)
+        self.node.clock.step(1)
+        return answer
+
+    def subjects(self):
+        return sorted((one["job_name"], (one.get("params") or {}).get("who", "")) for one in self.problems())
+
+    def alerts(self):
+        return [(event["event"], event["job"]) for event in self.events()]
+
+    def edit(self, job, **fields):
+        self.api("PATCH", f"/jobs/{job}", fields)
+
+
+class Saving(ItemsCase):
+    def test_the_list_follows_a_rename_of_its_source(self):
+        self.pipeline()
+        self.edit("list", name="customers")
+        saved = self.api("GET", "/jobs/extract")
+        self.assertEqual((saved["each"], saved["max_concurrent"]), ("${output:customers.list}", 10))
+        self.edit("extract", description="edited")
+        self.start("customers")
+        self.assertEqual(self.end()[0], "success")
+
+    def test_a_list_that_cannot_work_is_refused(self):
+        self.step("list", outputs=["list"])
+        for words, fields in (
+                ("declares no output", {"each": "${output:list.other}"}),
+                ("runs before this one", {"each": "${output:other.list}"}),
+                ("one output", {"each": "x ${output:list.list}"}),
+                ("one output", {"each": "${output:list.list:-a}"}),
+                ("one output", {"each": "${param:who}"}),
+                ("needs a parameter", {"each": "${output:list.list}", "params": None}),
+                ("never run", {"each": []}),
+                ("same values as item 1", {"each": ["a", {"who": "a"}]}),
+                ("unknown parameter", {"each": [{"other": "a"}]}),
+                ("more than 1000", {"each": list(range(1001))}),
+                ("depends_on", {"each": "${output:list.list}", "depends_on": None, "schedule": "@manually"})):
+            with self.subTest(words):
+                answer = self.api("POST", "/jobs", {"name": "job", "command": "true", "depends_on": ["list"], "params": ["who"], **fields}, 422)
+                self.assertEqual([(one["field"], words in one["message"]) for one in answer["errors"]][0], ("/each", True), answer)
+        answer = self.api("POST", "/jobs", {"name": "job", "command": "true", "schedule": "@manually", "gather": True}, 422)
+        self.assertEqual(answer["errors"][0]["field"], "/gather")
+
+
+class Lists(ItemsCase):
+    def test_each_item_runs_and_one_step_gathers_them_in_order(self):
+        self.pipeline("c\n\n a b \r\na")
+        self.assertEqual(self.play("slow-extract-c"), ("success", dict.fromkeys(("list", "extract", "load", "report"), "success")))
+        self.assertEqual(self.did(), ["extract- a b ", "extract-a", "extract-c", "list", "load- a b ", "load-a", "load-c", "report"])
+        self.assertEqual(self.gathered(), [("c", "success", "nc"), (" a b ", "success", "n a b "), ("a", "success", "na")])
+        self.assertEqual((self.folder / "got-load-a").read_text(), "t1")
+        self.assertEqual([one["id"] for one in self.api("GET", "/rounds?job=load")["rounds"]], [self.round])
+        self.assertEqual((self.problems(), self.alerts()), ([], []))
+
+    def test_objects_fill_the_declared_parameters_and_the_round_gives_the_others(self):
+        self.pipeline('[{"who": "a", "size": 7, "other": 1}, {"who": "b"}]', source={"params": {"day": "today"}},
+                      extract={"params": {"who": None, "size": {"type": "number", "default": 1}, "day": None}})
+        self.start(day="monday")
+        self.end()
+        self.assertEqual(sorted(tuple(run["params"].values()) for run in self.node.executions("load")), [("monday", 1, "b"), ("monday", 7, "a")])
+        self.assertEqual(self.node.executions("report")[0]["params"]["day"], "monday")
+        self.assertEqual([one["params"] for one in json.loads((self.folder / "got-report").read_text())], [{"size": 7, "who": "a"}, {"who": "b"}])
+
+    def test_a_literal_list_and_a_second_list_after_the_gather(self):
+        self.pipeline(extract={"each": ["a", "b"]})
+        self.step("mail", depends_on=["report"], each=[{"who": "x"}, {"who": "y"}])
+        self.step("done", depends_on=["mail"], gather=True)
+        self.assertEqual(self.play()[0], "success")
+        self.assertEqual(self.did(), ["done", "extract-a", "extract-b", "list", "load-a", "load-b", "mail-x", "mail-y", "report"])
+
+    def test_an_empty_list_is_gathered(self):
+        self.pipeline()
+        for empty in ("", "[]"):
+            self.lists(empty)
+            self.assertEqual(self.play()[0], "success")
+            self.assertEqual((self.did(), self.gathered()), (["list", "report"], []))
+
+    def test_an_item_stays_text(self):
+        self.pipeline("$(touch x)\n`touch x`;touch x")
+        self.assertEqual(self.play()[0], "success")
+        self.assertEqual([who for who, _, _ in self.gathered()], ["$(touch x)", "`touch x`;touch x"])
+        self.assertFalse((self.folder / "x").exists())
+
+    def test_an_invalid_list_starts_no_item_and_the_next_valid_one_closes_its_problem(self):
+        self.pipeline(extract={"params": {"who": {"pattern": "[a-z0-9]+"}}})
+        self.step("cleanup", depends_on=on("always", "load"))
+        for items, words in (("a\nb\na", "item 3 of the list has the same values as item 1"), ("\n".join(map(str, range(1001))), "more than 1000 items"),
+                             ("a\nB", 'item 2 of the list: parameter "who": must match'), ('["a"', "not valid JSON"), ('[{"name": "a"}]', "no value"),
+                             ('["a", null]', "item 2")):
+            with self.subTest(words):
+                self.lists(items)
+                status, steps = self.play()
+                self.assertEqual((status, steps["extract"], steps["load"], steps["report"], self.did()), ("failed", "failed", "skipped", "skipped", ["list"]))
+                self.assertIn(words, self.node.executions("extract")[0]["error"])
+                self.assertEqual(self.subjects(), [("extract", "")])
+        self.lists("a")
+        self.assertEqual((self.play()[0], self.problems()), ("success", []))
+        self.assertEqual(self.alerts(), [("failed", "extract"), ("recovered", "extract")])
+
+    def test_a_failed_source_starts_nothing_and_its_repair_starts_all(self):
+        self.pipeline()
+        self.step("cleanup", depends_on=on("always", "load"))
+        for repair in (self.resume, lambda: self.trigger("list")):
+            status, steps = self.play("bad-list")
+            self.assertEqual((status, steps["cleanup"], self.did(), self.subjects()), ("failed", "skipped", ["list"], [("list", "")]))
+            self.files()
+            repair()
+            self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["cleanup-a", "cleanup-b", "cleanup-c", *ALL], []))
+        self.assertEqual({job for _, job in self.alerts()}, {"list"})
+
+    def test_an_array_beyond_the_limit_fails_its_reader_despite_a_default(self):
+        self.lists("\n".join(f"c{number}" for number in range(9)))
+        self.step("list", LISTS, outputs=["list", "token"])
+        self.step("load", 'printf "count=%015000d\\n" 1 >>"$CHRONOS_OUTPUTS"', depends_on=["list"], params=["who"], each="${output:list.list}", outputs=["count"])
+        self.step("report", depends_on=["load"], gather=True, env={"GOT": "${output:load.count:-[]}"})
+        self.assertEqual(self.play()[1]["report"], "failed")
+        self.assertIn("128 KiB", self.node.executions("report")[0]["error"])
+
+
+class Failures(ItemsCase):
+    def test_a_failure_stays_with_its_item_and_the_last_retry_gathers_once(self):
+        self.pipeline()
+        status, steps = self.play("bad-extract-a", "bad-load-b")
+        self.assertEqual((status, steps["extract"], steps["load"], steps["report"]), ("failed", "failed", "failed", "skipped"))
+        self.assertEqual(self.did(), ["extract-a", "extract-b", "extract-c", "list", "load-b", "load-c"])
+        self.assertEqual(self.subjects(), [("extract", "a"), ("load", "b")])
+        self.files()
+        self.resume(self.item("a"))
+        self.assertEqual((self.end()[0], self.did(), self.subjects()), ("failed", ["extract-a", "load-a"], [("load", "b")]))
+        self.api("POST", f"/problems/{self.problems()[0]['id']}/retry", {})
+        self.node.clock.step(1)
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["load-b", "report"], []))
+        self.assertEqual(self.gathered(), [(who, "success", f"n{who}") for who in "abc"])
+        self.assertEqual(sorted(self.alerts()), [("failed", "extract"), ("failed", "load"), ("recovered", "extract"), ("recovered", "load")])
+
+    def test_a_retry_of_the_parent_repeats_the_failed_items_of_the_stored_list(self):
+        self.pipeline()
+        self.step("early", depends_on=["extract"], gather=True)
+        self.play("bad-load-a", "bad-load-c")
+        self.assertIn("early", self.did())
+        self.files()
+        self.lists("d")
+        self.resume()
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["load-a", "load-c", "report"], []))
+        self.resume(status=409)
+        self.resume(status=409, **{"from": ["load"]})
+        self.resume(**{"from": ["report"]})
+        self.assertEqual((self.end()[0], self.did(), len(self.gathered())), ("success", ["report"], 3))
+        self.resume(**{"from": ["list"]})
+        self.assertEqual((self.end()[0], self.did(), self.gathered()), ("success", ["early", "extract-d", "list", "load-d", "report"], [("d", "success", "nd")]))
+
+    def test_from_repeats_only_items_without_a_success(self):
+        self.pipeline()
+        self.play("bad-load-b")
+        self.did()
+        self.files()
+        self.resume(**{"from": ["extract"]})
+        self.assertEqual((self.end()[0], self.did()), ("success", ["extract-b", "load-b", "report"]))
+
+    def test_on_any_gathers_failed_and_blocked_items_but_no_cancelled_ones(self):
+        self.pipeline(report={"depends_on": on("any", "load")})
+        self.assertEqual(self.play("bad-extract-a", "bad-load-b")[1]["report"], "success")
+        self.assertEqual(self.gathered(), [("a", "failed", None), ("b", "failed", None), ("c", "success", "nc")])
+        self.files("bad-load-b", "slow-extract-c")
+        self.start()
+        self.api("POST", f"/rounds/{self.item('c')}/cancel")
+        status, steps = self.end()
+        self.assertEqual((status, steps["report"]), ("failed", "skipped"))
+
+    def test_an_item_with_nothing_to_do_is_done(self):
+        self.pipeline()
+        self.assertEqual(self.play("idle-extract-a", "idle-load-b")[0], "success")
+        self.assertEqual(self.gathered(), [("a", "skipped", None), ("b", "success", None), ("c", "success", "nc")])
+
+    def test_a_mark_as_done_lets_the_gather_run(self):
+        self.pipeline()
+        self.play("bad-load-b")
+        self.did()
+        self.resume(mark_done=[{"job": "load"}])
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["report"], []))
+        self.assertEqual(self.gathered()[1], ("b", "success", None))
+
+    def test_a_running_gather_refuses_retries(self):
+        self.pipeline(report={"depends_on": on("any", "load")})
+        self.files("bad-load-b", "slow-report")
+        self.start()
+        for round_id in (self.round, self.item("b")):
+            self.assertIn("report", self.resume(round_id, status=409)["detail"])
+
+    def test_an_item_can_be_retried_while_others_run(self):
+        self.pipeline()
+        self.files("bad-load-a", "slow-extract-c")
+        self.start()
+        self.files()
+        self.resume()
+        self.assertEqual((self.end()[0], self.did()), ("success", sorted([*ALL, "load-a"])))
+
+    def test_the_problem_stays_if_its_item_leaves_the_list(self):
+        self.pipeline()
+        self.play("bad-load-b")
+        self.lists("a")
+        self.assertEqual((self.play()[0], self.subjects()), ("success", [("load", "b")]))
+
+    def test_the_next_round_covers_the_item_and_the_gather(self):
+        self.pipeline()
+        self.play("bad-load-b")
+        self.assertEqual((self.play("slow-load-c")[0], self.problems()), ("success", []))
+        self.assertEqual(self.alerts(), [("failed", "load"), ("recovered", "load")])
+
+    def test_the_dismissal_of_the_last_item_gives_up_the_gather(self):
+        self.pipeline()
+        self.play("bad-extract-a", "bad-load-b")
+        self.dismiss(self.problems()[0])
+        self.assertEqual((len(self.problems()), self.health("report")), (1, "blocked"))
+        self.dismiss(self.problems()[0])
+        self.assertEqual(self.problems(), [])
+        self.assertNotIn("report", [job for _, job in self.alerts()])
+
+    def test_a_gather_that_no_problem_explains_any_more_is_reported(self):
+        self.pipeline()
+        self.play("bad-load-b")
+        self.files()
+        self.api("POST", "/jobs/load/trigger", {"params": {"who": "b"}, "dependents": False, "outputs": {"list.token": "t2"}})
+        self.node.clock.step(5)
+        self.assertEqual(self.subjects(), [("report", "")])
+        self.assertIn(("missed", "report"), self.alerts())
+
+
+class Triggers(ItemsCase):
+    def test_a_trigger_repairs_its_item_and_otherwise_gathers_nothing(self):
+        self.pipeline(load={"env": {"GOT": "${output:list.token:-none}"}})
+        self.play("bad-extract-a", "bad-extract-b")
+        self.did()
+        self.files()
+        for who, gathers in (("c", []), ("z", []), ("a", []), ("b", ["report"]), ("b", [])):
+            self.trigger("extract", who=who)
+            self.assertEqual(self.did(), [f"extract-{who}", f"load-{who}", *gathers])
+        self.assertEqual((self.end()[0], self.problems(), len(self.gathered())), ("success", [], 3))
+
+    def test_a_trigger_does_not_stand_for_a_refused_list(self):
+        self.pipeline("a\na", load={"env": None})
+        self.play()
+        self.did()
+        self.trigger("extract", who="a")
+        self.assertEqual((self.did(), self.end()[0], self.subjects()), (["extract-a", "load-a"], "failed", [("extract", "")]))
+
+    def test_each_due_time_of_a_backfill_lists_and_gathers(self):
+        self.pipeline(source={"schedule": "@daily"})
+        self.api("POST", "/jobs/list/backfill", {"from": "2034-12-01T00:00:00Z", "to": "2034-12-02T12:00:00Z"})
+        wait_for(lambda: len(self.node.executions("report")) == 2, "both reports")
+        self.node.clock.step(1)
+        self.assertEqual(self.did(), sorted(ALL * 2))
+        self.assertEqual(len({run["scheduled_time"] for run in self.node.executions("load")}), 2)
+
+
+class People(ItemsCase):
+    def test_a_cancel_reaches_all_items_and_their_cleanups_run(self):
+        self.pipeline(extract={"max_concurrent": 2})
+        self.step("cleanup", depends_on=on("always", "load"))
+        self.files("slow-extract")
+        self.start()
+        self.api("POST", f"/rounds/{self.round}/cancel")
+        self.assertEqual(self.end()[0], "cancelled")
+        self.assertEqual((self.did(), self.problems()), (["cleanup-a", "cleanup-b", "extract-a", "extract-b", "list"], []))
+        self.files()
+        self.resume()
+        self.assertEqual((self.end()[0], self.did().count("report")), ("success", 1))
+
+    def test_each_run_needs_its_approval(self):
+        self.pipeline(load={"approval": True})
+        self.start()
+        for run in self.node.executions("load"):
+            self.api("POST", f"/executions/{run['id']}/{'refuse' if run['params']['who'] == 'b' else 'approve'}")
+        self.assertEqual((self.end()[1]["report"], [word for word in self.did() if "load" in word]), ("skipped", ["load-a", "load-c"]))
+
+    def test_a_pause_that_begins_in_the_round_holds_the_step_of_each_item(self):
+        self.pipeline()
+        self.files("slow-list")
+        self.start()
+        pause = self.api("POST", "/pauses", {"jobs": ["extract"], "duration": "1h"})
+        self.node.clock.step(120)
+        self.assertEqual((self.did(), len(self.node.executions("extract"))), (["list"], 3))
+        self.node.delete(f"/api/v1/pauses/{pause['id']}")
+        self.assertEqual((self.end()[0], self.did()), ("success", [word for word in ALL if word != "list"]))
+
+    def test_an_earlier_pause_skips_it_and_blocks_the_gather(self):
+        self.pipeline(report={"depends_on": on("any", "load")})
+        self.api("POST", "/pauses", {"jobs": ["load"], "duration": "1h"})
+        self.node.clock.step(1)
+        self.assertEqual(self.play()[1]["report"], "skipped")
+        self.assertEqual([run["reason"] for run in self.node.executions("load")], ["paused"] * 3)
+
+
+class Edits(ItemsCase):
+    def open_round(self):
+        self.files("slow-extract-b")
+        self.start()
+
+    def test_an_open_round_keeps_its_list(self):
+        self.pipeline(extract={"each": ["a", "b", "c"]})
+        self.open_round()
+        self.edit("extract", each=["z"])
+        self.assertEqual((self.end()[0], self.did()), ("success", ALL))
+
+    def test_a_job_that_leaves_the_items_is_skipped_with_a_problem(self):
+        self.pipeline(report={"env": None})
+        self.step("archive", depends_on=["load"])
+        self.open_round()
+        self.edit("archive", gather=True)
+        self.assertEqual((self.end()[1]["archive"], self.subjects()), ("skipped", [("archive", "")]))
+        self.assertEqual([word for word in self.did() if "archive" in word], ["archive-a", "archive-c"])
+        self.resume()
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["archive"], []))
+
+    def test_a_job_that_joins_the_items_is_skipped_with_a_problem_and_a_retry_runs_it_for_each(self):
+        self.pipeline()
+        self.open_round()
+        self.edit("report", gather=False)
+        self.assertEqual((self.end()[1]["report"], self.subjects()), ("skipped", [("report", "")]))
+        self.assertEqual((self.did(), self.alerts()), (ALL[:-1], [("missed", "report")]))
+        self.resume()
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["report-a", "report-b", "report-c"], []))
+
+    def test_a_waiting_run_of_one_item_does_not_become_a_gather(self):
+        self.pipeline()
+        self.step("archive", depends_on=["load"])
+        self.files("slow-archive")
+        self.start()
+        self.edit("archive", gather=True)
+        self.end()
+        self.assertEqual(len([word for word in self.did() if "archive" in word]), 1)
+        self.assertIn("archive", [job for job, _ in self.subjects()])
+
+    def test_a_new_parent_of_the_gather_does_not_reach_the_items(self):
+        self.pipeline()
+        self.open_round()
+        self.edit("report", depends_on=["load", "extract"])
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ALL, []))
+
+    def test_a_deleted_job_ends_its_summary(self):
+        self.pipeline()
+        self.step("archive", depends_on=["load"])
+        self.open_round()
+        self.assertEqual(self.node.delete("/api/v1/jobs/archive").status, 204)
+        self.assertEqual((self.end()[0], self.did().count("report"), self.problems()), ("success", 1, []))
+
+
+class Deadlines(ItemsCase):
+    def test_only_the_parent_has_one(self):
+        self.pipeline(load={"deadline": "30s"})
+        self.play("slow-extract-a", "slow-extract-b")
+        self.assertEqual([event for event, _ in self.alerts() if event != "recovered"], ["deadline_missed"])
+
+    def test_a_failed_item_misses_it(self):
+        self.pipeline(report={"deadline": "5m"})
+        self.play("bad-load-b")
+        self.node.clock.step(400)
+        self.assertIn(("deadline_missed", "report"), self.alerts())
+
+
+class Storage(ItemsCase):
+    def check_store(self):
+        self.node.stop()
+        self.assertEqual(self.node.run("node", "store", "check", self.node.data_dir).wait(), 0, self.node.log()[-2000:])
+
+    def test_a_restart_loses_and_doubles_nothing(self):
+        self.pipeline(load={"approval": True})
+        self.start()
+        self.node.stop()
+        self.node.start()
+        for run in self.node.executions("load"):
+            self.api("POST", f"/executions/{run['id']}/approve")
+        self.assertEqual((self.end()[0], self.did()), ("success", ALL))
+        self.check_store()
+
+    def test_a_restored_round_skips_its_rest(self):
+        self.pipeline(report={"depends_on": on("any", "load")})
+        self.files("slow-extract-b")
+        self.start()
+        snapshot = self.node.work / "snapshot"
+        snapshot.write_bytes(Path(self.api("POST", "/cluster/snapshots")["file"]).read_bytes())
+        self.end()
+        self.did()
+        self.node.stop()
+        self.node.arguments = ["--restore-snapshot", str(snapshot)]
+        self.node.start()
+        self.assertEqual((self.end()[1]["report"], self.did()), ("skipped", []))
+        self.check_store()
+
+    def test_items_stay_while_their_parent_is_the_newest_or_has_a_problem(self):
+        self.node = self.enterContext(Node(listens() + "storage: {executions_per_job: 1}\n"))
+        self.pipeline()
+
+        def kept():
+            self.node.clock.step(600)
+            return sorted(run["params"]["who"] for run in self.node.executions("load"))
+        self.play("bad-load-b")
+        broken = self.round
+        for items in ("d\ne", "f\ng", "h\ni"):
+            self.lists(items)
+            self.play()
+        self.assertEqual([who for who in kept() if who not in "fg"], list("abchi"))
+        self.round = broken
+        self.resume()
+        self.assertEqual((self.end()[0], self.gathered()), ("success", [(who, "success", f"n{who}") for who in "abc"]))
+        for _ in range(3):
+            self.play()
+            left = kept()
+        self.assertEqual(set(left), {"b", "h", "i"})  # a job keeps its newest failure
+        self.check_store()
+
+    def test_a_long_list_is_cancelled_and_resumed_across_entries(self):
+        self.lists("\n".join(map(str, range(300))))
+        self.step("list", LISTS, outputs=["list", "token"])
+        self.node.create(name="load", depends_on=["list"], params=["who"], each="${output:list.list}", executor="http", url=f"{self.hook.url}/load?${{param:who}}", approval=True)
+        self.step("report", depends_on=["load"], gather=True)
+        self.start()
+        self.api("POST", f"/rounds/{self.round}/cancel")
+        self.assertEqual(self.end()[0], "cancelled")
+        self.edit("load", approval=False)
+        self.resume()
+        self.assertEqual((self.end()[0], self.did()), ("success", ["list", "report"]))
+        self.assertEqual(sorted(path for _, path, _, _ in self.hook.received if path.startswith("/load")), sorted(f"/load?{number}" for number in range(300)))
+        self.check_store()
+
+
+class Hosts(ItemsCase):
+    def test_items_run_on_a_host(self):
+        self.node = self.enterContext(Node(listens()))
+        self.enterContext(Fleet(self.node)).add("web-1")
+        on_host = {"placement": {"hosts": ["web-1"]}}
+        self.pipeline(extract=on_host, load=on_host, report=on_host)
+        self.assertEqual((self.play()[0], self.did(), len(self.gathered())), ("success", ALL, 3))
+
+
+if __name__ == "__main__":
+    unittest.main()
