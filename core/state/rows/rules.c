@@ -87,6 +87,10 @@ static const struct member_field rule_fields[] = {
     INT(171, job_rules, failover_after.ms),
     INT(172, job_rules, stays_by_default),
     INT(180, job_rules, on_excluded),
+    INT(190, job_rules, fans_out),
+    TEXTS(191, job_rules, list_output),
+    BYTES(192, job_rules, list),
+    INT(193, job_rules, gathers),
     INT(200, job_rules, program),
 };
 static const struct member_field extra_fields[] = {
@@ -190,6 +194,8 @@ static const struct member_field tally_fields[] = {
     INT(187, job_tally, moves.bounds_ms[6]),
     INT(188, job_tally, moves.bounds_ms[7]),
     INT(189, job_tally, moves.bounds_ms[8]),
+    ID(190, job_tally, newest_list),
+    INT(191, job_tally, item_count),
 };
 static const struct member_field resource_fields[] = {
     INT(1, resource_row, version),      INT(2, resource_row, created_ms), INT(3, resource_row, updated_ms),

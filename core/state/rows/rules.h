@@ -104,6 +104,12 @@ struct job_rules {
 
     struct failover_after failover_after; /* level 7 */
     int64_t stays_by_default; /* level 8: 1: the command or its user is from that level on (state/homes/staying.h) */
+
+    /* Level 9 (state/sets/items.h): */
+    int64_t fans_out;         /* 1: a step with `each`. It has no `sets`, but one of the next two */
+    struct bytes list_output; /* one text: "JOBID.NAME" of the output that has its items */
+    struct bytes list;        /* its literal items, in the form of `sets` */
+    int64_t gathers;          /* 1: `gather` */
     int64_t on_excluded;      /* level 9: enum on_excluded */
     int64_t program;          /* level 9: enum program_kind of its executor (state/homes/programs.h) */
 };
@@ -116,6 +122,11 @@ static inline bool job_rules_have_gate(const struct job_rules *rules)
 static inline bool job_rules_have_calendars(const struct job_rules *rules)
 {
     return rules->exclude.size + rules->only.size > 0;
+}
+/* Whether `concurrency` counts within each set of values, and max_concurrent limits all of them together. */
+static inline bool job_runs_sets(const struct job_rules *rules)
+{
+    return rules->set_count > 0 || rules->fans_out != 0;
 }
 /* `tells`, completed for level 3: `recovered` brings `deleted`. A notifier of level 2, which lacks the bit of
  * `deleted`, gets `held` if it has all events of that level. */
@@ -268,6 +279,9 @@ struct job_tally {
     struct id turn_round;    /* the round that has the turn; zero: none */
     int64_t last_round_ms;   /* how long the newest successful round took; 0: unknown */
     struct move_marks moves; /* level 9, of a job with `on_excluded` */
+    /* Level 9, of a step with `each`: */
+    struct id newest_list; /* the round that has its newest list; zero: it has had none */
+    int64_t item_count;    /* of that list */
 };
 void tally_empty_collection(struct job_tally *tally);
 

@@ -103,12 +103,12 @@ static bool has_earlier_event(const struct scheduler *s, uint64_t serial)
     return false;
 }
 
-/* An offer cannot say when a pause began. */
+/* An offer cannot say when a pause began, and has no list of items. */
 static bool takes_offer(struct scheduler *s, struct job *job, int64_t now_ms)
 {
     int64_t ignored;
     return job != NULL && job->rules != NULL && job->enabled && step_can_be_judged(job) &&
-           !demand_is_for_all(job->demand) && !has_earlier_event(s, job->serial) &&
+           !job->rules->given.fans_out && !demand_is_for_all(job->demand) && !has_earlier_event(s, job->serial) &&
            !job_is_paused(s, job->serial, now_ms, &ignored);
 }
 

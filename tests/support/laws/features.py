@@ -108,6 +108,7 @@ def draw_parents(random, keys):
 @feature("ping", 0.08, {"grace": "9m"})
 @feature("every_run_counts", 0.1, True)
 @feature("each", 0)
+@feature("gather", 0)
 @feature("outputs", 0)
 @feature("env", 0)
 @feature("skip_exit_codes", 0)

@@ -3441,7 +3441,7 @@ job_fields:
   cron_entry?: text 1..
   deadline?: text matching ^(([01]?[0-9]|2[0-3]):[0-5][0-9]|([0-9]+(ms|[dhms]))+)$
   params?: map 0..JOB_PARAMS_MAX of Param
-  each?: list 1..1000 of map of any
+  each?: list 1..1000 of any or text
   outputs?: list 0..JOB_OUTPUTS_MAX of text or map 0..JOB_OUTPUTS_MAX of text
   skip_exit_codes?: list of integer 1..255
   approval?: boolean or ApprovalRule
@@ -3574,7 +3574,7 @@ rules:
       then: {properties: {params: {additionalProperties: {required: [default], not: {type: "null"}}}}}
     - if: {required: [ping], properties: {ping: {required: [every]}}}
       then: {propertyNames: {not: {enum: [start_at, max_runs]}}, properties: {schedule: {type: string, pattern: '^\s*@[Ee]'}}}
-    - if: {anyOf: [{required: [each]}, {required: [one_round_at_a_time], properties: {one_round_at_a_time: {const: true}}}]}
+    - if: {required: [one_round_at_a_time], properties: {one_round_at_a_time: {const: true}}}
       then: {properties: {depends_on: {type: array, maxItems: 0}}}
     - if:
         anyOf:

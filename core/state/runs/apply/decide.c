@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "state/calls/calls.h"
 #include "state/copies/apply/copies.h"
 #include "state/deadlines/apply_internal.h"
@@ -22,6 +23,7 @@
 #include "state/rounds/resume.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/runs_internal.h"
+#include "state/sets/apply/items_internal.h"
 #include "state/sets/apply/sets_internal.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
@@ -450,6 +452,7 @@ struct triggering {
     int64_t asked_ms;       /* round_asked_ms */
     int64_t round_trigger;
     bool waits_for_pause; /* that has begun since; any pause, if no later run covers the step */
+    bool has_bad_list;    /* level 9: the run fails at once, with `error` */
     char error[ERROR_TEXT_SIZE];
 };
 
@@ -493,6 +496,8 @@ static enum status trigger_one(struct apply *a, struct triggering *t, struct ope
         return skip_run(a, t->spec, t->marks, run, REASON_PAUSED, NULL);
     if (t->skipped_as != REASON_NONE)
         return skip_run(a, t->spec, t->marks, run, t->skipped_as, t->error);
+    if (t->has_bad_list)
+        return fail_run(a, t->spec, t->marks, run, t->error);
     if ((t->marks->flags & MARKS_IS_QUARANTINED) != 0)
         return skip_run(a, t->spec, t->marks, run, REASON_QUARANTINED, NULL);
     return begin_triggered_run(a, t, run, node);
@@ -676,9 +681,59 @@ static bool tests_each_node(const struct apply *a, const struct triggering *t)
     return t->spec->rules.tells != 0 && t->command->home_count > 0 && has_rule(a, RULE_WATCHED_NOTIFIERS);
 }
 
+/* Creates the runs of the set or item with this index. */
+static enum status trigger_set(struct apply *a, struct triggering of_set, uint32_t index)
+{
+    struct trigger_run command = *of_set.command;
+    command.execution = set_run_id(&command.execution, index);
+    for (uint32_t i = 0; i < command.home_count; i++)
+        command.homes[i].execution = set_run_id(&command.homes[i].execution, index);
+
+    of_set.command = &command;
+    return command.home_count > 0 ? trigger_on_all(a, &of_set) : trigger_on_any(a, &of_set);
+}
+
+/* Each item gets a round, whose first step starts as this one would have. An invalid list gets one failed run. */
+static enum status trigger_items(struct apply *a, struct triggering *t)
+{
+    auto_buffer struct buffer inherited = {.limit = ENTRY_SIZE_MAX}, params = {.limit = ENTRY_SIZE_MAX};
+    struct fan_out fan_out = {.spec = t->spec, .inherited = &inherited};
+    TRY(fan_out_begin(a, &t->start.round, &fan_out, t->error));
+    t->has_bad_list = t->error[0] != '\0';
+    if (t->has_bad_list)
+        return trigger_on_any(a, t);
+
+    struct triggering of_item = *t;
+    of_item.cause.trigger = TRIGGER_DEPENDENCY;
+    struct value_set item = {.key = 0};
+    for (uint32_t index = 0; sets_next(fan_out.list, &item); index++) {
+        of_item.start.round = set_run_id(&t->command->execution, index);
+        TRY(fan_out_add_item(a, &fan_out, &(struct new_item){of_item.start.round, index, item.values}, &params));
+        of_item.extras.params = buffer_bytes(&params);
+        TRY(trigger_set(a, of_item, index));
+    }
+    return STATUS_OK;
+}
+
+/* Finds out whether the step expands a list. One that an edit has moved into or out of the items is skipped. */
+static enum status admit_step(struct apply *a, struct triggering *t, bool *ret_fans_out)
+{
+    bool is_moved = false;
+    TRY(items_admit_step(a, t->spec, &t->start.round, ret_fans_out, &is_moved));
+    if (is_moved && t->skipped_as == REASON_NONE) {
+        t->skipped_as = REASON_PARENT;
+        (void)snprintf(t->error, sizeof t->error, "%s", moved_step_error);
+    }
+    *ret_fans_out &= t->skipped_as == REASON_NONE;
+    return STATUS_OK;
+}
+
 static enum status create_runs(struct apply *a, struct triggering *t)
 {
     const struct job_rules *rules = &t->spec->rules;
+    bool fans_out = false;
+    if (!id_is_zero(&t->start.round) && has_rule(a, RULE_ITEMS))
+        TRY(admit_step(a, t, &fans_out));
     if ((rules->is_cleanup || rules->has_not_failed) && !id_is_zero(&t->start.round) && t->skipped_as == REASON_NONE) {
         bool runs;
         const enum status status = cleanup_admit(a, t->spec, &t->start, &runs);
@@ -692,7 +747,11 @@ static enum status create_runs(struct apply *a, struct triggering *t)
         return answer_for_disabled(a, t);
     const bool on_all = t->spec->placement == PLACEMENT_ALL && t->skipped_as == REASON_NONE; /* one run says why */
     const bool meets_open_run = is_step && t->marks->active > 0 && t->command->reason != REASON_PAUSED;
-    enum status status = on_all || tests_each_node(a, t) ? trigger_on_all(a, t) : trigger_on_any(a, t);
+    enum status status;
+    if (fans_out)
+        status = trigger_items(a, t);
+    else
+        status = on_all || tests_each_node(a, t) ? trigger_on_all(a, t) : trigger_on_any(a, t);
     if (!status && meets_open_run)
         status = blocking_review(a, t->spec, t->marks);
     return status ? status : save_marks(a, t->spec->serial, t->marks);
@@ -711,7 +770,8 @@ enum status trigger_by_offer(struct apply *a, const struct event_key *start, con
     enum status status = execution_is_known(a, &offer->execution, &is_known);
     if (!status)
         status = load_spec(a, offer->serial, &spec);
-    if (status || is_known || spec.version != offer->job_version || spec.placement == PLACEMENT_ALL)
+    if (status || is_known || spec.version != offer->job_version || spec.placement == PLACEMENT_ALL ||
+        spec.rules.fans_out)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     buffer_clear(&a->state->context);
     status = need_marks(a, spec.serial, &marks);
@@ -767,17 +827,17 @@ static enum status trigger_sets(struct apply *a, const struct triggering *t)
     struct set_walk walk = {.spec = t->spec, .given = t->cause.params};
     enum status status = STATUS_OK;
     for (uint32_t index = 0; !status && set_walk_next(&walk); index++) {
-        struct trigger_run command = *t->command;
         struct triggering of_set = *t;
-        command.execution = set_run_id(&command.execution, index);
-        for (uint32_t i = 0; i < command.home_count; i++)
-            command.homes[i].execution = set_run_id(&command.homes[i].execution, index);
-        of_set.command = &command;
         of_set.extras.params = buffer_bytes(&walk.params);
-        status = command.home_count > 0 ? trigger_on_all(a, &of_set) : trigger_on_any(a, &of_set);
+        status = trigger_set(a, of_set, index);
     }
     status = set_walk_end(a, &walk, status);
     return status ? status : save_marks(a, t->spec->serial, t->marks);
+}
+
+static bool answers_event(const struct apply *a)
+{
+    return a->own.values[COMMAND_FIELD_EVENTS - COMMAND_FIELD_OWN].size > 0;
 }
 
 static enum status trigger(struct apply *a, struct triggering *t)
@@ -789,6 +849,12 @@ static enum status trigger(struct apply *a, struct triggering *t)
     bool on_all = t->spec->placement == PLACEMENT_ALL || tests_each_node(a, t);
     if (on_all != (command->home_count > 0))
         return apply_refuse(a, STATUS_STALE);
+    const bool has_list = a->own.values[COMMAND_FIELD_LIST - COMMAND_FIELD_OWN].data != NULL;
+    if (has_list && !has_rule(a, RULE_ITEMS))
+        return apply_malformed(a);
+    if (t->spec->rules.list_output.size > 0 && !has_list && answers_event(a))
+        return apply_refuse(a, STATUS_STALE); /* The leader did not know yet that the job has `each`. */
+
     enum status status = take_cause(a, t);
     if (!status && !a->result->status)
         status = refuse_second_retry(a, t);

@@ -139,7 +139,8 @@ enum status lane_is_free(struct apply *a, const struct open_run *run, const stru
     if (status || *ret || marks->deleted || !has_rule(a, RULE_CATCHUP_WAITS))
         return status;
     status = load_spec(a, run->serial, &spec);
-    *ret = !status && lane.active - lane.waiting < (spec.rules.set_count > 0 ? spec.max_concurrent : places_of(&spec));
+    *ret =
+        !status && lane.active - lane.waiting < (job_runs_sets(&spec.rules) ? spec.max_concurrent : places_of(&spec));
     return status;
 }
 
@@ -382,6 +383,18 @@ enum status skip_run(struct apply *a, const struct job_spec *spec, struct job_ma
     return status ? status : begin_skipped(a, marks, run, reason, error);
 }
 
+enum status fail_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
+                     const char *error)
+{
+    describe_run(a, spec, marks, run);
+    TRY(round_admit(a, spec, marks, run));
+
+    struct run_end end = plain_end(a, RUN_FAILED, REASON_NONE);
+    end.error = error;
+    marks->newest = run->execution;
+    return finish_run(a, run, false, marks, &end);
+}
+
 static enum reason reason_at_gate(const struct job_spec *spec)
 {
     if (spec->rules.locks.size > 0)
@@ -489,7 +502,7 @@ enum status admit_approved(struct apply *a, const struct job_spec *spec, struct 
     if (status)
         return status;
     const bool has_turn = run->extras.on_hosts == ON_ALL_HOSTS || lane.active < places_of(spec);
-    if (run->extras.approval.is_forced || (has_turn && spec->rules.set_count == 0)) {
+    if (run->extras.approval.is_forced || (has_turn && !job_runs_sets(&spec->rules))) {
         run_move(run, PHASE_READY, reason_at_gate(spec));
         marks->waiting--;
     } else {

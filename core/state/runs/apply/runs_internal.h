@@ -15,6 +15,9 @@ must_use enum status begin_run(struct apply *a, const struct job_spec *spec, str
 /* A run that is skipped at once. `error` may be NULL. Changes `marks`; the caller saves it. */
 must_use enum status skip_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                               struct open_run *run, enum reason reason, const char *error);
+/* The same for a run that fails without an attempt. */
+must_use enum status fail_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                              struct open_run *run, const char *error);
 /* Whether the new `run` may be dropped beside this open one with equal values. */
 bool run_stands_in(const struct apply *a, const struct job_spec *spec, const struct open_run *run,
                    const struct open_run *other);

@@ -191,7 +191,7 @@ enum status index_put_job(struct scheduler *s, uint64_t serial, struct bytes row
     job->is_trial = job_name_is_trial(spec.name);
     job->fails_with_node = spec.on_node_loss == NODE_LOSS_FAIL;
     job->concurrency = spec.concurrency;
-    job->places = policy_places(spec.rules.set_count > 0 ? CONCURRENCY_ALLOW : spec.concurrency, spec.max_concurrent);
+    job->places = policy_places(job_runs_sets(&spec.rules) ? CONCURRENCY_ALLOW : spec.concurrency, spec.max_concurrent);
     job->missed_policy = (uint8_t)spec.missed_policy;
     job->catchup_window_ms = spec.catchup_window_ms;
     expiries_of_job_changed(s, job);
