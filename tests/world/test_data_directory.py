@@ -117,6 +117,36 @@ class DeletedRuns(TestCase):
         self.assertEqual(self.keys(), [*text, kept])
 
 
+class TimesOfShortOutput(TestCase):
+    """The run's record has the text. The times of its lines wait in memory for the node's next sync."""
+
+    def setUp(self):
+        self.node = self.enterContext(Node())
+        self.node.create(name="short", schedule="@manually", command="echo short")
+        self.run_id = self.node.ended(self.node.trigger("short")["id"])["id"]
+        self.shown = self.lines()
+        self.assertIsNotNone(self.shown[0]["at"])
+
+    def lines(self):
+        return self.node.get(f"/api/v1/executions/{self.run_id}/output?format=lines").json["lines"]
+
+    def test_a_stop_keeps_them(self):
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(self.lines(), self.shown)
+
+    def test_a_crash_after_30_seconds_keeps_them(self):
+        self.node.clock.step(30.001)  # a step ends before the timers of its last instant run
+        self.node.kill9()
+        self.node.start()
+        self.assertEqual(self.lines(), self.shown)
+
+    def test_an_earlier_crash_keeps_the_text(self):
+        self.node.kill9()
+        self.node.start()
+        self.assertEqual([(line["text"], line["at"]) for line in self.lines()], [("short", None)])
+
+
 if os.environ.get("CHRONOS_TEST_SCALE") == "full":
     class Growth(TestCase):
         def test_an_hour_with_100_short_runs_a_second(self):

@@ -18,7 +18,8 @@ enum {
     SWEEP_KEPT_EVERY_MS = 60 * 60 * 1000, /* output that was kept is looked at again */
     /* Time until written data is synced; a power failure only loses output since then. */
     SYNC_EVERY_MS = 30 * 1000,
-    MARKS_WAIT_MS = 100, /* so that those of many runs share a transaction */
+    MARKS_HELD_MAX = 64, /* so many marks do not wait for the next sync, because each keeps its capture in memory */
+    MARKS_WAIT_MS = 100, /* they still wait so long, so that a busy node has few transactions */
     MARKS_REST_MS = 1,   /* between two passes over the marks, for each that stays: a long history costs no more CPU */
     OPERATION_BYTES_MAX = 128 << 20,
     QUEUE_ROWS_BYTES_MAX = 128 << 20, /* for waiting rows; CAPTURED_TOTAL_MAX limits the captures */
@@ -54,7 +55,7 @@ struct local_writer {
     bool stopping, full, broken, has_given_way;
     uint64_t commits, running_write;
     size_t rows_bytes, output_bytes; /* of waiting operations */
-    uint32_t urgent;                 /* waiting operations that are not PUT_MARKS */
+    uint32_t marks, urgent;          /* waiting operations: PUT_MARKS, and all others */
     const struct state *sweep_state; /* of local_writer_sweep; NULL: its pass is over */
     /* Used by the thread only. */
     uint64_t writes, full_at_ns;
@@ -398,8 +399,6 @@ static void keep_house(struct local_writer *writer)
     if (!writer->config.keeps_newest)
         sweep_by_age(writer);
     sweep_as_asked(writer);
-    if (!writer->broken && writer->dirty && passed(writer, writer->synced_at_ns, SYNC_EVERY_MS))
-        sync_store(writer);
 }
 
 /* --- the thread --- */
@@ -467,10 +466,47 @@ static void write_waiting(struct local_writer *writer)
     for (const struct operation *operation = done; operation != NULL; operation = operation->next) {
         writer->rows_bytes -= operation->rows.size;
         writer->output_bytes -= output_size(operation);
+        writer->marks -= operation->kind == PUT_MARKS;
         writer->urgent -= operation->kind != PUT_MARKS;
     }
     wake_unlock(&writer->wake);
     end_operations(writer, done, is_stored);
+}
+
+/* Writes the marks that have waited for the periodic sync, and syncs. */
+static void sync_if_due(struct local_writer *writer)
+{
+    if (!passed(writer, writer->synced_at_ns, SYNC_EVERY_MS))
+        return;
+
+    wake_lock(&writer->wake);
+    if (writer->head != NULL)
+        write_waiting(writer);
+    else
+        wake_unlock(&writer->wake);
+
+    if (writer->dirty && !writer->broken)
+        sync_store(writer);
+}
+
+/* True if the waiting operations must be written before the next sync. A few marks need not: a commit writes at least
+ * four pages for their few bytes, which would double what a small node writes. Call it with the mutex held. */
+static bool must_write(const struct local_writer *writer)
+{
+    if (writer->stopping)
+        return writer->head != NULL;
+    return writer->urgent > 0 || writer->marks >= MARKS_HELD_MAX;
+}
+
+/* Returns how long the thread may sleep if no operation arrives. Call it with the mutex held. */
+static int64_t sleep_ms(const struct local_writer *writer)
+{
+    const bool needs_sync = writer->dirty && !writer->broken;
+    if (writer->head == NULL && !needs_sync)
+        return SWEEP_EVERY_MS;
+
+    const uint64_t since_ms = (clock_read_monotonic_ns(writer->config.clock) - writer->synced_at_ns) / NS_PER_MS;
+    return since_ms < SYNC_EVERY_MS ? SYNC_EVERY_MS - (int64_t)since_ms : 1;
 }
 
 static void *run(void *arg)
@@ -479,14 +515,16 @@ static void *run(void *arg)
     (void)pthread_setname_np(pthread_self(), "local writer"); /* a name for debugging tools */
     for (;;) {
         keep_house(writer);
+        sync_if_due(writer);
         wake_lock(&writer->wake);
         writer->running_write = 0;
-        if (writer->head == NULL && !writer->stopping && !writer->sweep_again && writer->sweep_state == NULL)
-            wake_wait(&writer->wake, writer->dirty ? SYNC_EVERY_MS : SWEEP_EVERY_MS);
-        if (writer->head != NULL && writer->urgent == 0 && !writer->stopping)
+        const bool is_sweeping = writer->sweep_again || writer->sweep_state != NULL;
+        if (!must_write(writer) && !writer->stopping && !is_sweeping)
+            wake_wait(&writer->wake, sleep_ms(writer));
+        if (must_write(writer) && writer->urgent == 0 && !writer->stopping)
             wake_wait(&writer->wake, MARKS_WAIT_MS);
         bool done = writer->head == NULL && writer->stopping;
-        if (writer->head != NULL)
+        if (must_write(writer))
             write_waiting(writer);
         else
             wake_unlock(&writer->wake);
@@ -590,8 +628,10 @@ static void submit(struct local_writer *writer, struct operation *operation)
     if (fits && is_wanted) {
         writer->rows_bytes += operation->rows.size;
         writer->output_bytes += output_size(operation);
+        writer->marks += operation->kind == PUT_MARKS;
         writer->urgent += operation->kind != PUT_MARKS;
-        if (operation->kind != PUT_MARKS || writer->head == NULL)
+        const bool changes_sleep = writer->head == NULL || writer->marks == MARKS_HELD_MAX;
+        if (operation->kind != PUT_MARKS || changes_sleep)
             wake_signal(&writer->wake);
         *writer->tail = operation;
         writer->tail = &operation->next;

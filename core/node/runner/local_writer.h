@@ -38,7 +38,8 @@ struct stored_waiter {
 must_use bool local_writer_put_durable(struct local_writer *writer, const struct local_key *key, const struct id *run,
                                        struct capture *capture, struct stored_waiter waiter);
 void local_writer_tell_stored(struct local_writer *writer);
-/* Stores only the marks, because the run's record has the text. */
+/* Stores only the marks, because the run's record has the text. They wait in memory for the next commit or sync, at
+ * most 30 s, and a crash loses them meanwhile. */
 void local_writer_put_marks(struct local_writer *writer, const struct local_key *key, struct capture *capture);
 /* Rows for the outbox, one after the other: key, u32 size, row (local_outbox_row). Empties the buffer. */
 void local_writer_put_outbox(struct local_writer *writer, struct buffer *rows);

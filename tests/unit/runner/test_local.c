@@ -18,6 +18,7 @@ struct fixture {
     struct capture_budget budget;
     struct id_source ids;
     atomic_bool stopped;
+    struct clock clock; /* of the writer */
 };
 
 static void open_store(struct fixture *f, const char *options_text)
@@ -37,7 +38,7 @@ static void on_stopped(void *arg)
 static void start_writer(struct fixture *f, int64_t retention_ms)
 {
     struct local_writer_config config = {.local = f->local,
-                                         .clock = &clock_system,
+                                         .clock = &f->clock,
                                          .output_retention_ms = retention_ms,
                                          .stopped = on_stopped,
                                          .stopped_arg = f};
@@ -59,6 +60,7 @@ static int setup(void **state)
     temporary_directory(f->directory);
     f->budget.limit_bytes = 64 << 20;
     id_source_init(&f->ids, 5);
+    f->clock = clock_system;
     *state = f;
     return 0;
 }
@@ -370,6 +372,113 @@ static void test_sleeps_when_the_store_broke(void **state)
     buffer_deinit(&cut_short);
 }
 
+/* --- marks without text --- */
+
+static _Atomic uint64_t still_ns;
+
+static uint64_t read_still_ns(void *arg)
+{
+    (void)arg;
+    return atomic_load(&still_ns);
+}
+
+/* Starts a writer whose monotonic clock moves only in pass_seconds. */
+static void start_still_writer(struct fixture *f)
+{
+    atomic_store(&still_ns, 1);
+    f->clock.monotonic_ns = read_still_ns;
+    open_store(f, NULL);
+    start_writer(f, 0);
+}
+
+static void pass_seconds(struct fixture *f, uint64_t seconds)
+{
+    atomic_fetch_add(&still_ns, seconds * UINT64_C(1000000000));
+    local_writer_sweep(f->writer, NULL); /* only wakes the thread */
+}
+
+static struct local_key put_marks(struct fixture *f)
+{
+    const struct local_key key = new_key(f, 1000);
+    struct capture *capture;
+    OK(capture_new(&f->budget, 100, 16, &capture, &failure));
+    OK(capture_append(capture, 1000, 1, "done\n", 5));
+    capture_close(capture);
+    local_writer_put_marks(f->writer, &key, capture);
+    capture_unref(capture);
+    return key;
+}
+
+static bool has_stored_marks(struct fixture *f, const struct local_key *key)
+{
+    struct buffer marks;
+    buffer_init(&marks, 1000);
+    const enum status status = local_read_marks(f->local, key, &marks, &failure);
+    buffer_deinit(&marks);
+    return status == STATUS_OK;
+}
+
+static void await_commits(struct fixture *f, uint64_t count)
+{
+    const uint64_t until = uv_hrtime() + UINT64_C(20000000000);
+    while (local_writer_commits(f->writer) < count)
+        assert_true(uv_hrtime() < until);
+    assert_sleeps();
+    assert_int_equal(local_writer_commits(f->writer), count);
+}
+
+static void test_marks_wait_for_the_sync(void **state)
+{
+    struct fixture *f = *state;
+    start_still_writer(f);
+    const struct local_key first = put_marks(f);
+    pass_seconds(f, 29);
+    const struct local_key second = put_marks(f);
+    await_commits(f, 0);
+    struct capture *waiting = local_writer_find_output(f->writer, &first, true);
+    assert_non_null(waiting);
+    capture_unref(waiting);
+
+    pass_seconds(f, 1);
+    await_commits(f, 1);
+    assert_true(has_stored_marks(f, &first));
+    assert_true(has_stored_marks(f, &second));
+
+    /* The marks of a rare run do not wait, because a sync is overdue. */
+    pass_seconds(f, 60);
+    const struct local_key rare = put_marks(f);
+    await_commits(f, 2);
+    assert_true(has_stored_marks(f, &rare));
+}
+
+static void test_marks_join_other_writes(void **state)
+{
+    struct fixture *f = *state;
+    start_still_writer(f);
+    const struct local_key before_report = put_marks(f);
+    put_outbox(f, &before_report, "report");
+    await_commits(f, 1);
+    assert_true(has_stored_marks(f, &before_report));
+
+    const struct local_key before_stop = put_marks(f);
+    stop_writer(f);
+    assert_true(has_stored_marks(f, &before_stop));
+}
+
+static void test_many_marks_do_not_wait(void **state)
+{
+    enum { HELD_MAX = 64 };
+    struct fixture *f = *state;
+    start_still_writer(f);
+    for (int i = 0; i < HELD_MAX - 1; i++)
+        (void)put_marks(f);
+    await_commits(f, 0);
+
+    const struct local_key last = put_marks(f);
+    await_commits(f, 1);
+    assert_true(has_stored_marks(f, &last));
+}
+
 static void test_no_more_than_a_part_of_the_disk(void **state)
 {
     struct fixture *f = *state;
@@ -397,6 +506,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_output_on_its_way, setup, teardown),
         cmocka_unit_test_setup_teardown(test_sleeps_without_retention, setup, teardown),
         cmocka_unit_test_setup_teardown(test_sleeps_when_the_store_broke, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_marks_wait_for_the_sync, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_marks_join_other_writes, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_many_marks_do_not_wait, setup, teardown),
         cmocka_unit_test_setup_teardown(test_no_more_than_a_part_of_the_disk, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
