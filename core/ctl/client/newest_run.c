@@ -32,7 +32,7 @@ bool run_awaits_ping(const cJSON *run)
 
 /* --- problems and due times --- */
 
-static bool has_run(const cJSON *problem, enum run_choice choice)
+bool problem_has_run(const cJSON *problem, enum run_choice choice)
 {
     const bool has_started =
         json_has_string(problem, "health", "failing") || json_get_int(problem, "host_count", 0) > 0;
@@ -57,7 +57,7 @@ cJSON *open_problem_get(struct invocation *invocation, const char *job, enum run
     }
     buffer_deinit(&path);
     cJSON *problems = json_get(answer, "problems"), *problem = cJSON_GetArrayItem(problems, 0);
-    while (problem != NULL && !has_run(problem, choice))
+    while (problem != NULL && !problem_has_run(problem, choice))
         problem = problem->next;
     problem = problem != NULL ? cJSON_DetachItemViaPointer(problems, problem) : NULL;
     cJSON_Delete(answer);

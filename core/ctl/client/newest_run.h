@@ -14,6 +14,7 @@ enum run_choice {
 
 bool run_is_id(const char *text); /* or the prefix of one; no job has such a name */
 bool run_awaits_ping(const cJSON *run);
+bool problem_has_run(const cJSON *problem, enum run_choice choice); /* it is about the work of such a run */
 /* The job's worst problem that has a run of this choice; free it with cJSON_Delete. NULL: none, or no answer. */
 cJSON *open_problem_get(struct invocation *invocation, const char *job, enum run_choice choice);
 /* These take runs or rounds. */

@@ -5,8 +5,10 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/round/choice.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
@@ -189,16 +191,15 @@ static int show_preview(struct invocation *invocation, const cJSON *answer)
     return code;
 }
 
-static int resume_one(struct invocation *invocation, const char *round, bool is_dry, bool waits)
+static int resume_one(struct invocation *invocation, const char *id, bool is_one_of_several)
 {
-    char id[REFERENCE_SIZE];
+    const bool is_dry = arguments_switch(&invocation->arguments, "dry-run", false);
+    const bool waits = arguments_switch(&invocation->arguments, "wait", false);
     cJSON *answer;
-    int code = round_resolve(invocation, round, RUN_CHOICE_ENDED, id);
-    if (code == EXIT_CODE_OK)
-        code = send_resume(invocation, id, is_dry, &answer);
+    int code = send_resume(invocation, id, is_dry, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    if (is_dry && invocation->format == FORMAT_TABLE && invocation->arguments.operand_count > 1)
+    if (is_dry && invocation->format == FORMAT_TABLE && is_one_of_several)
         buffer_appendf(&invocation->out, "round %s:\n", id);
     if (is_dry)
         code = show_preview(invocation, answer);
@@ -213,6 +214,24 @@ static int resume_one(struct invocation *invocation, const char *round, bool is_
     return waits ? round_follow(invocation, id) : code;
 }
 
+static int resume_operand(struct invocation *invocation, const char *operand)
+{
+    auto_json cJSON *rounds = NULL;
+    int code = rounds_choose_for_retry(invocation, operand, &rounds);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const bool are_several = invocation->arguments.operand_count > 1 || cJSON_GetArraySize(rounds) > 1;
+    const cJSON *round;
+    cJSON_ArrayForEach(round, rounds) {
+        const int one = resume_one(invocation, json_get_text(round, "id"), are_several);
+        if (one == EXIT_CODE_UNREACHABLE)
+            return one;
+        code = code == EXIT_CODE_OK ? one : code;
+    }
+    return code;
+}
+
 static int run_round_retry(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
@@ -224,7 +243,7 @@ static int run_round_retry(struct invocation *invocation)
     if (code != EXIT_CODE_OK)
         return code;
     for (size_t i = 0; i < arguments->operand_count; i++) {
-        const int one = resume_one(invocation, arguments->operands[i], is_dry, waits);
+        const int one = resume_operand(invocation, arguments->operands[i]);
         code = code == EXIT_CODE_OK ? one : code;
     }
     return code;
@@ -232,6 +251,8 @@ static int run_round_retry(struct invocation *invocation)
 
 static const struct flag resume_flags[] = {
     {"from", 0, FLAG_LIST, "JOB", "repeat this step, even if it succeeded, instead of the failed ones; repeatable"},
+    {"all", 0, FLAG_SWITCH, NULL,
+     "all rounds that the name stands for; with --from, also the items that have succeeded"},
     {"mark-done", 0, FLAG_LIST, "JOB", "count this step as a success, without a run; repeatable"},
     {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE",
      "supply an output of a --mark-done step, or another missing output; repeatable"},
@@ -257,5 +278,7 @@ const struct command command_round_retry = {
     .details =
         "The steps get the round's parameters, outputs and due time, and use the jobs as they are now. A step for\n"
         "all hosts or nodes runs only where it has not succeeded, unless you name it with --from. Several rounds\n"
-        "are retried in the given order. With --wait, each round starts when the previous round has ended.\n",
+        "are retried in the given order. With --wait, each round starts when the previous round has ended.\n"
+        "A job's name stands for the round with an open problem in any step, or else for the newest round. If rounds\n"
+        "with different parameters qualify, the command lists them and fails, unless you add --all.\n",
 };

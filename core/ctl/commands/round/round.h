@@ -2,11 +2,8 @@
 #ifndef CHRONOS_CTL_COMMANDS_ROUND_ROUND_H
 #define CHRONOS_CTL_COMMANDS_ROUND_ROUND_H
 
-#include "ctl/client/newest_run.h"
+#include "ctl/client/resolve.h"
 
-/* `text` is the id of a round or of one of its runs, a prefix of such an id, or a job. `choice` is as for a run of that
- * job. */
-int round_resolve(struct invocation *invocation, const char *text, enum run_choice choice, char ret[REFERENCE_SIZE]);
 int round_get(struct invocation *invocation, const char *id, cJSON **ret);
 /* Prints a round with its steps in the chosen format. `is_whole`: the drawing folds no steps. */
 int round_show(struct invocation *invocation, const cJSON *round, bool is_whole);

@@ -5,85 +5,40 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/round/choice.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/card.h"
 #include "ctl/terminal/show.h"
 #include "ctl/commands/selection.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
 enum { LIST_DEFAULT = 50, CELL_WIDTH_MAX = 60 };
 
-/* `ret_is_cut` may be NULL. */
-static int list_rounds(struct invocation *invocation, const char *job, bool has_filters, int64_t limit, cJSON **ret,
-                       bool *ret_is_cut)
+/* --- list --- */
+
+static int list_rounds(struct invocation *invocation, cJSON **ret, bool *ret_is_cut)
 {
+    const struct arguments *arguments = &invocation->arguments;
+    const char *job = arguments_text(arguments, "job");
     char reference[REFERENCE_SIZE];
-    struct buffer path;
     int code = job != NULL ? resolve_job(invocation, job, reference) : EXIT_CODE_OK;
     if (code != EXIT_CODE_OK)
         return code;
+
+    auto_buffer struct buffer path = {.limit = 0};
     api_path(&path, "rounds", NULL, NULL);
     if (job != NULL)
         query_append(&path, "job", reference);
-    if (has_filters) {
-        selection_query(&invocation->arguments, "status", "status", &path);
-        code = append_tag_filters(invocation, &path);
-    }
+    selection_query(arguments, "status", "status", &path);
+    code = append_tag_filters(invocation, &path);
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "rounds", limit, ret);
-    if (code == EXIT_CODE_OK && ret_is_cut != NULL)
+        code = rest_list(invocation, path.data, "rounds", arguments_number(arguments, "limit", LIST_DEFAULT), ret);
+    if (code == EXIT_CODE_OK)
         *ret_is_cut = default_limit_has_cut(invocation, path.data, "rounds", json_get_string(*ret, "next_cursor"));
-    buffer_deinit(&path);
     return code;
 }
-
-/* *ret: the id in `answer`; NULL: the job has no round. */
-static int choose_round(struct invocation *invocation, const char *job, enum run_choice choice, cJSON **answer,
-                        const char **ret)
-{
-    int code = list_rounds(invocation, job, false, 1, answer, NULL);
-    const cJSON *round = cJSON_GetArrayItem(json_get(*answer, "rounds"), 0);
-    *ret = json_get_string(round, "id");
-    if (code != EXIT_CODE_OK || round == NULL || choice == RUN_CHOICE_OPEN)
-        return code;
-    const bool is_open = !is_terminal(round) && choice != RUN_CHOICE_ENDED;
-    cJSON *problem = open_problem_get(invocation, job, RUN_CHOICE_NEWEST);
-    if (problem != NULL && !(is_open && run_serves_problem(round, problem))) {
-        cJSON_Delete(*answer);
-        *answer = problem;
-        *ret = json_get_string(problem, "execution");
-        return EXIT_CODE_OK;
-    }
-    cJSON_Delete(problem);
-    if (is_open || run_is_for_its_time(round))
-        return EXIT_CODE_OK;
-    cJSON_Delete(*answer);
-    *answer = NULL;
-    code = list_rounds(invocation, job, false, LATEST_DUE_READ_MAX, answer, NULL);
-    *ret = json_get_string(run_latest_due(json_get(*answer, "rounds")), "id");
-    return code;
-}
-
-int round_resolve(struct invocation *invocation, const char *text, enum run_choice choice, char ret[REFERENCE_SIZE])
-{
-    char job[REFERENCE_SIZE];
-    cJSON *answer = NULL;
-    const char *id = NULL;
-    if (run_is_id(text))
-        return resolve_execution(invocation, text, ret);
-    int code = resolve_job(invocation, text, job);
-    if (code == EXIT_CODE_OK)
-        code = choose_round(invocation, job, choice, &answer, &id);
-    if (code == EXIT_CODE_OK && id == NULL)
-        complain(NULL, "job \"%s\" has no round; chronosctl job trigger begins one", text);
-    if (code == EXIT_CODE_OK)
-        code = id != NULL ? resolve_execution(invocation, id, ret) : EXIT_CODE_NOT_FOUND;
-    cJSON_Delete(answer);
-    return code;
-}
-
-/* --- list --- */
 
 static void cell_round_status(struct cell *cell)
 {
@@ -127,12 +82,10 @@ static int show_table(struct invocation *invocation, const cJSON *rounds)
 
 static int run_round_list(struct invocation *invocation)
 {
-    const struct arguments *arguments = &invocation->arguments;
     const cJSON *round;
     cJSON *answer;
     bool is_cut = false;
-    int code = list_rounds(invocation, arguments_text(arguments, "job"), true,
-                           arguments_number(arguments, "limit", LIST_DEFAULT), &answer, &is_cut);
+    int code = list_rounds(invocation, &answer, &is_cut);
     if (code != EXIT_CODE_OK)
         return code;
     const cJSON *rounds = json_get(answer, "rounds");
@@ -171,25 +124,50 @@ static int run_round_get(struct invocation *invocation)
     return code;
 }
 
-static int run_round_cancel(struct invocation *invocation)
+/* --- cancel --- */
+
+/* Whether a round has ended by itself, so that a refused cancel is no failure. */
+static bool has_ended(struct invocation *invocation, const char *id)
 {
-    char id[REFERENCE_SIZE];
-    struct buffer path;
-    cJSON *round;
-    int code = round_resolve(invocation, invocation->arguments.operands[0], RUN_CHOICE_OPEN, id);
-    if (code != EXIT_CODE_OK)
-        return code;
+    auto_json cJSON *round = rest_peek(invocation, "rounds", id, NULL);
+    return round != NULL && is_terminal(round);
+}
+
+/* One of several rounds gets a line, but no drawing. */
+static int cancel_round(struct invocation *invocation, const char *id, bool is_one_of_several)
+{
+    auto_buffer struct buffer path = {.limit = 0};
     api_path(&path, "rounds", id, "/cancel");
-    code =
-        rest_json(invocation, NULL, &(struct request){.method = "POST", .path = path.data, .once = true}, &round, NULL);
-    buffer_deinit(&path);
+    auto_json cJSON *round = NULL;
+    const struct request request = {.method = "POST", .path = path.data, .once = true};
+    int code = rest_json(invocation, is_one_of_several ? id : NULL, &request, &round, NULL);
+    if (code == EXIT_CODE_REFUSED && is_one_of_several && has_ended(invocation, id))
+        return EXIT_CODE_OK;
     if (code != EXIT_CODE_OK)
         return code;
+
     if (invocation->format == FORMAT_TABLE)
         buffer_appendf(&invocation->out, "round %s %s\n", id, is_terminal(round) ? "cancelled" : "is being cancelled");
-    code = round_show(invocation, round, false);
+    if (invocation->format != FORMAT_TABLE || !is_one_of_several)
+        code = round_show(invocation, round, false);
     show_warnings(NULL, json_get(round, "warnings"));
-    cJSON_Delete(round);
+    return code;
+}
+
+static int run_round_cancel(struct invocation *invocation)
+{
+    auto_json cJSON *rounds = NULL;
+    int code = rounds_choose_for_cancel(invocation, invocation->arguments.operands[0], &rounds);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const cJSON *round;
+    cJSON_ArrayForEach(round, rounds) {
+        const int one = cancel_round(invocation, json_get_text(round, "id"), rounds->child->next != NULL);
+        if (one == EXIT_CODE_UNREACHABLE)
+            return one;
+        code = code == EXIT_CODE_OK ? one : code;
+    }
     return code;
 }
 
@@ -238,14 +216,21 @@ const struct command command_round_get = {
         "idle time. If a round has more than 50 steps, only the parts that need attention are shown.\n",
 };
 
+static const struct flag cancel_flags[] = {
+    {"all", 0, FLAG_SWITCH, NULL, "cancel all open rounds of the named job"},
+    END_OF_FLAGS,
+};
+
 const struct command command_round_cancel = {
     .group = "round",
     .name = "cancel",
     .operands = "ROUND",
     .operands_min = 1,
     .operands_max = 1,
+    .flags = cancel_flags,
     .run = run_round_cancel,
     .summary = "Cancel the open runs of a round, and start no further step",
     .examples = "chronosctl round cancel extract\n",
-    .details = "Steps with on: always still run. A second cancel stops them.\n",
+    .details = "Steps with on: always still run. A second cancel stops them. If the named job has open rounds with\n"
+               "different parameters, the command lists them and fails, unless you add --all.\n",
 };
