@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { TYPE_BOOLEAN = 16 /* its OID */, VALUE_FRAME_SIZE = 3 /* what the node adds to a name and its value */ };
+enum { VALUE_FRAME_SIZE = 3 /* what the node adds to a name and its value */ };
 
 static uint64_t bit_of(size_t index)
 {

@@ -6,7 +6,7 @@
 
 #include "../run_outputs.h"
 
-enum { COLUMNS_NAMES_SIZE = 80, COLUMNS_PROBLEM_SIZE = 256 };
+enum { TYPE_BOOLEAN = 16 /* its OID */, COLUMNS_NAMES_SIZE = 80, COLUMNS_PROBLEM_SIZE = 256 };
 
 /* Begins zeroed. A job has at most 64 outputs, and each has a bit. */
 struct columns {

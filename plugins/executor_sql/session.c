@@ -281,7 +281,9 @@ static bool failed(struct session *s, const PGresult *result)
 
 static bool add_rows(struct session *s, const PGresult *result)
 {
-    if (!s->has_names && run_outputs_of(s->thread)->count > 0) {
+    if (row_list_is_wanted(run_outputs_of(s->thread))) {
+        row_list_add(&s->row_list, run_outputs_of(s->thread), result);
+    } else if (!s->has_names && run_outputs_of(s->thread)->count > 0) {
         columns_take(&s->columns, run_outputs_of(s->thread), result);
     }
     columns_count_rows(&s->columns, result);

@@ -6,6 +6,7 @@
 
 #include "columns.h"
 #include "notices.h"
+#include "row_list.h"
 #include "rows.h"
 #include "sql_job.h"
 #include "statement.h"
@@ -32,6 +33,7 @@ struct session {
     bool is_held;             /* the statement runs in a transaction that we have begun */
     bool has_own_transaction; /* the job's text has begun or committed one */
     struct columns columns;
+    struct row_list row_list;
     struct notices notices;
 };
 

@@ -1,5 +1,6 @@
 # ctest: tier=ci once timeout=300
 """Jobs that run statements on a real PostgreSQL server."""
+import json
 import re
 import unittest
 
@@ -65,6 +66,25 @@ class SqlTest(TestCase):
         for name, text in ("statement", "SELECT '${param:text}'"), ("url", self.database.url + "${param:text}"):
             with self.assertRaisesRegex(AssertionError, f"/config/{name}"):
                 steps.create("sql", {**config, name: text}, {"text": ""})
+
+    def test_the_pointer_rows_gives_all_rows(self):
+        steps, login = Steps(self.node), {"url": self.database.url, "password": "${env:DATABASE_PASSWORD}"}
+
+        def run(statement, **config):
+            return steps.run("sql", {**login, "statement": statement, **config}, {"text": NASTY + "\x01"}, outputs={"list": "/rows"},
+                             name=f"list.{len(steps.given)}")
+
+        done = run("SELECT $1::text AS list, 9007199254740992 + n AS id, n = 1 AS first, NULL AS none FROM generate_series(1, 2) n",
+                   parameters=["${param:text}"])
+        self.assertEqual((json.loads(done["outputs"]["list"]), done.get("warning")),
+                         ([{"list": NASTY + "\x01", "id": str(2**53 + n), "first": n == 1, "none": None} for n in (1, 2)], None))
+        self.assertEqual(run("SELECT 1 AS a; SELECT 2 AS b WHERE false")["outputs"], {"list": "[]"})
+        self.assertEqual(run("SELECT 1 AS a; SELECT 2 AS b; SET work_mem = 4096")["outputs"], {"list": '[{"b":"2"}]'})
+        self.assertIn("the statement returns no columns", run("SET work_mem = 4096")["error"])
+        self.assertIn("larger than 16 KiB", run("SELECT generate_series(1, 5000) AS n")["error"])
+        self.assertIn("contains a secret", run("SELECT $1::text AS a", parameters=["${env:DATABASE_PASSWORD}"])["error"])
+        with self.assertRaisesRegex(AssertionError, "/rows} for all rows"):
+            steps.create("sql", {**login, "statement": "SELECT 1"}, outputs={"list": "/rows/0"})
 
     def test_further_rows_give_a_warning(self):
         steps, rows = Steps(self.node), "SELECT generate_series(1, 4) AS"
