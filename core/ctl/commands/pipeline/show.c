@@ -211,19 +211,37 @@ static void cell_parents(struct cell *cell)
         buffer_appendf(cell->text, " and %d more", named - PARENTS_NAMED);
 }
 
+static void cell_runs(struct cell *cell)
+{
+    if (json_has_true(cell->object, "per_item"))
+        buffer_append_string(cell->text, "for each item");
+    else
+        buffer_append_string(cell->text, json_has_true(cell->object, "gathers") ? "once, after all items" : "once");
+}
+
+static bool has_items(const cJSON *pipeline)
+{
+    const cJSON *step;
+    cJSON_ArrayForEach(step, json_get(pipeline, "steps"))
+        if (json_has_true(step, "per_item"))
+            return true;
+    return false;
+}
+
 static int show_steps(struct invocation *invocation, const cJSON *pipeline)
 {
     static const struct column columns[] = {
         {"STEP", .write = cell_step_name},
         {"HEALTH", .member = "health", .write = cell_status},
         {"AFTER", .member = "parents", .write = cell_parents},
+        {"RUNS", .write = cell_runs, .shown = SHOWN_IF_WANTED},
         END_OF_COLUMNS,
     };
     struct drawn_steps steps;
-    const int code =
-        drawn_steps_init(&steps, pipeline, invocation->now_ms)
-            ? listing_show(invocation, (struct layout){.columns = columns, .arg = &steps}, json_get(pipeline, "steps"))
-            : complain_no_memory();
+    const struct layout layout = {.columns = columns, .wants_optional = has_items(pipeline), .arg = &steps};
+    const int code = drawn_steps_init(&steps, pipeline, invocation->now_ms)
+                         ? listing_show(invocation, layout, json_get(pipeline, "steps"))
+                         : complain_no_memory();
     drawn_steps_deinit(&steps);
     return code;
 }

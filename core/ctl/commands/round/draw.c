@@ -143,6 +143,15 @@ static void draw_correction(struct canvas *c, const cJSON *correction)
     put_rest(c, CELL_PLAIN, c->how->is_whole ? SIZE_MAX : 4 * DETAILS_WIDTH_PIPED);
 }
 
+static void draw_item(struct canvas *c, const cJSON *item)
+{
+    if (item == NULL)
+        return;
+    buffer_appendf(&c->text, "item %" PRId64 " of round %s", json_get_int(item, "index", 0) + 1,
+                   shown_id(c, text_of(item, "parent")));
+    put_rest(c, CELL_PLAIN, SIZE_MAX);
+}
+
 static void draw_heading(struct canvas *c, const cJSON *round)
 {
     const cJSON *params = json_get(round, "params");
@@ -158,6 +167,7 @@ static void draw_heading(struct canvas *c, const cJSON *round)
     buffer_appendf(&c->text, "%s%s%s", text_of(round, "trigger"), by != NULL ? " by " : "", by != NULL ? by : "");
     append_times(c, round);
     put_rest(c, CELL_PLAIN, SIZE_MAX);
+    draw_item(c, json_get(round, "item"));
     draw_outlook(c, round);
     if (cJSON_GetArraySize(params) > 0) {
         buffer_append_string(&c->text, "parameters: ");
@@ -346,9 +356,33 @@ static void advise_on(struct canvas *c, bool (*is_meant)(const cJSON *step), con
     }
 }
 
+/* The line of a step may be too short for the names of its failed items. */
+static void advise_on_items(struct canvas *c, const cJSON *round)
+{
+    uint32_t shown = 0;
+    for (uint32_t i = 0; i < c->steps.count; i++) {
+        const cJSON *item;
+        cJSON_ArrayForEach(item, json_get(json_get(c->steps.items[i].json, "items"), "failed")) {
+            const char *run = json_get_string(item, "execution_id");
+            if (run == NULL || shown++ >= ADVICE_MAX)
+                continue;
+            buffer_appendf(&c->text, "%s failed for %s: chronosctl run output %s", c->steps.items[i].name,
+                           text_of(item, "name"), shown_id(c, run));
+            put_rest(c, CELL_PLAIN, SIZE_MAX);
+        }
+    }
+
+    const cJSON *items = json_get(round, "items");
+    if (json_get_int(json_get(items, "counts"), "success", 0) == json_get_int(items, "total", 0))
+        return;
+    buffer_appendf(&c->text, "to list the items: chronosctl round get %s --items", shown_id(c, text_of(round, "id")));
+    put_rest(c, CELL_PLAIN, SIZE_MAX);
+}
+
 static void draw_advice(struct canvas *c, const cJSON *round)
 {
     advise_on(c, step_has_failed, "failed", "output");
+    advise_on_items(c, round);
     advise_on(c, step_awaits_approval, "waits for approval", "approve");
     if (json_has_true(round, "lost_parts"))
         buffer_append_string(&c->text, "retention has deleted parts of this round, so it cannot be resumed");

@@ -6,6 +6,7 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/choice.h"
+#include "ctl/commands/round/items.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/card.h"
@@ -57,6 +58,21 @@ static void cell_step_counts(struct cell *cell)
         step_counts_append(counts, cell->text);
 }
 
+static void cell_items(struct cell *cell)
+{
+    if (cell_value(cell) != NULL)
+        items_append(cell_value(cell), cell->text);
+}
+
+static bool has_items(const cJSON *rounds)
+{
+    const cJSON *round;
+    cJSON_ArrayForEach(round, rounds)
+        if (json_get(round, "items") != NULL)
+            return true;
+    return false;
+}
+
 static void cell_values(struct cell *cell)
 {
     step_values_append(cell_value(cell), cell->text);
@@ -73,11 +89,14 @@ static int show_table(struct invocation *invocation, const cJSON *rounds)
         {"DURATION", .header_for_people = "TOOK", .write = cell_elapsed},
         {"STEPS", .header_for_people = "JOBS", .member = "counts", .write = cell_step_counts},
         {"PARAMETERS", .member = "params", .write = cell_values, .usual = "-"},
+        {"ITEMS", .member = "items", .write = cell_items, .shown = SHOWN_IF_WANTED},
         END_OF_COLUMNS,
     };
     if (invocation->for_people)
         say_line(invocation, "A round is one run of a job and of the jobs that depend on it.");
-    return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, rounds);
+    const struct layout layout = {
+        .columns = columns, .cell_width_max = CELL_WIDTH_MAX, .wants_optional = has_items(rounds)};
+    return listing_show(invocation, layout, rounds);
 }
 
 static int run_round_list(struct invocation *invocation)
@@ -108,11 +127,14 @@ static int run_round_get(struct invocation *invocation)
 {
     const bool is_whole = arguments_switch(&invocation->arguments, "all", false);
     const bool waits = arguments_switch(&invocation->arguments, "wait", false);
+    const bool lists_items = arguments_switch(&invocation->arguments, "items", false);
     char id[REFERENCE_SIZE];
     cJSON *round;
-    if (is_whole && waits)
-        return complain_usage("--all cannot be combined with --wait");
+    if ((is_whole || lists_items) && waits)
+        return complain_usage("--%s cannot be combined with --wait", is_whole ? "all" : "items");
     int code = round_resolve(invocation, invocation->arguments.operands[0], RUN_CHOICE_NEWEST, id);
+    if (code == EXIT_CODE_OK && lists_items)
+        return items_show(invocation, id);
     if (code == EXIT_CODE_OK && waits)
         return round_follow(invocation, id);
     if (code == EXIT_CODE_OK)
@@ -196,6 +218,7 @@ const struct command command_round_list = {
 
 static const struct flag get_flags[] = {
     {"all", 0, FLAG_SWITCH, NULL, "show each step of a large round"},
+    {"items", 0, FLAG_SWITCH, NULL, "list the items of its steps with each, instead of the drawing"},
     {"wait", 0, FLAG_SWITCH, NULL, "follow the round to its end; exit code 4 if it does not succeed"},
     END_OF_FLAGS,
 };

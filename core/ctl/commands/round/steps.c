@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "ctl/commands/round/items.h"
 #include "ctl/terminal/result.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/json.h"
@@ -90,6 +91,17 @@ static void append_cause(const cJSON *step, struct buffer *out)
 {
     const char *error = json_get_string(step, "error");
     const char *reason = json_get_string(step, "reason");
+    if (json_get(step, "items") != NULL) {
+        items_append(json_get(step, "items"), out);
+        return;
+    }
+
+    if (json_has_string(step, "status", "waiting") && json_has_true(step, "per_item")) {
+        buffer_append_string(out,
+                             json_has_true(step, "needs_approval") ? "for each item, with approval" : "for each item");
+        return;
+    }
+
     if (json_has_string(step, "status", "waiting")) {
         buffer_append_string(out, json_has_true(step, "needs_approval") ? "will need approval" : "");
         return;

@@ -1,0 +1,92 @@
+/* Shows the items of a round; see items.h. */
+#include "ctl/commands/round/items.h"
+
+#include <inttypes.h>
+
+#include "ctl/client/listing.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/round/round.h"
+#include "ctl/commands/round/steps.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+
+enum { CELL_WIDTH_MAX = 60 };
+
+static bool is_failure(const char *status)
+{
+    return strcmp(status, "failed") == 0 || strcmp(status, "timeout") == 0 || strcmp(status, "lost") == 0;
+}
+
+void items_append(const cJSON *items, struct buffer *out)
+{
+    const cJSON *counts = json_get(items, "counts"), *failed = json_get(items, "failed"), *one;
+    const int64_t total = json_get_int(items, "total", 0);
+    if (total == 0) {
+        buffer_append_string(out, "no items");
+        return;
+    }
+
+    int64_t unnamed = 0;
+    buffer_appendf(out, "%" PRId64 " of %" PRId64 " item%s succeeded", json_get_int(counts, "success", 0), total,
+                   total == 1 ? "" : "s");
+    cJSON_ArrayForEach(one, counts) {
+        if (one->string == NULL || strcmp(one->string, "success") == 0)
+            continue;
+        if (is_failure(one->string) && cJSON_GetArraySize(failed) > 0)
+            unnamed += one->valueint;
+        else
+            buffer_appendf(out, ", %d %s", one->valueint, one->string);
+    }
+
+    cJSON_ArrayForEach(one, failed) {
+        buffer_appendf(out, "%s%s", one == failed->child ? "; failed: " : ", ", json_get_text(one, "name"));
+        unnamed--;
+    }
+    if (unnamed > 0)
+        buffer_appendf(out, " and %" PRId64 " more", unnamed);
+}
+
+/* Names the first step that has failed, or else the first one that has not succeeded. */
+static void cell_notable_step(struct cell *cell)
+{
+    const cJSON *step, *notable = NULL;
+    cJSON_ArrayForEach(step, json_get(cell->object, "steps")) {
+        const bool is_done =
+            json_has_string(step, "status", "success") || json_has_string(step, "status", "not_planned");
+        if (!is_done && (notable == NULL || (step_has_failed(step) && !step_has_failed(notable))))
+            notable = step;
+    }
+    if (notable == NULL)
+        return;
+
+    const char *error = json_get_string(notable, "error");
+    buffer_appendf(cell->text, "%s: %s", step_name(notable), error != NULL ? error : json_get_text(notable, "status"));
+}
+
+int items_show(struct invocation *invocation, const char *round)
+{
+    static const struct column columns[] = {
+        {"ID", .header_for_people = "ROUND ID", .member = "id"},
+        {"JOB", .write = cell_step_name},
+        {"ITEM", .member = "name"},
+        {"STATUS", .member = "status", .write = cell_status},
+        {"STEP", .write = cell_notable_step, .usual = "-"},
+        END_OF_COLUMNS,
+    };
+    auto_buffer struct buffer path = {.limit = 0};
+    auto_json cJSON *answer = NULL;
+    api_path(&path, "rounds", round, "/items");
+    query_append(&path, "steps", "true");
+    int code = rest_list(invocation, path.data, "items", 0, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const cJSON *items = json_get(answer, "items"), *item;
+    if (invocation->format == FORMAT_TABLE)
+        return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, items);
+    if (invocation->format != FORMAT_NAME)
+        return invocation_show(invocation, answer);
+    cJSON_ArrayForEach(item, items)
+        code = round_show(invocation, item, false);
+    return code;
+}
