@@ -26,6 +26,7 @@
 #include "node/job/calls.h"
 #include "node/job/effects/removals.h"
 #include "node/job/effects/withheld.h"
+#include "node/job/fan_outs.h"
 #include "node/job/masks.h"
 #include "node/job/patch.h"
 #include "model/hook/fields.h"
@@ -547,10 +548,37 @@ static void allow_user_of_line(const struct edit *edit, const struct job_current
                         job->params.count);
 }
 
+static bool may_change_fan_outs(const struct edit *edit, const struct job_current *present,
+                                const struct job_document *job)
+{
+    static const char *const members[] = {"each", "gather", "schedule", "depends_match", "placement",
+                                          "name", "tags",   "executor", "outputs"};
+    if (present == NULL)
+        return job->depends.size > 0;
+
+    bool differs = edit_depends_differ(edit, present);
+    for (size_t i = 0; i < sizeof members / sizeof *members && !differs; i++)
+        differs = !texts_equal(document_member(present->row.document, members[i]),
+                               document_member(buffer_bytes(&job->text), members[i]));
+    return differs;
+}
+
+/* A plan checks its finished draft instead, because it may pass through other shapes. */
+static enum status check_fan_outs(struct edit *edit, const struct job_current *present, const struct job_document *job,
+                                  struct error *err)
+{
+    const struct job_defaults defaults = edit_defaults(edit);
+    if (edit->change.part != NULL || defaults.feature_level < LEVEL_ALERTS || !may_change_fan_outs(edit, present, job))
+        return STATUS_OK;
+    return fan_out_check_edit(&defaults, job, err);
+}
+
 /* The last steps of each document. `present` NULL: a new job. */
 static enum status store(struct edit *edit, const struct job_current *present, struct job_document *job,
                          struct error *err)
 {
+    TRY(check_fan_outs(edit, present, job, err));
+
     const bool is_run = !job->spec.rules.watched;
     enum status status = is_run ? check_team(edit, present, job, err) : STATUS_OK;
     allow_user_of_line(edit, present, job);

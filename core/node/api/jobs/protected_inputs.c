@@ -41,8 +41,8 @@ static bool differ(const struct review *r, const char *member)
 /* The field by which an edit may take the job's runs, and so the steps below, to another node. NULL: none. */
 static const char *changed_place(const cJSON *before, const cJSON *after)
 {
-    static const char *const fields[] = {"/placement", "/failover_after", "/executor",
-                                         "/each",      "/depends_match",  "/calls"};
+    static const char *const fields[] = {"/placement",     "/failover_after", "/executor", "/each",
+                                         "/depends_match", "/calls",          "/gather"};
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         if (!json_members_equal(before, after, fields[i] + 1))
             return fields[i];
@@ -58,7 +58,7 @@ bool protected_steps_may_move(const cJSON *before, const cJSON *after)
 
 bool protected_inputs_may_change(const cJSON *before, const cJSON *after)
 {
-    static const char *const always[] = {"params", "each", "depends_match", NULL};
+    static const char *const always[] = {"params", "each", "gather", "depends_match", NULL};
     static const char *const with_values[] = {"name", "tags", "executor", "config", "placement", "outputs", NULL};
     const bool has_values = json_get(before, "params") != NULL || json_get(before, "outputs") != NULL;
     for (const char *const *member = always; *member != NULL; member++)
@@ -113,16 +113,18 @@ static bool has_link(struct bytes depends, const char *item, size_t *hint)
     return false;
 }
 
-/* With `any`, each parent decides whether the job runs without the values of the others. */
+/* With `any`, each parent decides whether the job runs without the values of the others. `gather` decides whether the
+ * values of items pass through the links. */
 static void add_changed_links(struct review *r, const struct side *side, const struct side *other, struct lineage *out)
 {
     const bool has_any = json_has_string(side->document, "depends_match", "any") ||
                          json_has_string(other->document, "depends_match", "any");
-    if (texts_equal(side->depends, other->depends) && !differ(r, "depends_match"))
+    const bool changes_all = differ(r, "gather");
+    if (texts_equal(side->depends, other->depends) && !differ(r, "depends_match") && !changes_all)
         return;
     for (size_t at = 0, hint = 0; at < side->depends.size && !budget_is_spent(); at += DEPENDS_ITEM_SIZE) {
         const char *item = (const char *)side->depends.data + at;
-        if (has_any || !has_link(other->depends, item, &hint))
+        if (has_any || changes_all || !has_link(other->depends, item, &hint))
             lineage_add_depends(out, (struct bytes){item, DEPENDS_ITEM_SIZE});
     }
 }
@@ -150,7 +152,7 @@ static enum status find_changes(struct review *r)
 /* NULL: the job produces its outputs as before. */
 static const char *changed_production(const struct review *r)
 {
-    static const char *const fields[] = {"/config", "/executor", "/outputs", "/placement", "/each"};
+    static const char *const fields[] = {"/config", "/executor", "/outputs", "/placement", "/each", "/gather"};
     struct scope before, after;
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         if (differ(r, fields[i] + 1))

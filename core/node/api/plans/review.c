@@ -4,6 +4,7 @@
 
 #include "node/api/plans/plan.h"
 #include "model/dependencies.h"
+#include "node/job/fan_outs.h"
 #include "state/draft.h"
 #include "state/jobs/selection.h"
 #include "state/tables.h"
@@ -102,6 +103,53 @@ static enum status check_users(struct plan *plan, struct plan_item *item, struct
     return STATUS_OK;
 }
 
+/* --- fan-outs: only the shape after the whole plan counts --- */
+
+/* Refuses the job that breaks a rule if the plan has that job, and otherwise the item whose change has found it. */
+static enum status check_fan_outs_of(struct plan *plan, struct plan_item *item, struct fan_out_check *check,
+                                     struct state_view *view, struct error *err)
+{
+    struct job_row row;
+    struct id id;
+    TRY(state_find_job(view, item->name, strlen(item->name), &id, err));
+    TRY(state_get_job(view, &id, &row, err));
+    const enum status status = fan_out_check_job(check, row.serial);
+    if (status != STATUS_INVALID || check->refused == 0)
+        return status;
+
+    struct error refusal = *err;
+    struct job_spec spec;
+    TRY(state_get_spec(view, check->refused, &spec, err));
+    struct plan_item *own = plan_find(plan, PLAN_JOB, spec.name);
+    if (own == NULL)
+        refusal.field[0] = '\0';
+    plan_refuse(plan, own != NULL ? own : item, &refusal);
+    return STATUS_OK;
+}
+
+/* The draft lacks the changes of refused items, so it would show faults that their correction removes. */
+static enum status check_fan_outs(struct plan *plan, struct state_view *view, struct error *err)
+{
+    for (uint32_t i = 0; i < plan->count; i++)
+        if (plan->items[i]->action == ACTION_REFUSE)
+            return STATUS_OK;
+
+    const struct state *real = view->state;
+    struct fan_out_check check;
+    enum status status = STATUS_OK;
+    view->state = draft_over(plan->draft, real);
+    fan_out_check_init(&check, view, &plan_caller(plan)->scope, err);
+    for (uint32_t i = 0; i < plan->count && status == STATUS_OK; i++) {
+        struct plan_item *item = plan->items[i];
+        const bool is_written = item->action == ACTION_UPDATE || (item->action == ACTION_CREATE && item->is_linked);
+        if (item->kind == PLAN_JOB && is_written)
+            status = or_absent(check_fan_outs_of(plan, item, &check, view, err));
+    }
+    fan_out_check_deinit(&check);
+    view->state = real;
+    return status;
+}
+
 /* --- a saved plan --- */
 
 static int compare_stamps(const void *a, const void *b)
@@ -133,7 +181,7 @@ static void refuse_unplanned(struct plan *plan)
 
 enum status plan_review(struct plan *plan, struct state_view *view, struct error *err)
 {
-    enum status status = STATUS_OK;
+    enum status status = check_fan_outs(plan, view, err);
     for (uint32_t i = 0; i < plan->count && status == STATUS_OK; i++) {
         struct plan_item *item = plan->items[i];
         if (item->kind == PLAN_LOCK && item->action == ACTION_DELETE)

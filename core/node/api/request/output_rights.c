@@ -11,6 +11,7 @@
 #include "model/scope.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
+#include "state/sets/items.h"
 
 struct output_key {
     uint64_t serial;
@@ -136,18 +137,38 @@ static enum status protect_use(struct output_rights *rights, const struct guarde
     return protect(rights, &producer, name, err);
 }
 
-/* Protects the outputs that the job reads. Without an option in `user`, only if the job has one. */
-static enum status protect_uses(struct output_rights *rights, struct guarded_job user, struct error *err)
+/* Protects the output that has the list of a job with `each`. */
+static enum status protect_list(struct output_rights *rights, const struct guarded_job *user, uint64_t fan_out,
+                                struct error *err)
 {
     struct job_spec spec;
+    TRY(state_get_spec(rights->jobs.view, fan_out, &spec, err));
+    const char *list = texts_next(spec.rules.list_output, NULL);
+    return list != NULL ? protect_use(rights, user, list, err) : STATUS_OK;
+}
+
+/* Protects the outputs that the job reads, and the list for whose items it runs. Without an option in `user`, only if
+ * the job has one. */
+static enum status protect_uses(struct output_rights *rights, struct guarded_job user, struct error *err)
+{
     if (budget_is_spent())
         return budget_refusal(err);
+
+    struct job_spec spec;
+    uint64_t fan_out = 0;
     enum status status = state_get_spec(rights->jobs.view, user.serial, &spec, err);
-    if (!status && user.option == NULL && spec.rules.value_uses.size > 0)
-        status = job_read_restricted_option(rights->api, rights->jobs.view, &spec.id, &user.option, err);
-    for (const char *use = NULL;
-         !status && user.option != NULL && (use = texts_next(spec.rules.value_uses, use)) != NULL;)
+    if (status)
+        return or_absent(status);
+    TRY(state_find_fan_out(rights->jobs.view, user.serial, &fan_out, err));
+    if (user.option == NULL && (spec.rules.value_uses.size > 0 || fan_out != 0))
+        TRY(or_absent(job_read_restricted_option(rights->api, rights->jobs.view, &spec.id, &user.option, err)));
+    if (user.option == NULL)
+        return STATUS_OK;
+
+    for (const char *use = NULL; !status && (use = texts_next(spec.rules.value_uses, use)) != NULL;)
         status = protect_use(rights, &user, use, err);
+    if (!status && fan_out != 0)
+        status = protect_list(rights, &user, fan_out, err);
     return or_absent(status);
 }
 
