@@ -25,6 +25,7 @@ void forecast_tell_clock_changes(struct forecast_comparison *c, struct forecast_
 must_use enum status forecast_tell_hosts(struct forecast_comparison *c, const struct forecast_member *member);
 
 /* Of any job: the effects go to the edits that cause them. */
+void forecast_tell_items(struct forecast_comparison *c, struct forecast_pair job);
 void forecast_tell_deadline(struct forecast_comparison *c, struct forecast_pair job);
 void forecast_tell_lock(struct forecast_comparison *c, struct forecast_pair job);
 void forecast_tell_overlap(struct forecast_comparison *c, struct forecast_pair job);

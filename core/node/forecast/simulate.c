@@ -128,6 +128,20 @@ static enum status find_source(struct forecast_simulation *s, struct forecast_jo
     return STATUS_OK;
 }
 
+/* Each open item is a round of its own, but the gathering jobs run once: after the item that is likely to end last. */
+static void take_open_item(struct forecast_run *run)
+{
+    struct forecast_job *fan_out = run->event.job->fan_out;
+    struct forecast_run *last = fan_out->last_item;
+    run->round.is_earlier_item = last != NULL && last->event.job == fan_out && run->event.job != fan_out;
+    if (run->round.is_earlier_item)
+        return;
+
+    if (last != NULL)
+        last->round.is_earlier_item = true;
+    fan_out->last_item = run;
+}
+
 static void take_open_run(struct forecast_simulation *s, struct forecast_job *job, const struct open_run *open,
                           struct forecast_job *source)
 {
@@ -146,6 +160,8 @@ static void take_open_run(struct forecast_simulation *s, struct forecast_job *jo
     if (run == NULL)
         return;
     const int64_t created_ms = (int64_t)(load_be64(open->execution.bytes) >> 16); /* its id decides the order */
+    if (job->fan_out != NULL)
+        take_open_item(run);
     run->is_waiting = open->phase == PHASE_WAITING;
     run->age = (earlier(created_ms, s->now_ms) - s->now_ms - 1) * AGES_PER_MS + run->age % AGES_PER_MS;
     run->is_step = open->trigger == TRIGGER_DEPENDENCY;

@@ -14,6 +14,7 @@ struct forecast_round {
     struct forecast_job *source; /* NULL: not known */
     int64_t due_ms, next_ms;     /* of the source */
     uint32_t sets;
+    bool is_earlier_item;             /* an open item of the state, for which the gathering jobs do not wait */
     bool is_triggered;                /* by a person, before the forecast */
     bool has_started;                 /* a step above has */
     bool has_turn;                    /* its runs count in `round_runs` of the source */

@@ -54,10 +54,15 @@ static void begin_step(struct forecast_simulation *s, struct forecast_job *job, 
         if (round->deadline_of != NULL)
             forecast_note_miss(s, job, round, NEVER);
     }
-    if (end == END_SUCCEEDED)
-        forecast_offer(s, job, round, true);
+
+    /* One simulated run stands for all items of a list. */
+    struct forecast_round own = *round;
+    if (job->fans_out || job->gathers)
+        own.sets = job->fans_out ? job->items : 1;
+    if (end == END_SUCCEEDED && own.sets > 0)
+        forecast_offer(s, job, &own, true);
     else
-        forecast_pass(s, job, round, end);
+        forecast_pass(s, job, &own, end);
 }
 
 /* --- a join whose parents are in one round --- */
@@ -288,7 +293,7 @@ static void tell_child(struct forecast_simulation *s, struct forecast_link *link
 {
     struct forecast_job *child = link->child;
     const enum forecast_end judged = judge(link->on, end, round);
-    if (!child->is_ordered)
+    if (!child->is_ordered || (child->gathers && round->is_earlier_item))
         return;
 
     /* The next due time of @after counts from this end. A join below compares it with the times of other parents. */

@@ -112,6 +112,13 @@ static enum status put_sets(const struct arguments *arguments, cJSON *job, struc
     const char *text = arguments_next(arguments, "each", &cursor);
     if (text == NULL)
         return STATUS_OK;
+
+    if (strncmp(text, "${output:", strlen("${output:")) == 0) {
+        if (arguments_next(arguments, "each", &cursor) != NULL)
+            return error_set(err, STATUS_INVALID, "--each with an output excludes another --each");
+        return cJSON_AddStringToObject(job, "each", text) != NULL ? STATUS_OK : error_no_memory(err);
+    }
+
     cJSON *sets = text[0] == '\0' ? cJSON_AddNullToObject(job, "each") : cJSON_AddArrayToObject(job, "each");
     for (; text != NULL; text = arguments_next(arguments, "each", &cursor)) {
         if (!utf8_valid(text, strlen(text), NULL))

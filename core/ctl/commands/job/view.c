@@ -302,6 +302,8 @@ static void add_summary(const struct invocation *invocation, const cJSON *overvi
             card_add(invocation, "runs", CELL_PLAIN, "outside Chronos; your script must call the ping URL at each run");
         else if (sentence == summary->child)
             add_place(invocation, words);
+        else if (json_has_string(overview, "items_summary", words))
+            card_add(invocation, "items", CELL_PLAIN, words);
         else if (sentence->next == NULL && json_has_true(overview, "alerts_nobody"))
             card_add(invocation, "alerts", CELL_PLAIN, "none; to set them up, see chronosctl notifier set --help");
         else

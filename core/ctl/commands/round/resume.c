@@ -145,7 +145,7 @@ static const char *action_words(const cJSON *step)
     if (json_has_string(step, "action", "run"))
         return "runs now";
     if (json_has_string(step, "action", "items"))
-        return "runs for its items";
+        return "resumes for its items";
     if (json_has_string(step, "action", "mark_done"))
         return "is marked as done";
     return json_has_string(step, "action", "follow") ? "follows its parents" : "keeps its result";

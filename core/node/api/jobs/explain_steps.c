@@ -5,6 +5,7 @@
 #include "model/dependencies.h"
 #include "node/views/explain_verdict.h"
 #include "state/tables.h"
+#include "state/sets/items.h"
 
 /* Each parent is a context of its own. NOT_FOUND: the request has looked at enough jobs. */
 static enum status open_parent(struct explain_context *e, uint64_t serial, struct explain_context *ret)
@@ -74,25 +75,45 @@ struct finding {
     struct id round;    /* of its run */
     enum reason reason; /* of its step, if that is SKIPS_REST or MARKED_DONE */
     bool is_autonomous, is_call;
+    bool is_gathered;       /* the job waits for all items of this parent */
     struct verdict verdict; /* of the parent, if it had no run */
 };
 
+/* Replaces the run of one item by the result of all items. Other runs stay as they are. */
+static enum status take_all_items(struct explain_context *parent, struct found_run *run, struct step_end *end)
+{
+    struct round_row item;
+    struct step_row summary;
+    TRY(state_get_round(parent->timetable.view, &run->round, &item, parent->err));
+    if (!round_is_item(&item))
+        return STATUS_OK;
+
+    TRY(state_get_step(parent->timetable.view, &item.parent, parent->timetable.job.serial, &summary, parent->err));
+    run->round = item.parent;
+    *end = step_has_result(&summary) ? summary.end : (struct step_end){.status = RUN_PENDING};
+    return STATUS_OK;
+}
+
 /* The step says more than the run if it skips the rest, or was marked as done. */
-static enum status take_run(struct explain_context *parent, const struct found_run *run, struct finding *ret)
+static enum status take_run(struct explain_context *parent, const struct found_run *found, struct finding *ret)
 {
     static const enum lead leads[] = {
         [VERDICT_RUNS] = LEAD_ENDED, [VERDICT_NOT_PLANNED] = LEAD_NOT_PLANNED, [VERDICT_BLOCKED] = LEAD_BLOCKS};
-    struct step_end end = {.status = run->status};
+    struct found_run run = *found;
+    struct step_end end = {.status = run.status};
+    if (ret->is_gathered)
+        TRY(or_absent(take_all_items(parent, &run, &end)));
+
     struct step_row step;
     const enum status status =
-        state_get_step(parent->timetable.view, &run->round, parent->timetable.job.serial, &step, parent->err);
+        state_get_step(parent->timetable.view, &run.round, parent->timetable.job.serial, &step, parent->err);
     if (status == STATUS_OK && (step.end.reason == REASON_SKIPS_REST || step.end.reason == REASON_MARKED_DONE))
         end = step.end;
     ret->status = (enum run_status)end.status;
     ret->reason = (enum reason)end.reason;
-    ret->round = run->round;
+    ret->round = run.round;
     ret->lead = run_status_terminal(ret->status) ? leads[step_verdict(ret->on, &end)] : LEAD_WAITS;
-    ret->is_call = run->trigger == TRIGGER_CALL && (status != STATUS_OK || (step.flags & STEP_IS_ALONE) != 0);
+    ret->is_call = run.trigger == TRIGGER_CALL && (status != STATUS_OK || (step.flags & STEP_IS_ALONE) != 0);
     if (ret->is_call)
         ret->lead = LEAD_NOT_PLANNED;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -145,7 +166,8 @@ static enum status find_lead(struct explain_context *e, int64_t at_ms, struct fi
     struct link_list parents;
     enum status status = list_parents(e, &parents);
     for (uint32_t i = 0; i < parents.count && status == STATUS_OK; i++) {
-        struct finding finding = {.on = (enum link_on)parents.items[i].on};
+        struct finding finding = {.on = (enum link_on)parents.items[i].on,
+                                  .is_gathered = e->timetable.spec.rules.gathers != 0};
         struct explain_context parent;
         buffer_init(&finding.verdict.detail, EXPLAIN_DETAIL_MAX);
         status = open_parent(e, parents.items[i].serial, &parent);

@@ -9,6 +9,7 @@
 #include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "node/api/jobs/jobs.h"
+#include "node/job/fan_outs.h"
 #include "node/runner/consent/job_user.h"
 #include "node/runner/node_sandbox.h"
 #include "node/views/delivery.h"
@@ -204,6 +205,11 @@ enum status job_summary_append(const struct api *api, struct state_view *view, u
     if (sentence.size > 0)
         end_sentence(&w, &sentence);
 
+    auto_buffer struct buffer items = {.limit = SENTENCE_MAX};
+    TRY(fan_out_describe(view, &api->caller.scope, &spec, &items, err));
+    if (items.size > 0)
+        json_string_bytes(&w, items.data, items.size);
+
     TRY(home_describe_failover(view, &spec, &sentence, err));
     if (sentence.size > 0)
         end_sentence(&w, &sentence);
@@ -214,6 +220,11 @@ enum status job_summary_append(const struct api *api, struct state_view *view, u
     json_array_end(&w);
     if (!is_covered)
         buffer_append_string(out, ",\"alerts_nobody\":true");
+    if (items.size > 0) {
+        w = json_writer_on(out);
+        buffer_append_string(out, ",\"items_summary\":");
+        end_sentence(&w, &items);
+    }
 
     if (job_is_command_on_nodes(&spec))
         TRY(describe_sandbox(api, view, &spec, &sentence, err));

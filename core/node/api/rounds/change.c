@@ -304,7 +304,7 @@ static const struct change_type resume = {
     ROUND_CHANGE,
     .action = "round.resume",
     .query = CHANGE_NAMES("dry_run"),
-    .fields = CHANGE_NAMES("from", "mark_done", "outputs", "comment"),
+    .fields = CHANGE_NAMES("from", "all_items", "mark_done", "outputs", "comment"),
     .http_status = 202,
     .variant = RESUMES,
 };

@@ -11,6 +11,8 @@
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
 #include "lib/base/messages/cause.h"
+#include "node/views/rounds/items.h"
+#include "state/sets/items.h"
 
 enum { PAGE_WORK_MAX = 100000 /* rounds, runs and steps that one page reads; it then ends with a cursor */ };
 
@@ -90,22 +92,28 @@ struct position {
     struct id run;    /* the job's runs go on at this one; zero: they are at their end */
 };
 
+/* Reads the query that the lists of rounds and of items share. */
+static enum status parse_page(const struct http_request *request, char cursor_kind, size_t cursor_size,
+                              struct reading *ret, struct error *err)
+{
+    TRY(pagination_parse(request, cursor_kind, &ret->page, err));
+    if (ret->page.cursor_size != 0 && ret->page.cursor_size != cursor_size)
+        return error_set_cause(err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "cursor"),
+                               "query parameter cursor is not a next_cursor of this list");
+    TRY(query_text(request, "job", ret->job, sizeof ret->job, err));
+
+    enum status status = STATUS_OK;
+    (void)query_bool(request, "steps", &ret->with_steps, &status, err);
+    TRY(status);
+    return query_statuses(request, "status", STATUSES_ALL & ~(1 << RUN_TIMEOUT | 1 << RUN_LOST), &ret->statuses, err);
+}
+
 static enum status parse_list(const struct http_request *request, const struct route_match *match, struct reading *ret,
                               struct error *err)
 {
     (void)match;
-    enum status status = pagination_parse(request, 'O', &ret->page, err);
-    if (status == STATUS_OK && ret->page.cursor_size != 0 && ret->page.cursor_size != sizeof(struct position))
-        status = error_set_cause(err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "cursor"),
-                                 "query parameter cursor is not a next_cursor of this list");
-    if (status == STATUS_OK)
-        status = query_text(request, "job", ret->job, sizeof ret->job, err);
-    if (status == STATUS_OK)
-        (void)query_bool(request, "steps", &ret->with_steps, &status, err);
-    if (status == STATUS_OK)
-        status =
-            query_statuses(request, "status", STATUSES_ALL & ~(1 << RUN_TIMEOUT | 1 << RUN_LOST), &ret->statuses, err);
-    return status == STATUS_OK ? query_tags_read(request, &ret->tags, err) : status;
+    TRY(parse_page(request, 'O', sizeof(struct position), ret, err));
+    return query_tags_read(request, &ret->tags, err);
 }
 
 /* Moves past one run. NOT_FOUND: it stands for no round of its own. Under `placement: all`, the first run does. */
@@ -122,7 +130,8 @@ static enum status take_run(struct round_reader *r, struct position *at)
         return status;
     const bool is_first = id_is_zero(&run.round) || id_compare(&run.round, &id) == 0;
     const bool is_left = r->round.is_single && (run.trigger == TRIGGER_REPLAY || run.trigger == TRIGGER_DEPENDENCY);
-    return !r->round.row.is_listed && (is_first || is_left) ? STATUS_OK : STATUS_NOT_FOUND;
+    const bool is_elsewhere = r->round.row.is_listed || round_is_item(&r->round.row);
+    return !is_elsewhere && (is_first || is_left) ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
 /* Moves on by one round or run. *ret_is_round: `round` is set. NOT_FOUND: the list is at its end. */
@@ -197,6 +206,40 @@ static enum status write_list(const struct reading *reading, struct round_reader
     return status == STATUS_NOT_FOUND || status == STATUS_TIMEOUT ? STATUS_OK : status;
 }
 
+/* --- the items of a round --- */
+
+static enum status parse_items(const struct http_request *request, const struct route_match *match, struct reading *ret,
+                               struct error *err)
+{
+    TRY(parse_page(request, 'i', sizeof(struct item_position), ret, err));
+    return round_parse(match, &ret->round, err);
+}
+
+static enum status write_items(const struct reading *reading, struct round_reader *r, struct json_writer *w)
+{
+    struct item_query query = {.statuses = reading->statuses,
+                               .with_steps = reading->with_steps,
+                               .limit = reading->page.limit,
+                               .bytes_max = API_PAGE_BYTES};
+    memcpy(&query.from, reading->page.cursor, reading->page.cursor_size);
+    if (reading->job[0] != '\0')
+        TRY(round_find_job(r, reading->job, &query.job));
+
+    TRY(round_read(r, &reading->round));
+    const struct id parent = r->round.row.parent;
+    if (round_is_item(&r->round.row))
+        TRY(round_read(r, &parent));
+
+    struct item_position next;
+    json_object_begin(w);
+    round_write_id(w, "round", EXECUTION_ID_PREFIX, &r->round.id);
+    json_key(w, "items");
+    TRY(items_write_page(r, &query, w, &next));
+    pagination_write_next(w, 'i', (struct bytes){&next, next.fan_out != 0 ? sizeof next : 0});
+    json_object_end(w);
+    return STATUS_OK;
+}
+
 /* --- the routes --- */
 
 static enum status read_in_pool(void *data, struct state_view *view, struct buffer *out, struct error *err)
@@ -228,14 +271,17 @@ static void handle_read(void *arg, const struct http_request *request, const str
 }
 
 static const char *const list_query[] = {"job", "status", "tag.", "steps", "limit", "cursor", "consistent", NULL};
+static const char *const items_query[] = {"job", "status", "steps", "limit", "cursor", "consistent", NULL};
 static const char *const plain_query[] = {"consistent", NULL};
 static const struct reading_type list = {list_query, parse_list, write_list};
 static const struct reading_type one = {plain_query, parse_round, write_round};
+static const struct reading_type items = {items_query, parse_items, write_items};
 static const struct reading_type pipeline = {plain_query, parse_job, write_pipeline};
 
 const struct route round_read_routes[] = {
     {METHOD_GET, "/api/v1/rounds", handle_read, ROLE_VIEWER, &list},
     {METHOD_GET, "/api/v1/rounds/:round", handle_read, ROLE_VIEWER, &one},
+    {METHOD_GET, "/api/v1/rounds/:round/items", handle_read, ROLE_VIEWER, &items},
     {METHOD_GET, "/api/v1/jobs/:job/pipeline", handle_read, ROLE_VIEWER, &pipeline},
     {.pattern = NULL},
 };

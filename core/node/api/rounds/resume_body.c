@@ -112,6 +112,9 @@ void resume_body_read(struct resume_body *body, const cJSON *json, struct round_
     body->request = (struct resume_request){.from = body->from, .marks = body->marks};
     for (const cJSON *job = first_of_list(&fields, "from", RESUME_FROM_MAX); job != NULL; job = job->next)
         body->from[body->request.from_count++] = read_job(&fields, "from", job, r);
+    body->request.all_items = field_bool(&fields, "all_items", false);
+    if (body->request.all_items && body->request.from_count == 0)
+        field_refuse(&fields, "all_items", "needs \"from\", with the step that all items repeat");
     for (const cJSON *mark = first_of_list(&fields, "mark_done", RESUME_MARKS_MAX); mark != NULL; mark = mark->next)
         read_mark(body, mark, r, errors);
     const cJSON *outputs = field_get(&fields, "outputs");

@@ -20,6 +20,7 @@
 #include "state/rows/members.h"
 #include "state/tables.h"
 #include "node/views/retry/due_times.h"
+#include "state/sets/items.h"
 
 enum { TIMES_READ_MAX = 100000 /* of one range */, RUNS_READ_MAX = 1000, STEPS_READ_MAX = 1000 };
 
@@ -489,13 +490,46 @@ static enum status add_causes(struct retry_planner *p, uint64_t serial, struct f
     return status;
 }
 
+/* NOT_FOUND unless all problems are those of items of one round, which has a step of the job. */
+static enum status check_same_parent(struct retry_planner *p, uint64_t serial, const struct found_problems *causes)
+{
+    struct id parent = {{0}};
+    for (uint32_t i = 0; i < causes->count; i++) {
+        struct round_row item;
+        TRY(state_get_round(p->view, &causes->items[i].failed.round, &item, p->err));
+        if (!round_is_item(&item) || (i > 0 && id_compare(&item.parent, &parent) != 0))
+            return STATUS_NOT_FOUND;
+        parent = item.parent;
+    }
+    return row_find(p->view, KEY(&steps_table, &parent, serial), p->err);
+}
+
+/* Items count as their parent round, so the user need not choose between them. NOT_FOUND: see check_same_parent. */
+static enum status plan_items(struct retry_planner *p, uint64_t serial, const struct found_problems *causes)
+{
+    if (p->request->params != NULL)
+        return STATUS_NOT_FOUND;
+    TRY(check_same_parent(p, serial, causes));
+
+    for (uint32_t i = 0; i < causes->count && !p->is_full; i++) {
+        const struct problem *problem = &causes->items[i];
+        TRY(take_job(p, problem->key.serial));
+        TRY(plan_waiting_runs(p, problem->key.serial, &(struct waiting_filter){.values = &problem->key.values}));
+        TRY(plan_problem(p, problem));
+    }
+    return STATUS_OK;
+}
+
 /* Retries the only problem if it comes from a round of the job. Otherwise the user must choose. */
 static enum status plan_only_cause(struct retry_planner *p, uint64_t serial, const struct found_problems *causes)
 {
     const struct problem *first = &causes->items[0];
     char id[ID_TEXT_SIZE];
     struct step_row step;
-    enum status status = STATUS_NOT_FOUND;
+    enum status status = plan_items(p, serial, causes);
+    if (status != STATUS_NOT_FOUND)
+        return status;
+
     if (causes->count == 1 && p->request->params == NULL && first->key.kind != PROBLEM_CALLS)
         status = state_get_step(p->view, &first->failed.round, serial, &step, p->err);
     if (status && status != STATUS_NOT_FOUND)

@@ -2,6 +2,7 @@
 
 #include "model/lineage.h"
 #include "model/scope.h"
+#include "node/job/fan_outs.h"
 #include "node/views/backfill/joins.h"
 #include "node/views/private_params.h"
 #include "node/views/problems.h"
@@ -10,6 +11,7 @@
 #include "state/problems/counting.h"
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
+#include "state/sets/items.h"
 
 enum { LINE_MAX_BYTES = 2048 };
 
@@ -368,6 +370,20 @@ static enum status add_running_step(struct plan_words *words, struct round_reade
     return status;
 }
 
+static void add_items(struct plan_words *words, const struct job_spec *spec, const struct resume_step *step)
+{
+    if (words->line_count++ < PLAN_LINES_MAX)
+        warnings_add_about(&words->lines, "step", "", SUBJECT("job", spec->name), "%s resumes for %u item%s",
+                           spec->name, step->item_count, step->item_count == 1 ? "" : "s");
+    if (step->is_changed && words->line_count <= PLAN_LINES_MAX)
+        add_change(words, spec);
+    if (step->is_overtaken)
+        warn_of_later_success(&words->warnings, spec->name);
+    if (step->is_lost)
+        warnings_add_about(&words->warnings, "may_repeat_work", "", SUBJECT("job", spec->name),
+                           "the result of %s is unknown for some items, so their work may be done twice", spec->name);
+}
+
 static enum status add_other_step(struct plan_words *words, struct round_reader *r, const struct resume_step *step)
 {
     struct job_spec spec;
@@ -378,6 +394,10 @@ static enum status add_other_step(struct plan_words *words, struct round_reader 
     if (step->action == RESUME_FOLLOW && state != NULL) {
         warnings_add_about(&words->warnings, "step_skipped", "", SUBJECT("job", spec.name),
                            "%s is %s, so its step is skipped", spec.name, state);
+        return STATUS_OK;
+    }
+    if (step->action == RESUME_ITEMS) {
+        add_items(words, &spec, step);
         return STATUS_OK;
     }
     if (step->action == RESUME_KEEP) {
@@ -419,6 +439,24 @@ static enum status warn_of_cleanup(struct plan_words *words, struct round_reader
     return STATUS_OK;
 }
 
+/* Names the steps of the parent round that gather this item, because the retry decides them again. */
+static enum status add_gathering_steps(struct plan_words *words, struct round_reader *r)
+{
+    enum status status = STATUS_OK;
+    struct rows rows = rows_of(r->view, KEY(&steps_table, &r->round.row.parent), r->err);
+    while (status == STATUS_OK && rows_next_key(&rows)) {
+        struct job_spec spec;
+        uint64_t fan_out = 0;
+        status = state_get_spec(r->view, key_number(&rows.key, 1), &spec, r->err);
+        if (status == STATUS_OK && spec.rules.gathers)
+            status = fan_out_find_above(r->view, spec.serial, &fan_out, r->err);
+        if (status == STATUS_OK && fan_out == (uint64_t)r->round.row.first)
+            add_line(words, spec.name, "follows, after all items");
+        status = or_absent(status);
+    }
+    return rows_end(&rows, status);
+}
+
 enum status plan_words_add_resume(struct plan_words *words, struct round_reader *r, const struct resume_plan *plan,
                                   const struct correction *correction)
 {
@@ -437,5 +475,7 @@ enum status plan_words_add_resume(struct plan_words *words, struct round_reader 
     for (const struct resume_step *step = plan->steps; step < end && !status; step++)
         if (step->action == RESUME_FOLLOW)
             status = warn_of_cleanup(words, r, plan, step->serial);
+    if (!status && round_is_item(&r->round.row))
+        status = add_gathering_steps(words, r);
     return status ? status : plan_words_add_joins(words, r);
 }

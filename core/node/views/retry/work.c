@@ -10,6 +10,7 @@
 #include "node/job/repeats.h"
 #include "node/job/version.h"
 #include "node/views/retry/plan_internal.h"
+#include "state/sets/items.h"
 #include "state/hosts/match.h"
 #include "state/problems/classes.h"
 #include "state/retention/history.h"
@@ -272,7 +273,8 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
                               struct graph *graph, struct resume_plan *ret)
 {
     struct graph_node *ignored;
-    if (r->round.row.trigger == TRIGGER_CALL && (r->round.is_single || !r->round.row.is_listed))
+    const bool is_call = r->round.row.trigger == TRIGGER_CALL && !round_is_item(&r->round.row);
+    if (is_call && (r->round.is_single || !r->round.row.is_listed))
         return error_set(r->err, STATUS_CONFLICT, "this run is a call; repeat the call instead");
     enum status status = resume_plan_init(ret, r->view, &r->round, request, r->err);
     if (status)

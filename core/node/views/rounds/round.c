@@ -2,6 +2,7 @@
 #include "node/views/rounds/round.h"
 
 #include "model/scope.h"
+#include "state/sets/items.h"
 #include "state/tables.h"
 
 bool round_is_visible(struct round_reader *r)
@@ -28,13 +29,26 @@ enum status round_read(struct round_reader *r, const struct id *id)
     return error_set(r->err, STATUS_NOT_FOUND, "no round %s; retention may have deleted it", text);
 }
 
+/* A change of an item decides the later steps of its parent again. */
+static enum status check_scope_of_parent(struct round_reader *r)
+{
+    bool sees_all = true;
+    struct rows rows = rows_of(r->view, KEY(&steps_table, &r->round.row.parent), r->err);
+    while (sees_all && rows_next_key(&rows))
+        sees_all = scope_has_job(r->view, key_number(&rows.key, 1), r->scope);
+    TRY(rows_end(&rows, STATUS_OK));
+    if (sees_all)
+        return STATUS_OK;
+    return error_set(r->err, STATUS_FORBIDDEN, "the parent round has steps outside the scope of this token");
+}
+
 enum status round_check_scope(struct round_reader *r, const struct graph *graph)
 {
     for (uint32_t i = 0; i < graph->count; i++)
         if (!scope_sees_all(r->scope) &&
             (graph->is_truncated || !scope_has_job(r->view, graph->nodes[i]->serial, r->scope)))
             return error_set(r->err, STATUS_FORBIDDEN, "the round has steps outside the scope of this token");
-    return STATUS_OK;
+    return round_is_item(&r->round.row) && !scope_sees_all(r->scope) ? check_scope_of_parent(r) : STATUS_OK;
 }
 
 /* --- steps --- */
@@ -69,7 +83,9 @@ enum status round_show_step(struct round_reader *r, struct shown_step *step)
     }
     if (!step_has_result(row))
         row->completed_ms = 0;
-    if (row->open == 0)
+    if (row->summary == SUMMARY_OPEN)
+        step->status = RUN_RUNNING;
+    if (row->open == 0 || row->summary == SUMMARY_OPEN)
         return STATUS_OK;
     const enum status status = state_get_open(r->view, &row->newest_run, &run, r->err);
     if (status == STATUS_OK)
@@ -90,6 +106,13 @@ static enum status count_parents_needed(struct round_reader *r, uint64_t serial,
     enum status status = state_get_spec(r->view, serial, &spec, r->err);
     if (status != STATUS_OK)
         return status;
+
+    bool is_admitted = true;
+    TRY(state_round_admits(r->view, &r->round.id, &spec, &is_admitted, r->err));
+    *ret = UINT32_MAX;
+    if (!is_admitted)
+        return STATUS_OK;
+
     *ret = spec.rules.depends_any ? 1 : (uint32_t)spec.rules.depends_count;
     if (spec.rules.depends_count != 1 || spec.schedule_count == 0 || strcmp(spec.schedules[0], "@manually") == 0)
         return STATUS_OK;

@@ -38,7 +38,7 @@ bool round_is_visible(struct round_reader *r);
  * sum them up. `graph` NULL: only the members. */
 must_use enum status round_survey(struct round_reader *r, struct graph *graph);
 
-/* FORBIDDEN with a message unless the scope has each job of the graph. */
+/* FORBIDDEN with a message unless the scope has each job of the graph, and of the parent round of an item. */
 must_use enum status round_check_scope(struct round_reader *r, const struct graph *graph);
 /* Adds texts "JOB.NAME": the outputs that the step needs, and that the round will lack after this resume. */
 void round_find_missing_outputs(struct round_reader *r, const struct resume_request *request,
@@ -62,6 +62,11 @@ must_use enum status pipeline_write_steps(struct round_reader *r, const struct h
 void round_write_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id);
 
 /* --- for the files of this folder --- */
+
+const char *round_step_status_name(int status);
+void round_write_counts(const int64_t counts[STEP_STATUS_COUNT], struct json_writer *w); /* the member "counts" */
+/* Begins an object with "job_id" and "job_name". Returns whether the caller sees the job. */
+bool round_begin_job(struct round_reader *r, uint64_t serial, struct json_writer *w);
 
 /* A step as people see it: its row, completed from its open run. */
 struct shown_step {

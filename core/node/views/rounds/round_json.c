@@ -9,9 +9,11 @@
 #include "node/job/json_slice.h"
 #include "model/scope.h"
 #include "node/views/private_params.h"
+#include "node/views/rounds/items.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/correction.h"
 #include "state/rows/members.h"
+#include "state/sets/items.h"
 
 void round_write_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
 {
@@ -21,15 +23,27 @@ void round_write_id(struct json_writer *w, const char *key, const char *prefix, 
     json_member_string(w, key, id != NULL ? text : NULL);
 }
 
-static const char *step_status_name(int status)
+const char *round_step_status_name(int status)
 {
     return status == STEP_WAITING       ? "waiting"
            : status == STEP_NOT_PLANNED ? "not_planned"
                                         : run_status_name((enum run_status)status);
 }
 
+void round_write_counts(const int64_t counts[STEP_STATUS_COUNT], struct json_writer *w)
+{
+    json_key(w, "counts");
+    json_object_begin(w);
+    for (int i = 0; i < STEP_STATUS_COUNT; i++) {
+        const int status = i < RUN_STATUS_COUNT ? (i + RUN_SUCCESS) % RUN_STATUS_COUNT : i; /* ended ones first */
+        if (counts[status] > 0)
+            json_member_int(w, round_step_status_name(status), counts[status]);
+    }
+    json_object_end(w);
+}
+
 struct shown_job {
-    bool is_visible, is_there, is_enabled, needs_approval;
+    bool is_visible, is_there, is_enabled, needs_approval, gathers;
 };
 
 /* Begins an object with "job_id" and "job_name". A deleted job keeps its name for as long as it has runs. */
@@ -44,6 +58,7 @@ static struct shown_job begin_job(struct round_reader *r, uint64_t serial, struc
         state_get_label(r->view, serial, &label);
     job.is_enabled = job.is_there && spec.enabled;
     job.needs_approval = job.is_there && spec.rules.approval_role != 0;
+    job.gathers = job.is_there && spec.rules.gathers != 0;
     json_object_begin(w);
     round_write_id(w, "job_id", JOB_ID_PREFIX, job.is_there ? &spec.id : NULL);
     json_member_string(w, "job_name", job.is_there ? spec.name : label.name[0] != '\0' ? label.name : NULL);
@@ -51,10 +66,24 @@ static struct shown_job begin_job(struct round_reader *r, uint64_t serial, struc
     return job;
 }
 
+bool round_begin_job(struct round_reader *r, uint64_t serial, struct json_writer *w)
+{
+    return begin_job(r, serial, w).is_visible;
+}
+
 static void write_flag(struct json_writer *w, const char *key, bool is_set)
 {
     if (is_set)
         json_member_bool(w, key, true);
+}
+
+/* Writes whether the job, as it is now, runs for each item. */
+static enum status write_per_item(struct round_reader *r, uint64_t serial, struct json_writer *w)
+{
+    uint64_t fan_out = 0;
+    TRY(or_absent(state_find_fan_out(r->view, serial, &fan_out, r->err)));
+    write_flag(w, "per_item", fan_out != 0);
+    return STATUS_OK;
 }
 
 /* The clocks of two nodes can differ. */
@@ -127,14 +156,8 @@ static enum status begin_round(struct round_reader *r, struct json_writer *w)
         write_duration(w, r->started_ms, row->completed_ms);
     else
         json_member_null(w, "duration_ms");
-    json_key(w, "counts");
-    json_object_begin(w);
-    for (int i = 0; i < STEP_STATUS_COUNT; i++) {
-        const int status = i < RUN_STATUS_COUNT ? (i + RUN_SUCCESS) % RUN_STATUS_COUNT : i; /* ended ones first */
-        if (r->counts[status] > 0)
-            json_member_int(w, step_status_name(status), r->counts[status]);
-    }
-    json_object_end(w);
+    round_write_counts(r->counts, w);
+    TRY(items_write_of_round(r, w));
     json_member_int(w, "resumes", row->resumes);
     json_member_bool(w, "lost_parts", row->lost_parts != 0);
     enum status status =
@@ -151,7 +174,7 @@ static struct shown_job begin_step(struct round_reader *r, uint64_t serial, cons
                                    int64_t run_ms, struct json_writer *w)
 {
     const struct shown_job job = begin_job(r, serial, w);
-    json_member_string(w, "status", step_status_name(step->status));
+    json_member_string(w, "status", round_step_status_name(step->status));
     json_member_string(w, "reason", step->reason != REASON_NONE ? reason_name(step->reason) : NULL);
     if (run_ms > 0)
         json_member_int(w, "duration_ms", run_ms);
@@ -199,7 +222,7 @@ static enum status write_result(struct round_reader *r, struct graph *graph, uin
         json_member_string(w, "error", row->error);
     if (step_status(row) == STEP_NOT_PLANNED && id_is_zero(&row->execution) && !id_is_zero(&row->newest_run))
         round_write_id(w, "earlier_execution_id", EXECUTION_ID_PREFIX, &row->newest_run);
-    if (row->end.status == RUN_PENDING || row->end.status == RUN_SKIPPED)
+    if (row->end.status == RUN_PENDING || row->end.status == RUN_SKIPPED || row->fan_out != 0)
         return STATUS_OK;
     write_warning(r, row, w);
     if (r->round.is_single)
@@ -229,6 +252,18 @@ static int64_t measured_ms(struct round_reader *r, const struct step_row *row)
     return started_ms == row->started_ms ? json_member_number(run.json, "duration_ms") : 0;
 }
 
+static enum status write_items(struct round_reader *r, uint64_t serial, const struct shown_step *step,
+                               struct json_writer *w)
+{
+    if (step->row.fan_out == 0) {
+        const bool may_get_list = step->status == STEP_WAITING && !round_is_item(&r->round.row);
+        return may_get_list ? write_per_item(r, serial, w) : STATUS_OK;
+    }
+
+    write_flag(w, "per_item", true);
+    return step_has_items(&step->row) ? items_write_of_step(r, serial, &step->row, w) : STATUS_OK;
+}
+
 static enum status write_step(struct round_reader *r, struct graph *graph, const struct graph_node *node,
                               struct json_writer *w)
 {
@@ -250,6 +285,8 @@ static enum status write_step(struct round_reader *r, struct graph *graph, const
     write_flag(w, "marked_done", step.reason == REASON_MARKED_DONE);
     write_flag(w, "is_critical", node->is_critical);
     write_flag(w, "needs_approval", job.needs_approval);
+    write_flag(w, "gathers", job.gathers);
+    TRY(write_items(r, node->serial, &step, w));
     if (job.is_visible)
         status = write_result(r, graph, node->serial, &step.row, w);
     if (status == STATUS_OK)
@@ -391,6 +428,8 @@ enum status round_write_plan(struct round_reader *r, struct graph *graph, const 
         (void)begin_job(r, graph->nodes[i]->serial, w);
         json_member_string(w, "action", resume_action_name(step != NULL ? step->action : RESUME_KEEP));
         json_member_bool(w, "changed", step != NULL && step->is_changed);
+        if (step != NULL && step->action == RESUME_ITEMS)
+            json_member_int(w, "items", step->item_count);
         if (step != NULL && (step->action == RESUME_RUN || step->action == RESUME_FOLLOW)) {
             write_flag(w, "only_missing", step->repeat != REPEAT_EVERYWHERE);
             write_flag(w, "has_newer_success", step->is_overtaken);
@@ -420,6 +459,8 @@ static enum status write_job(struct round_reader *r, const struct health_reader 
     enum status status = job.is_there ? state_get_marks(r->view, node->serial, &marks, r->err) : STATUS_OK;
     graph_write_parents(graph, node, w);
     write_flag(w, "needs_approval", job.needs_approval);
+    write_flag(w, "gathers", job.gathers);
+    TRY(write_per_item(r, node->serial, w));
     if (job.is_there) {
         json_member_bool(w, "enabled", job.is_enabled);
         json_member_string(w, "last_status",

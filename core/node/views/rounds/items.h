@@ -1,0 +1,29 @@
+/* The items of a round in the API (state/sets/items.h). The name and the values of an item have only the parameters
+ * that the caller may see. Any thread but the loop. */
+#ifndef CHRONOS_NODE_VIEWS_ROUNDS_ITEMS_H
+#define CHRONOS_NODE_VIEWS_ROUNDS_ITEMS_H
+
+#include "node/views/rounds/round.h"
+
+/* Writes the member "items" of a parent round, or "item" of an item. Nothing for other rounds. */
+must_use enum status items_write_of_round(struct round_reader *r, struct json_writer *w);
+/* Writes the member "items" of a summary step of `r->round`. It reads one row for each item. */
+must_use enum status items_write_of_step(struct round_reader *r, uint64_t serial, const struct step_row *summary,
+                                         struct json_writer *w);
+
+struct item_position {
+    uint64_t fan_out, index; /* zeros: the first item */
+};
+struct item_query {
+    uint64_t job;      /* only the items for which it runs; 0: all */
+    uint32_t statuses; /* 0: any */
+    bool with_steps;
+    uint32_t limit;
+    size_t bytes_max; /* the page ends early at this size */
+    struct item_position from;
+};
+/* Writes an array with a page of the items of `r->round`. *ret_next zeros: no further item is left. */
+must_use enum status items_write_page(struct round_reader *r, const struct item_query *query, struct json_writer *w,
+                                      struct item_position *ret_next);
+
+#endif

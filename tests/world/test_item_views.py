@@ -1,0 +1,259 @@
+# ctest: tier=ci
+"""What surrounds the items of a step with `each`: refusals on saving, protection, plans, the forecast, the API and chronosctl."""
+import json
+import re
+import unittest
+
+from support.world import START
+
+from support.harness import rfc3339
+from support.laws.inbox import Inbox
+from support.world_cases.inputs import JOB_USER
+from support.world_cases.private_params import Scopes
+from support.world_cases.retry import RetryCase
+
+CUSTOMERS = ["acme", "globex", "umbrella"]
+LIST = f"echo 'list={json.dumps(CUSTOMERS)}' >>\"$CHRONOS_OUTPUTS\""
+EACH = {"params": ["customer"], "each": "${output:customers.list}"}
+LITERAL = {"each": [{"n": "1"}, {"n": "2"}]}
+
+
+def step(name, *parents, **fields):
+    return {"name": name, "command": "true", **({"depends_on": list(parents)} if parents else {"schedule": "@manually"}), **fields}
+
+
+class Items(RetryCase):
+    def jobs(self, **first):
+        return [step("customers", outputs=["list"], command=LIST, **first),
+                step("extract", "customers", **EACH, command=self.command("extract-$CHRONOS_PARAM_CUSTOMER")),
+                step("load", "extract", command=self.command("load-$CHRONOS_PARAM_CUSTOMER")),
+                step("report", "load", gather=True, command=self.command("report"))]
+
+    def pipeline(self, **first):
+        for job in self.jobs(**first):
+            self.node.create(**job)
+
+    def start(self, *failing):
+        self.fail_for(*failing)
+        run = self.trigger("customers")
+        self.fail_for()
+        self.did()
+        return run
+
+    def get(self, path):
+        answer = self.node.get(f"/api/v1/{path}")
+        self.assertEqual(answer.status, 200, answer)
+        return answer.json
+
+    def repeat(self, *words):
+        self.say(*words)
+        self.node.clock.step(5)
+        return self.did()
+
+    def plan(self, *jobs):
+        return self.node.post("/api/v1/plans", {"jobs": list(jobs)}).json
+
+    def assert_refused(self, words, name, **fields):
+        """A request refuses the job, and so does a plan."""
+        stored = self.node.get(f"/api/v1/jobs/{name}")
+        is_new = stored.status == 404
+        answer = self.node.post("/api/v1/jobs", {"name": name, **fields}) if is_new else self.node.patch(f"/api/v1/jobs/{name}", fields)
+        self.assertEqual((answer.status, words in json.dumps(answer.json)), (422, True), answer)
+        document = {key: value for key, value in {**({} if is_new else stored.json), "name": name, **fields}.items() if value is not None}
+        self.assertIn(words, json.dumps(self.plan(document)["refused"]))
+
+    def test_saving_refuses(self):
+        self.pipeline()
+        self.node.create(**step("other"))
+        self.node.create(**step("sets", **LITERAL))
+        self.node.create(**step("below-sets", "sets"))
+        for words, job in (("cannot be nested", step("new", "load", **LITERAL)), ("cannot be nested", step("new", "below-sets", **LITERAL)),
+                           ("cannot have a schedule", step("new", "other", **LITERAL, schedule="@daily")),
+                           ("depends_match: any", step("new", "other", "customers", **LITERAL, depends_match="any")),
+                           ("in placement", step("new", "other", **LITERAL, placement="all")),
+                           ("so it cannot have a schedule", step("new", "load", schedule="@daily")),
+                           ("its parent other does not", step("new", "other", "load")),
+                           ("its parent customers does not", step("new", "customers", "load")),
+                           ("move its schedule", step("new", "below-sets", gather=True))):
+            with self.subTest(job=job):
+                self.assert_refused(words, **job)
+        self.node.create(**step("again", "load", "other", gather=True, **LITERAL))
+
+    def test_an_edit_of_another_job_cannot_create_such_a_shape(self):
+        self.pipeline()
+        self.node.create(**step("top"))
+        self.node.create(**step("middle", "top"))
+        self.node.create(**step("join", "middle", "report"))
+        self.assert_refused("its parent report does not", "middle", **LITERAL)
+        self.assert_refused("its parent middle does not", "report", gather=None)
+        self.assert_refused("cannot be nested", "customers", each=[{"n": "1"}])
+        self.assertEqual(self.node.delete("/api/v1/jobs/report").status, 409)
+
+        self.node.put("/api/v1/teams/a", {"tags": {"team": "a"}})
+        for name in "customers", "extract", "load", "report":
+            self.assert_refused("different teams", name, tags={"team": "a"})
+        moved = self.node.post("/api/v1/plans:apply", {"jobs": [{**job, "tags": {"team": "a"}} for job in self.jobs()]})
+        self.assertEqual((moved.status, moved.json["summary"]["done"]), (200, 4), moved)
+
+    def test_twenty_jobs_run_for_an_item(self):
+        self.pipeline()
+        for number in range(18):
+            self.node.create(**step(f"more-{number}", f"more-{number - 1}" if number else "load"))
+        self.assert_refused("more than 20 jobs", **step("new", "more-17"))
+        self.node.create(**step("new", "more-17", gather=True))
+
+    def test_plans_and_summaries_name_the_steps_of_an_item(self):
+        def effects(*jobs):
+            return {one["name"]: [(effect["level"], effect["text"]) for effect in one["effects"] if effect["kind"] == "items"]
+                    for one in self.plan(*jobs)["changes"]}
+
+        advice = "runs once for each item of extract; to run it once after all items, give it gather: true"
+        self.assertEqual(effects(*self.jobs()), {"customers": [], "extract": [("info", "It runs once for each item of its list.")],
+                                                 "load": [("info", f"It {advice}.")], "report": [("info", "It runs once, after all items of extract.")]})
+        for job in self.jobs():
+            self.node.create(**{key: value for key, value in job.items() if key not in ("each", "gather")})
+        self.assertEqual(effects(self.jobs()[1])["extract"][1:], [("warning", f"load {advice}."), ("warning", f"report {advice}.")])
+
+        self.say("job", "update", "report", "--gather")
+        self.assertIn("none of its parents runs for each item", self.say("job", "get", "report"))
+        self.say("job", "update", "extract", "--each", EACH["each"])
+        for name, words in ("extract", "for each item of customers.list"), ("load", advice), ("report", "once, after all items of extract"):
+            self.assertIn(words, self.say("job", "get", name))
+        self.assertRegex(self.say("pipeline", "get", "load"), r"\nload .* for each item\nreport .* once, after all items\n")
+
+    def test_the_forecast_assumes_the_last_list(self):
+        self.pipeline(schedule="0 2 * * *")
+        self.start()
+        runs = self.get(f"forecast?from={rfc3339(START + 600)}&until={rfc3339(START + 86400)}")["runs"]
+        self.assertEqual({run["name"]: run.get("sets", 1) for run in runs}, {"customers": 1, "extract": 3, "load": 3, "report": 1})
+
+    def test_the_api_counts_and_lists_items(self):
+        self.pipeline()
+        parent = self.start("extract-globex")
+        counts = {"total": 3, "counts": {"success": 2, "failed": 1}}
+        for query in "", "?job=extract", "?job=load":
+            self.assertEqual([(one["id"], one["items"]) for one in self.get(f"rounds{query}")["rounds"]], [(parent, counts)])
+
+        first = self.get(f"rounds/{parent}/items?limit=2")
+        items = first["items"] + self.get(f"rounds/{parent}/items?cursor={first['next_cursor']}")["items"]
+        self.assertEqual([(one["index"], one["name"], one["params"]) for one in items],
+                         [(index, f"customer={name}", {"customer": name}) for index, name in enumerate(CUSTOMERS)])
+        [failed] = self.get(f"rounds/{items[0]['id']}/items?status=failed&steps=true&job=load")["items"]
+        self.assertEqual([(one["job_name"], one["status"]) for one in failed["steps"]], [("extract", "failed"), ("load", "skipped")])
+        self.assertEqual(self.get(f"rounds/{parent}/items?job=report")["items"], [])
+        self.assertEqual(self.get(f"rounds/{failed['id']}")["item"], {"parent": parent, "index": 1, "name": "customer=globex"})
+
+        _, extract, load, report = self.get(f"rounds/{parent}")["steps"]
+        self.assertEqual([(one["round"], one["name"]) for one in extract["items"]["failed"]], [(failed["id"], "customer=globex")])
+        self.assertEqual((load["per_item"], load["items"]["counts"], report["gathers"]), (True, {"success": 2, "skipped": 1}, True))
+        [problem] = self.problems()
+        self.assertEqual((problem["round"], problem["parent_round"], problem["blocks"]), (failed["id"], parent, ["load", "report"]))
+
+    def test_open_items(self):
+        self.pipeline()
+        self.node.patch("/api/v1/jobs/extract", {"command": "test $CHRONOS_PARAM_CUSTOMER = acme || sleep 100"})
+        self.node.trigger("customers")
+        self.node.clock.step(5)
+        self.assertRegex(self.say("round", "get", "load"), r"extract +running .*1 of 3 items succeeded, 2 running\n.*load .*2 waiting\n.*report +waiting")
+        item = self.get(f"rounds/{self.node.executions('extract')[0]['id']}")
+        self.assertEqual([one["job_name"] for one in item["steps"]], ["extract", "load"])
+        runs = self.get(f"forecast?until={rfc3339(START + 86400)}")["runs"]
+        self.assertEqual(sum(run["name"] == "report" for run in runs), 1, runs)
+
+        self.say("round", "cancel", "extract")
+        self.node.clock.step(5)
+        self.assertRegex(self.say("round", "list"), "cancelled .*1 of 3 items succeeded, 2 cancelled")
+
+    def test_a_name_stands_for_the_parent_round(self):
+        self.pipeline()
+        everything = ["load-acme", "load-umbrella", "report"]
+        for name in "customers", "extract", "load", "report":
+            parent = self.start("load-acme", "load-umbrella")
+            drawn = self.say("round", "get", name)
+            self.assertRegex(drawn, f"(?s)^round {parent} .*load +failed .*1 of 3 items succeeded; failed: customer=acme, customer=umbrella\n")
+            self.assertEqual((self.repeat("round", "retry", name), self.problems()), (everything, []))
+        self.start("load-acme", "load-umbrella")
+        self.assertEqual((self.repeat("retry", "customers"), self.problems()), (everything, []))
+
+    def test_from_repeats_only_the_failed_items(self):
+        self.pipeline()
+        self.start("load-globex")
+        self.assertRegex(self.say("round", "retry", "customers", "--from", "extract", "--dry-run"), "extract +resumes for its items +items: 1\n")
+        self.assertEqual(self.repeat("round", "retry", "customers", "--from", "extract"), ["extract-globex", "load-globex", "report"])
+        self.assertIn("--all", self.say("round", "retry", "customers", "--from", "load", code=1))
+        self.assertEqual(self.repeat("round", "retry", "customers", "--from", "load", "--all"), [*(f"load-{name}" for name in CUSTOMERS), "report"])
+
+    def test_each_advice_repairs_the_item_and_gathers_once(self):
+        self.pipeline()
+        advices = [lambda: "chronosctl retry " + self.problems()[0]["id"], lambda: re.search("to go on: (.*)", self.say("round", "get", "load"))[1],
+                   lambda: "chronosctl retry load", lambda: "chronosctl retry customers", lambda: "chronosctl retry report"]
+        for number, advice in enumerate(advices):
+            with self.subTest(number):
+                self.start("load-globex")
+                words = advice().split()[1:]
+                self.assertRegex(self.say(*words, "--dry-run"), r"load (\(.*customer=globex\) runs\n  report follows, after all items|resumes for 1 item)\n")
+                self.assertEqual((self.repeat(*words), self.problems()), (["load-globex", "report"], []))
+
+    def test_a_retry_of_old_items_needs_force(self):
+        self.pipeline()
+        old = self.start("load-globex")
+        self.start()
+        self.assertEqual(self.needs(f"rounds/{old}"), "force")
+
+    def test_the_gathering_step_explains_its_wait(self):
+        self.pipeline()
+        self.node.patch("/api/v1/jobs/load", {"concurrency": "allow", "command": "test $CHRONOS_PARAM_CUSTOMER != globex || { sleep 100; false; }"})
+        due = self.node.trigger("customers")["scheduled_time"]
+        self.node.clock.step(5)
+        self.assertEqual(self.get(f"jobs/report/explain?at={due}")["answers"][0]["result"], "waiting")
+        self.node.clock.step(100)
+        self.assertEqual(self.get(f"jobs/report/explain?at={due}")["answers"][0]["result"], "skipped")
+
+    def test_an_alert_names_the_item(self):
+        inbox = self.enterContext(Inbox())
+        self.node.request("PUT", "/api/v1/notifiers/pager", inbox.notifier("pager"))
+        self.pipeline()
+        self.start("load-globex")
+        self.node.clock.step(600)
+        [notice] = inbox.accepted
+        self.assertIn("load (customer=globex)", notice.details["summary"])
+
+
+class Rights(Scopes):
+    def pipeline(self, first, second, **fields):
+        self.must("root", "POST", "jobs", step("y-list", outputs=["list"], command="echo 'list=[\"one-of-y\"]' >>\"$CHRONOS_OUTPUTS\""))
+        self.must("root", "POST", "jobs", step(first, "y-list", params=["customer"], each="${output:y-list.list}"))
+        self.must("root", "POST", "jobs", step(second, first, **fields))
+
+    def test_a_token_sees_no_hidden_value_of_an_item(self):
+        self.pipeline("y-each", "x-load", command="false")
+        parent = self.post("root", "jobs/y-list/trigger")["id"]
+        self.ended_round(parent)
+        [item] = self.must("x", "GET", f"rounds/{parent}/items")["items"]
+        self.assertEqual((item["name"], item["job_name"]), ("item 1", None))
+        for path in f"rounds/{parent}", f"rounds/{parent}/items?steps=true", f"rounds/{item['id']}", "problems":
+            self.assertIn("one-of-y", json.dumps(self.must("root", "GET", path)), path)
+            self.assertNotRegex(json.dumps(self.must("x", "GET", path)), "one-of-y|y-each|y-list", path)
+        self.assertNotIn("y-each", json.dumps(self.must("x", "GET", "jobs/x-load?overview=true")["summary"][2]))
+
+    def test_a_token_needs_the_parent_round_to_retry_an_item(self):
+        self.pipeline("x-each", "x-load", command="false")
+        self.ended_round(self.post("root", "jobs/y-list/trigger")["id"])
+        self.assertEqual(self.ask("x", "POST", f"rounds/{self.last('x-load')['id']}/resume").status, 403)
+
+    def test_a_protected_step_protects_the_list(self):
+        self.pipeline("y-each", "y-load", user=JOB_USER)
+        self.must("root", "PATCH", "jobs/y-list", {"command": "false"})
+        parent = self.ended_round(self.post("root", "jobs/y-list/trigger")["id"])["id"]
+        self.assertIn("the output reaches", self.ask("eve", "PATCH", "jobs/y-list", {"command": "true"}).json["detail"])
+        self.assertEqual(self.ask("eve", "POST", f"rounds/{parent}/resume", {"mark_done": [{"job": "y-list", "outputs": {"list": "x"}}]}).status, 403)
+
+    def test_only_an_administrator_moves_a_protected_step_into_items(self):
+        self.pipeline("y-each", "y-total", gather=True)
+        self.must("root", "POST", "jobs", step("y-report", "y-total", user=JOB_USER))
+        self.must("eve", "PATCH", "jobs/y-list", {"command": "true"})
+        self.assertEqual(self.ask("eve", "PATCH", "jobs/y-total", {"gather": None}).status, 403)
+
+
+if __name__ == "__main__":
+    unittest.main()
