@@ -55,6 +55,19 @@ static bool read_params(const struct fields *document, const struct schedule *sc
     return has_memory && job->values.defaults.failed == STATUS_OK && job->values.param_names.failed == STATUS_OK;
 }
 
+static void check_row_pointers(const struct fields *document, const cJSON *declared, uint32_t level)
+{
+    bool has_other = false;
+    const cJSON *pointer;
+    cJSON_ArrayForEach(pointer, declared)
+        has_other |= strcmp(pointer->valuestring, "/rows") != 0;
+
+    if (has_other)
+        field_refuse(document, "outputs", "must be a list of columns, or {NAME: /rows} for all rows");
+    else if (level < LEVEL_ALERTS)
+        field_refuse(document, "outputs", "/rows needs feature level 9; upgrade all nodes");
+}
+
 static bool read_outputs(const struct fields *document, uint32_t level, struct job_document *job,
                          struct json_writer *out)
 {
@@ -68,8 +81,10 @@ static bool read_outputs(const struct fields *document, uint32_t level, struct j
         field_refuse(document, "outputs", "an optional output " JOB_NEEDS_LEVEL_4);
     else if (strcmp(executor, "mqtt") == 0 || strcmp(executor, "smtp") == 0)
         field_refuse(document, "outputs", "the executor \"%s\" gives none", executor);
+    else if (cJSON_IsObject(declared) && strcmp(executor, "sql") == 0)
+        check_row_pointers(document, declared, level);
     else if (cJSON_IsObject(declared) && strcmp(executor, "http") != 0)
-        field_refuse(document, "outputs", "must be a list of names; only a webhook has JSON pointers");
+        field_refuse(document, "outputs", "must be a list of names; only a webhook and SQL have JSON pointers");
     else if (!cJSON_IsObject(declared) && strcmp(executor, "http") == 0)
         field_refuse(document, "outputs", "a webhook needs a JSON pointer for each name, such as {id: /data/id}");
     return true;

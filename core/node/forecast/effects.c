@@ -59,7 +59,8 @@ static bool have_same_rules(const struct job_spec *a, const struct job_spec *b)
     return a->concurrency == b->concurrency && a->max_concurrent == b->max_concurrent &&
            a->timeout_ms == b->timeout_ms && x->max_runs == y->max_runs && x->jitter_ms == y->jitter_ms &&
            x->deadline == y->deadline && x->set_count == y->set_count && x->depends_any == y->depends_any &&
-           x->every_run_counts == y->every_run_counts && texts_equal(x->locks, y->locks);
+           x->every_run_counts == y->every_run_counts && x->fans_out == y->fans_out && x->gathers == y->gathers &&
+           texts_equal(x->list, y->list) && texts_equal(x->locks, y->locks);
 }
 
 /* The same for the same parents and conditions in any order. */
@@ -111,7 +112,8 @@ static enum status tell_of_edited(struct forecast_comparison *c, struct forecast
 static enum status tell_of_group(struct forecast_comparison *c, struct forecast_group groups[SIDES])
 {
     static void (*const tellers[])(struct forecast_comparison *, struct forecast_pair) = {
-        forecast_tell_deadline, forecast_tell_overlap, forecast_tell_lock, forecast_tell_alert_delay};
+        forecast_tell_items, forecast_tell_deadline, forecast_tell_overlap, forecast_tell_lock,
+        forecast_tell_alert_delay};
     struct forecast_job *before = groups[BEFORE].jobs, *after = groups[AFTER].jobs;
     const uint32_t count = groups[AFTER].count;
     enum status status = STATUS_OK;

@@ -213,19 +213,23 @@ struct forecast_job {
     enum concurrency concurrency;
     uint32_t places;
     uint32_t sets, sets_at_once; /* at least 1 */
+    bool fans_out, gathers;
+    uint32_t items; /* with fans_out: the length of its last list; 1 if it has had none */
     uint32_t lock_count;
     struct forecast_lock *locks[JOB_LOCKS_MAX];
 
     struct forecast_link *parents, *children; /* an array; a list */
     uint32_t parent_count;
-    struct forecast_job *origin; /* the only schedule that starts it; NULL: none, or several */
-    bool is_ordered;             /* false: it is below a cycle, and gets no runs */
-    bool has_open_above;         /* it or a job above it has an open run in the state */
+    struct forecast_job *origin;  /* the only schedule that starts it; NULL: none, or several */
+    struct forecast_job *fan_out; /* the job with `each` for whose items it runs; NULL: it runs once */
+    bool is_ordered;              /* false: it is below a cycle, and gets no runs */
+    bool has_open_above;          /* it or a job above it has an open run in the state */
 
     /* Of the simulation: */
     struct forecast_run *first_run, *last_run; /* the open ones */
     uint32_t open, turns, waiting, running;
     uint32_t round_runs;                     /* with has_one_round: the runs of all jobs in its open round */
+    struct forecast_run *last_item;          /* with fans_out, while the open runs are loaded: see take_open_item */
     struct forecast_arrivals *arrivals;      /* of a join within rounds */
     const struct forecast_job *reached_from; /* a round of this job gets to ... */
     uint32_t reached;                        /* ... so many of its parents */

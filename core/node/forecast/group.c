@@ -8,6 +8,7 @@
 #include "state/policy/policy.h"
 #include "state/runs/typical.h"
 #include "state/scheduler/compile.h"
+#include "state/sets/items.h"
 #include "state/trends/trends.h"
 
 /* --- due times --- */
@@ -112,7 +113,7 @@ static void take_limits(struct forecast_group *g, struct forecast_job *job, cons
     job->concurrency = is_awaited ? CONCURRENCY_ALLOW : spec->concurrency;
     job->places = policy_places(job->concurrency, spec->max_concurrent);
     job->sets = rules->set_count > 0 ? (uint32_t)rules->set_count : 1;
-    job->sets_at_once = rules->set_count > 0 ? policy_places(CONCURRENCY_ALLOW, spec->max_concurrent) : job->places;
+    job->sets_at_once = job_runs_sets(rules) ? policy_places(CONCURRENCY_ALLOW, spec->max_concurrent) : job->places;
     for (const char *name = NULL; (name = texts_next(rules->locks, name)) != NULL && job->lock_count < JOB_LOCKS_MAX;) {
         struct forecast_lock *lock = map_get(&g->model->locks, name, strlen(name));
         if (lock == NULL)
@@ -134,6 +135,21 @@ static void take_limits(struct forecast_group *g, struct forecast_job *job, cons
     job->is_any_join = rules->depends_any != 0;
 }
 
+static enum status take_items(struct forecast_group *g, struct forecast_job *job, const struct job_spec *spec)
+{
+    job->fans_out = spec->rules.fans_out != 0;
+    job->gathers = spec->rules.gathers != 0;
+    if (!job->fans_out)
+        return STATUS_OK;
+
+    int64_t count = -1;
+    struct job_spec stored = *spec;
+    stored.serial = job->member->serial;
+    TRY(or_absent(state_expect_item_count(g->model->view, &stored, &count, g->model->err)));
+    job->items = count >= 0 ? (uint32_t)count : 1;
+    return STATUS_OK;
+}
+
 static enum status take_spec(struct forecast_group *g, struct forecast_job *job, const struct job_spec *spec)
 {
     char place[PLACE_SIZE];
@@ -148,6 +164,7 @@ static enum status take_spec(struct forecast_group *g, struct forecast_job *job,
         (spec->schedule_count > 0 && spec_compile(g->model->zones, spec, &job->schedule, &ignored) == STATUS_NO_MEMORY))
         return error_no_memory(g->model->err);
     take_limits(g, job, spec);
+    TRY(take_items(g, job, spec));
     uint32_t excluded = 0;
     enum status status = add_calendars(g, job, spec->rules.exclude, &excluded);
     job->calendars = (struct calendar_rules){job->calendar_list, job->calendar_list + excluded, excluded, 0};
@@ -302,6 +319,10 @@ static void inherit(struct forecast_job *job)
     const bool has_schedule = job->is_enabled && forecast_job_has_schedule(job);
     job->is_ordered = true;
     job->origin = job->parent_count == 0 ? job : job->parents[0].parent->origin;
+    if (job->fans_out)
+        job->fan_out = job;
+    else if (!job->gathers && job->parent_count > 0)
+        job->fan_out = job->parents[0].parent->fan_out;
     for (uint32_t i = 0; i < job->parent_count; i++) {
         const struct forecast_link *link = &job->parents[i];
         if (link->parent->origin != job->origin || has_schedule || (job->is_any_join && job->parent_count > 1))

@@ -21,7 +21,7 @@
 #include "state/rounds/inheritance.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
-#include "state/sets/sets.h"
+#include "state/sets/items.h"
 #include "state/tables.h"
 #include "lib/base/messages/released.h"
 #include "node/views/delivery.h"
@@ -162,6 +162,38 @@ static enum status write_blocked_steps(const struct writing *p, uint32_t left)
     return rows_end(&rows, status);
 }
 
+/* Reads the problem's round. NOT_FOUND: it is no item. */
+static enum status find_item(const struct writing *p, struct round_row *ret)
+{
+    if (id_is_zero(&p->part->round))
+        return STATUS_NOT_FOUND;
+    TRY(state_get_round(p->view, &p->part->round, ret, p->err));
+    return round_is_item(ret) ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+/* An item also blocks the steps that gather it. They have other values, so only the parent round names them. */
+static enum status write_blocked_gathers(const struct writing *p)
+{
+    struct round_row item;
+    enum status status = find_item(p, &item);
+    if (status)
+        return or_absent(status);
+
+    struct step_row step, culprit;
+    struct rows rows = rows_of(p->view, KEY(&steps_table, &item.parent), p->err);
+    for (uint32_t left = BLOCKS_SHOWN_MAX; status == STATUS_OK && left > 0 && rows_next(&rows, &step);) {
+        if (step.fan_out != 0 || step.end.reason != REASON_PARENT || step.end.is_planned)
+            continue;
+        status = state_get_step(p->view, &item.parent, (uint64_t)step.end.culprit, &culprit, p->err);
+        if (status == STATUS_OK && culprit.fan_out == item.first) {
+            left--;
+            status = write_blocked(p, key_number(&rows.key, 1));
+        }
+        status = or_absent(status);
+    }
+    return rows_end(&rows, status);
+}
+
 static enum status write_blocks(const struct writing *p)
 {
     const struct problem_key *key = &p->problem->key;
@@ -175,6 +207,8 @@ static enum status write_blocks(const struct writing *p)
         status = write_blocked(p, key_number(&rows.key, 2));
     if (status == STATUS_OK && key->kind == PROBLEM_TIMES)
         status = write_blocked_steps(p, left);
+    if (status == STATUS_OK && may_block)
+        status = write_blocked_gathers(p);
     json_array_end(p->w);
     return rows_end(&rows, status);
 }
@@ -281,7 +315,13 @@ static enum status write_run(const struct writing *p)
     json_member_string(p->w, "execution", is_there ? p->run : NULL);
     write_id(p->w, "first_execution", EXECUTION_ID_PREFIX, &p->problem->first_execution);
     write_id(p->w, "round", EXECUTION_ID_PREFIX, &p->part->round);
-    return status;
+    TRY(status);
+
+    struct round_row item;
+    status = find_item(p, &item);
+    if (status == STATUS_OK)
+        write_id(p->w, "parent_round", EXECUTION_ID_PREFIX, &item.parent);
+    return or_absent(status);
 }
 
 /* The job that blocks it is outside of the reader's scope. */

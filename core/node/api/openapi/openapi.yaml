@@ -772,7 +772,7 @@ routes:
   # --- rounds ---
   GET /api/v1/rounds:
     id: listRounds
-    summary: List the pipeline runs (rounds), newest first
+    summary: List the pipeline runs (rounds), newest first. Items are left out; their parent round stands for them
     takes: limit cursor
     query:
       job: text - name or id of a job; lists the rounds that include this job, and its runs outside any pipeline
@@ -786,6 +786,15 @@ routes:
     id: getRound
     summary: Read a pipeline run with the graph of its steps
     "200": Round
+  GET /api/v1/rounds/{round}/items:
+    id: listRoundItems
+    summary: List the items of a pipeline run, in the order of their lists. For an item, it lists those of its parent round
+    takes: limit cursor
+    query:
+      job: text - name or id of a job; only the items for which this job runs
+      status: text - a RoundStatus, or several separated by commas; running includes pending
+      steps: boolean - true adds the steps that each item has reached
+    "200": ItemPage
   POST /api/v1/rounds/{round}/cancel:
     id: cancelRound
     summary: Cancel the unfinished steps of a round (pipeline run). Cleanup steps (those with the condition `always`) still run. To stop them too, send the request again
@@ -1599,6 +1608,7 @@ types:
     recent_skips?: RecentSkips - with overview=true, for one job, if some of its newest 50 runs were skipped
     summary?: list of text - with overview=true, for one job; its place, user, time zone, timeout, overlap policy and notifiers, for people to read
     alerts_nobody?: boolean - with `summary`, if no notifier that can send reports the failures of the job
+    items_summary?: text - the sentence of `summary` that says whether the job runs for each item of a list
     sandbox_summary?: text - a further sentence of the summary, if the command runs in the sandbox of a node
     zone_summary?: text - a further sentence of the summary, if the job has the default time zone and the clock of this node shows another time
     recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next four fields
@@ -2167,6 +2177,8 @@ types:
     params?: map of any
     correction?: Correction - a retry has given other values to some steps
     counts: StepCounts
+    items?: ItemCounts - of all its steps with `each`, by RoundStatus; running includes pending
+    item?: ItemOfRound - the round is an item of another round
     resumes: integer
     lost_parts: boolean - true if retention has deleted some runs of the round
     expected_at?: time - the expected end of an open round, based on the usual durations
@@ -2192,6 +2204,38 @@ types:
     scheduled_time: time
     cause?: text - the step that causes the delay, and why; its name is left out if it is outside the token's scope
   StepCounts: map of integer - steps, by StepStatus
+  ItemCounts:
+    total: integer - the number of items; retention may have deleted some
+    counts: map of integer
+  ItemName:
+    index: integer - the position in its list, from 0
+    name: text - its values, for people, such as customer=acme; `item 4` if the token may see none of them
+  ItemOfRound:
+    like: ItemName
+    parent: RunId - the parent round
+  StepItems:
+    like: ItemCounts
+    failed: list 0..10 of FailedItem - the first items in which the step has failed
+  FailedItem:
+    like: ItemName
+    round: RunId - the round of the item
+    status: StepStatus
+    execution_id?: RunId
+    error?: text
+  Item:
+    like: ItemName
+    id: RunId - the round of the item
+    job_id: JobId or null - the job with `each`
+    job_name: text or null
+    params?: map of any - the values from the list
+    status: RoundStatus
+    started_at: time or null - the earliest start of a run that has ended
+    completed_at: time or null
+    steps?: list of Step
+  ItemPage:
+    round: RunId - the parent round
+    items: list of Item
+    next_cursor: text or null
   RoundPage:
     rounds: list of Round
     next_cursor: text or null
@@ -2202,6 +2246,8 @@ types:
     conditions?: map of text - the `on` condition for each parent, by the parent's index; the default, success, is left out
     other_parents?: integer - the number of parents outside this graph
     needs_approval?: boolean
+    per_item?: boolean - true if the job runs once for each item of a list
+    gathers?: boolean - true if the job has `gather`
   Step:
     like: StepJob
     deadline?: Deadline
@@ -2219,6 +2265,7 @@ types:
     superseded_by?: RunId - the newer round whose result the step waits for, or has taken
     result_description?: ResultDescription
     marked_done?: boolean
+    items?: StepItems - of a step that runs for each item, by StepStatus; such a step has no run of its own
     is_critical?: boolean - true if the step is on the critical path, which determined the total time
   Pipeline:
     steps: list of PipelineStep - parents come first
@@ -2251,6 +2298,7 @@ types:
     next_cursor: text or null
   Resume:
     from?: list of text - jobs to repeat; default all failed and cancelled steps
+    all_items?: boolean - true repeats the per-item jobs of `from` in all items; default only in those without a success
     mark_done?: list of StepMark
     outputs?: map of any - missing outputs of steps that are not repeated, by JOB.NAME
     comment?: text - for the audit log
@@ -2293,7 +2341,8 @@ types:
     is_truncated: boolean
   ResumedStep:
     like: StepJob
-    action: run|mark_done|follow|keep
+    action: run|mark_done|follow|keep|items
+    items?: integer - with the action items, the number of items that repeat the step
     changed: boolean - the job was edited since its run
     only_missing?: boolean - true if the step runs only on the hosts or nodes where it has not succeeded
     has_newer_success?: boolean - the job has succeeded for a later time
@@ -3072,6 +3121,7 @@ types:
     changes?: text - what has changed since the last success, a line for each
     first_execution: RunId or null
     round: RunId or null
+    parent_round?: RunId - the parent round, if `round` is an item
     blocks: list 0..100 of text - names of the jobs that it blocks
     command: text - that helps
     can_retry: boolean
@@ -3351,7 +3401,7 @@ types:
     misses_deadline: boolean
     needs_approval: boolean - it starts only once a person approves it
   Effect:
-    kind: runs|never|steps|calendar|overlap|timeout|lock|deadline|alert_delay|clock_change|hosts|rollout|more
+    kind: runs|never|steps|items|calendar|overlap|timeout|lock|deadline|alert_delay|clock_change|hosts|rollout|more
     level: info|warning
     estimate: boolean - true if the effect is estimated from usual durations
     text: text - whole sentences

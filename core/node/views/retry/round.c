@@ -274,11 +274,11 @@ static enum status judge_overwrites(struct survey *s, const struct resume_reques
     const int64_t trigger = s->r->round.row.trigger;
     bool is_old = request->mark_count > 0;
     for (const struct resume_step *step = plan->steps; step < end; step++)
-        is_old |= step->action == RESUME_RUN && step->has_newer_result;
+        is_old |= (step->action == RESUME_RUN || step->action == RESUME_ITEMS) && step->has_newer_result;
 
     for (struct resume_step *step = plan->steps; step < end; step++) {
         struct job_spec spec = {.serial = 0};
-        if (!step->is_overtaken || !may_run(step))
+        if (!step->is_overtaken || (!may_run(step) && step->action != RESUME_ITEMS))
             continue;
         TRY(or_absent(state_get_spec(s->r->view, step->serial, &spec, s->r->err)));
         step->is_overtaken = trigger == TRIGGER_CALL || (trigger != TRIGGER_BACKFILL && !spec.rules.every_run_counts);
