@@ -109,7 +109,7 @@ static const struct command *const commands[] = {
     &command_plugin_check, &command_plugin_list,
     &command_context_list, &command_context_use,
     &command_debug_bundle,
-    &command_migrate_crontab, &command_migrate_dkron, &command_migrate_kubernetes, &command_migrate_systemd, &command_migrate_suspend,
+    &command_migrate_crontab, &command_migrate_dkron, &command_migrate_kubernetes, &command_migrate_ofelia, &command_migrate_systemd, &command_migrate_suspend,
     &command_token_create, &command_token_list, &command_token_renew, &command_token_delete,
     &command_team_list, &command_team_get, &command_team_set, &command_team_delete,
     &command_session_list, &command_session_delete,

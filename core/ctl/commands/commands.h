@@ -45,7 +45,7 @@ extern const struct command command_plugin_check, command_plugin_list;
 extern const struct command command_context_list, command_context_use;
 extern const struct command command_debug_bundle;
 extern const struct command command_migrate_crontab, command_migrate_dkron, command_migrate_kubernetes,
-    command_migrate_suspend, command_migrate_systemd;
+    command_migrate_ofelia, command_migrate_suspend, command_migrate_systemd;
 extern const struct command command_token_create, command_token_list, command_token_renew, command_token_delete,
     command_token_generate, command_token_hash, command_token_password;
 extern const struct command command_team_list, command_team_get, command_team_set, command_team_delete;

@@ -14,9 +14,11 @@
 #include "lib/crontab/system.h"
 #include "ctl/migrate/kube_internal.h"
 #include "ctl/migrate/mail.h"
+#include "ctl/migrate/ofelia.h"
 #include "ctl/migrate/systemd.h"
 #include "ctl/migrate/text.h"
 #include "lib/crontab/systemd/timers.h"
+#include "model/ofelia/ini.h"
 
 enum { ZONE_SIZE = 128 };
 
@@ -109,6 +111,12 @@ static int convert_crontab(struct invocation *invocation, struct migration *migr
     char zone[ZONE_SIZE];
     const char *path = invocation->arguments.operands[0];
     struct crontab_options options = {.path = path, .user = arguments_text(&invocation->arguments, "user")};
+    const char *advice = ofelia_ini_advice(buffer_bytes(&text->text));
+    if (advice != NULL) {
+        complain(migration->label, "%s", advice);
+        return EXIT_CODE_REFUSED;
+    }
+
     cJSON *placement;
     int code = check_flags(invocation, migration);
     if (code == EXIT_CODE_OK)
@@ -144,6 +152,20 @@ static int convert_dkron(struct invocation *invocation, struct migration *migrat
     migrate_dkron(migration, text, given != NULL ? given : zone);
     migration_note_users(migration);
     return migration_finish(invocation, migration, "DKRON");
+}
+
+static int convert_ofelia(struct invocation *invocation, struct migration *migration, struct migrate_text *text)
+{
+    const char *zone = arguments_text(&invocation->arguments, "timezone");
+    const int code = check_flags(invocation, migration);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    if (zone == NULL)
+        migration_note(migration, "the jobs use UTC; if ofelia's container has another time zone, add --timezone ZONE");
+    migration->nothing = "the file has no job";
+    migrate_ofelia(migration, text, zone != NULL ? zone : "UTC");
+    return migration_finish(invocation, migration, NULL);
 }
 
 static int read_form(const struct invocation *invocation, enum kube_form *ret)
@@ -250,6 +272,11 @@ static int run_migrate_crontab(struct invocation *invocation)
 static int run_migrate_dkron(struct invocation *invocation)
 {
     return migrate(invocation, convert_dkron);
+}
+
+static int run_migrate_ofelia(struct invocation *invocation)
+{
+    return migrate(invocation, convert_ofelia);
 }
 
 static int run_migrate_kubernetes(struct invocation *invocation)
@@ -421,6 +448,29 @@ const struct command command_migrate_dkron = {
                 "chronosctl migrate dkron jobs.json --dry-run\n",
     .details = "FILE is what dkron's API returns at /v1/jobs. Standard error and comments in the file say where the\n"
                "converted jobs behave differently.\n",
+};
+
+static const struct flag migrate_ofelia_flags[] = {
+    {"timezone", 0, FLAG_TEXT, "ZONE", "time zone of ofelia's container (default UTC)"},
+    MIGRATE_TAG_FLAG,
+    {"dry-run", 0, FLAG_SWITCH, NULL, "write no file; show each job's next due times"},
+    END_OF_FLAGS,
+};
+
+const struct command command_migrate_ofelia = {
+    .group = "migrate",
+    .name = "ofelia",
+    .operands = "FILE",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = migrate_ofelia_flags,
+    .run = run_migrate_ofelia,
+    .is_local = true,
+    .summary = "Make a job file from the ini file of ofelia",
+    .examples = "chronosctl migrate ofelia ofelia.ini > jobs.yaml\n"
+                "chronosctl migrate ofelia ofelia.ini --timezone Europe/Berlin --dry-run\n",
+    .details = "Standard error and comments in the file say where the converted jobs behave differently. Labels of\n"
+               "containers need no conversion, because `chronos --jobs docker:` reads them.\n",
 };
 
 static const struct flag migrate_kubernetes_flags[] = {

@@ -15,6 +15,7 @@
 #include "lib/crontab/reader/timing.h"
 #include "lib/shell/command_uses.h"
 #include "model/files/json.h"
+#include "model/ofelia/ini.h"
 
 enum { ARENA_VALUES_MIN = 100000 };
 
@@ -331,6 +332,10 @@ enum status manifest_parse(struct manifest *manifest, const struct file_text *fi
     const bool may_be_crontab = manifest->plain == KIND_JOB && file->size > 0;
     if (may_be_crontab && looks_like_crontab(text_without_mark(file->text, file->size)))
         return refuse_crontab(file, err);
+
+    const char *advice = ofelia_ini_advice((struct bytes){file->text, file->size});
+    if (advice != NULL)
+        return error_set(err, STATUS_MALFORMED, "%s: %s", file->label, advice);
     return parse_items(manifest, file, err);
 }
 
