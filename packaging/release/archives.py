@@ -106,7 +106,7 @@ def node_files(build: Path, agent: Files) -> Files:
            for name in ("chronos-tmp.service", "chronos-cleanup.service", "chronos-crontabs.timer")},
         **{f"libexec/chronos/{name}": template(f"packaging/systemd/{name}", 0o755) for name in ("before-start", "after-stop", "before-removal")},
         "libexec/chronos/consent-setup": template("packaging/consent-setup", 0o755),
-        "lib/chronos/chronos-supervisor": program(build / "lib/chronos/chronos-supervisor"),
+        **{f"lib/chronos/{name}": program(build / "lib/chronos" / name) for name in ("chronos-supervisor", "chronos-docker-jobs")},
         f"{SETUP}/chronos-setup": template("packaging/setup.in"),
         **{f"share/man/man{path.suffix[1:]}/{path.name}": template(f"docs/man/{path.name}") for path in (SOURCE / "docs/man").glob("*.[1-8]")},
         **{f"{DOCS}/{path}": template(str(path)) for path in monitoring},

@@ -10,7 +10,7 @@ function(make_portable)
   # RPATH, not RUNPATH: it applies to the plugins too, which are loaded as /proc/self/fd/N and so have no $ORIGIN.
   target_link_options(chronos_flags INTERFACE -Wl,--disable-new-dtags)
   set_target_properties(chronos chronosctl PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/chronos/private")
-  set_target_properties(chronos-agent chronos-plugin-host chronos-supervisor PROPERTIES INSTALL_RPATH "$ORIGIN/../../lib/chronos/private")
+  set_target_properties(chronos-agent chronos-plugin-host chronos-supervisor chronos-docker-jobs PROPERTIES INSTALL_RPATH "$ORIGIN/../../lib/chronos/private")
   add_custom_target(archived DEPENDS chronos chronosctl chronos-agent ${CHRONOS_PLUGINS})
 endfunction()
 cmake_language(DEFER CALL make_portable)

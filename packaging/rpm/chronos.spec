@@ -101,7 +101,8 @@ Requires:       chronos-common = %{version}-%{release}
 
 %description executor-container
 The executor "container" of Chronos runs an image with Podman or Docker, keeps
-its output, and removes the container at the end.
+its output, and removes the container at the end. The package also lets a node
+take its jobs from the labels of containers.
 
 %package executor-kubernetes
 Summary:        Distributed cron: jobs that run in Kubernetes
@@ -306,6 +307,7 @@ fi
 %if %{with container}
 %files executor-container
 %license LICENSE
+/usr/lib/chronos/chronos-docker-jobs
 /usr/lib/chronos/plugins/executor_container.so
 %endif
 

@@ -12,7 +12,9 @@
 #include "lib/base/json_get.h"
 #include "model/files/command_file.h"
 #include "model/files/folder.h"
+#include "model/jobs_file/labels.h"
 #include "model/jobs_file/paths.h"
+#include "model/ofelia/ini.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 #include "state/sources/jobs_file.h"
@@ -23,6 +25,12 @@ enum status jobs_settings_add_path(struct jobs_settings *settings, const char *p
 {
     if (settings->path_count == JOBS_PATHS_MAX)
         return error_set(err, STATUS_INVALID, "--jobs takes at most %d paths; name a directory", JOBS_PATHS_MAX);
+
+    if (strncmp(path, JOBS_LABELS_PREFIX, strlen(JOBS_LABELS_PREFIX)) == 0) {
+        if (settings->labels != NULL)
+            return error_set(err, STATUS_INVALID, "--jobs takes " JOBS_LABELS_PREFIX " only once");
+        settings->labels = path;
+    }
     settings->paths[settings->path_count++] = path;
     return STATUS_OK;
 }
@@ -72,6 +80,9 @@ uint64_t jobs_content_stamp(const struct jobs_settings *settings, const struct j
         cJSON_ArrayForEach(file, files)
             stamp = add_to_stamp(stamp, file->valuestring);
     }
+
+    if (settings->labels_file != NULL)
+        stamp = add_to_stamp(stamp, settings->labels_file);
 
     const struct bytes scripts = buffer_bytes(&content->scripts);
     for (const char *path = texts_next(scripts, NULL); path != NULL; path = texts_next(scripts, path))
@@ -194,6 +205,10 @@ static enum status read_file(struct reading *r, struct error *err)
                          "%s is empty; to run no jobs, write a comment in a crontab, or \"jobs: []\" in YAML", r->file);
     if (folder_is_file_of_jobs(r->file))
         return parse(r, &text, err);
+
+    const char *advice = ofelia_ini_advice(buffer_bytes(&text));
+    if (advice != NULL)
+        return error_set(err, STATUS_INVALID, "%s: %s", r->file, advice);
     return read_crontab(r, &text, err);
 }
 
@@ -363,7 +378,12 @@ static enum status read_all(const struct jobs_settings *settings, const struct j
     for (uint32_t i = 0; i < settings->path_count; i++)
         TRY(read_path(&r, settings->paths[i], err));
 
-    if (!r.has_jobs)
+    /* The labels come last, so that the jobs of the files keep their names. */
+    const size_t file_items = content->manifest.count;
+    if (settings->labels != NULL)
+        TRY(jobs_labels_read(settings, content, err));
+
+    if (!r.has_jobs && content->manifest.count == file_items)
         settings->tell(JOBS_NOTE_WARNING, settings->paths[0], 0, "the files have no jobs, so nothing runs");
     return jobs_content_write_request(content, NULL, LEVEL_EVERYDAY, err);
 }
@@ -392,6 +412,7 @@ void jobs_content_deinit(struct jobs_content *content)
     buffer_deinit(&content->scripts);
     buffer_deinit(&content->skipped);
     cJSON_Delete(content->column_files);
+    cJSON_Delete(content->label_problems);
     *content = (struct jobs_content){.stamp = 0};
 }
 

@@ -10,6 +10,10 @@ enum { JOBS_FILE_BYTES_MAX = 4 << 20, JOBS_FILE_DOCUMENTS_MAX = 5000 }; /* of al
 
 enum { JOBS_PATHS_MAX = 64 };
 
+#define JOBS_LABELS_PREFIX "docker:" /* of a path that stands for the labels of containers */
+#define JOBS_LABELS_NEED_ONE_NODE                                                                                      \
+    "--jobs docker: works only on a single node, because each node sees other containers; in a cluster, use a job file"
+
 enum jobs_note {
     JOBS_NOTE_WARNING,
     JOBS_NOTE_SKIPPED,      /* a file such as README */
@@ -19,6 +23,8 @@ enum jobs_note {
 struct jobs_settings {
     const char *paths[JOBS_PATHS_MAX];
     uint32_t path_count;
+    const char *labels;           /* the path with JOBS_LABELS_PREFIX; NULL: there is none */
+    const char *labels_file;      /* that the helper for these labels writes; see labels.h */
     const char *data_dir;         /* is skipped, if it is below a path; may be NULL */
     char zone[CRON_ZONE_MAX + 1]; /* of crontabs */
     bool yaml_has_other_zone;
@@ -43,6 +49,7 @@ struct jobs_content {
     struct buffer request;
     char digest[NODE_JOBS_DIGEST_SIZE]; /* of the documents, so comments and paths do not count */
     bool has_containers;
+    cJSON *label_problems; /* see labels.h; NULL: the settings have no labels */
 };
 
 bool jobs_item_is_line(const struct manifest_item *item); /* the job of a crontab line */

@@ -7,6 +7,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "model/files/folder.h"
+#include "model/ofelia/ini.h"
 
 enum { LINE_SIZE = 4096, LINES_LOOKED_AT_MAX = 1000 };
 
@@ -91,6 +92,22 @@ static bool note_skipped(const struct jobs_skipped *skipped, const char *path)
     return known.size == 0 || memmem(known.data, known.size, &hash, sizeof hash) == NULL;
 }
 
+/* Returns the advice for a configuration of ofelia, or NULL for any other file. */
+static const char *find_ini_advice(const char *path)
+{
+    struct stat facts;
+    if (stat(path, &facts) != 0 || !S_ISREG(facts.st_mode))
+        return NULL;
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return NULL;
+
+    char text[LINE_SIZE];
+    const size_t size = fread(text, 1, sizeof text, file);
+    (void)fclose(file); /* opened read-only */
+    return ofelia_ini_advice((struct bytes){text, size});
+}
+
 static void tell_skipped(const void *arg, const char *path, const char *typo)
 {
     const struct listing *listing = arg;
@@ -101,6 +118,7 @@ static void tell_skipped(const void *arg, const char *path, const char *typo)
         if (is_same_file(settings->paths[i], path))
             return;
 
+    const char *advice = find_ini_advice(path);
     if (typo != NULL)
         settings->tell(JOBS_NOTE_SKIPPED_JOBS, path, 0, typo);
     else if (strrchr(path, '/')[1] == '.')
@@ -109,6 +127,8 @@ static void tell_skipped(const void *arg, const char *path, const char *typo)
         settings->tell(
             JOBS_NOTE_SKIPPED_JOBS, path, 0,
             "this crontab is skipped because of its name; add .cron to the name, or give the file its own --jobs");
+    else if (advice != NULL)
+        settings->tell(JOBS_NOTE_SKIPPED_JOBS, path, 0, advice);
     else
         settings->tell(JOBS_NOTE_SKIPPED, path, 0, "its name is not that of a crontab, YAML or JSON file");
 }
@@ -130,6 +150,8 @@ enum status jobs_paths_list(const struct jobs_settings *settings, const char *pa
                                            .arg = &(struct listing){settings, skipped}};
     if (files == NULL)
         return error_no_memory(err);
+    if (path == settings->labels)
+        return STATUS_OK;
 
     const int earlier_count = cJSON_GetArraySize(files);
     if (jobs_path_is_directory(path))

@@ -21,7 +21,8 @@ const char options_help[] =
     "  -f, --config FILE         configuration file (YAML)\n"
     "  --jobs PATH               run the jobs of a crontab, a YAML file or a directory, and reload it\n"
     "                            when it changes. They get this environment, and log their output.\n"
-    "                            Repeatable\n"
+    "                            Repeatable. With docker: or docker:label=KEY=VALUE as PATH, the jobs\n"
+    "                            come from the labels of containers, as in ofelia\n"
     "  --dialect NAME            with --jobs: cron, supercronic or busybox; the program that ran the crontabs\n"
     "  --user-column             with --jobs: each line of a crontab names its user, as in /etc/cron.d\n"
     "  --data-dir DIR            data directory (cluster.data_dir)\n"
@@ -270,6 +271,8 @@ static enum status check_jobs(const struct options *options, struct error *err)
     const bool has_jobs = options->jobs.path_count > 0;
     if (has_jobs && options->drill_file != NULL)
         return error_set(err, STATUS_INVALID, "a drill runs no jobs: leave out --jobs");
+    if (options->jobs.labels != NULL && options->join_token != NULL)
+        return error_set(err, STATUS_INVALID, JOBS_LABELS_NEED_ONE_NODE);
     if (!has_jobs && options->jobs.dialect != CRON_DIALECT_UNNAMED)
         return error_set(err, STATUS_INVALID, "--dialect needs --jobs PATH");
     if (!has_jobs && options->jobs.has_user_column)

@@ -26,6 +26,8 @@ enum status jobs_process_read(const struct config *config, const struct jobs_set
     else
         jobs_settings_find_zone(settings);
 
+    if (settings->labels != NULL)
+        TRY(label_helper_start(&watch->helper, config, settings, err));
     jobs_content_read(&watch->settings, NULL, &watch->content);
     if (watch->content.mistake.code != STATUS_OK)
         return error_set(err, STATUS_INVALID, "%s", watch->content.mistake.message);

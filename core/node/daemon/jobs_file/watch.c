@@ -12,10 +12,12 @@
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "model/jobs_file/labels.h"
 #include "node/api/plans/of_file.h"
 #include "node/daemon/jobs_file/advice.h"
 #include "node/daemon/jobs_file/agreement.h"
 #include "node/daemon/jobs_file/job_log.h"
+#include "node/daemon/jobs_file/label_problems.h"
 #include "node/daemon/jobs_file/line_names.h"
 #include "node/daemon/node_internal.h"
 #include "node/runner/jobs_file/held.h"
@@ -152,6 +154,10 @@ static void on_planned(void *arg, const struct http_response *response)
     watch->is_busy = false;
     watch->has_planned = true;
     if (watch->node->stopping)
+        return;
+
+    /* The next step plans again without these jobs, so one bad label spoils only its own job. */
+    if (jobs_labels_drop_refused(&watch->settings, &watch->content, json_get(plan, "refused")))
         return;
 
     struct error failure;
@@ -291,12 +297,37 @@ static enum status follow_problem(struct jobs_watch *watch, struct state_view *v
     return STATUS_OK;
 }
 
+/* Until the content is applied, it is unknown which jobs of labels a plan refuses. */
+static enum status follow_label_problems(struct jobs_watch *watch, struct state_view *view, struct error *err)
+{
+    /* An older leader does not know these subjects, and would end the problems. */
+    if (!watch->is_alone && watch->level < LEVEL_ALERTS)
+        return STATUS_OK;
+
+    const struct label_facts facts = {.node = cluster_node_id(watch->node->cluster),
+                                      .problems = watch->content.label_problems,
+                                      .has_problems = !watch->is_wanted,
+                                      .failure = label_helper_lasting_failure(&watch->helper, now_of(watch)),
+                                      .is_failing = watch->helper.failure.code != STATUS_OK,
+                                      .is_in_cluster = watch->settings.labels != NULL && !watch->is_alone};
+    struct label_change change;
+    const enum status status = label_problems_find_change(view, &facts, &change, err);
+    if (status == STATUS_NOT_FOUND)
+        return STATUS_OK;
+    TRY(status);
+
+    if (change.cause.message[0] != '\0' && !watch->is_reporting)
+        LOG_ERROR("check the labels", LOG_STRING("reason", change.cause.message));
+    return follow_problem(watch, view, change.suffix, change.cause, err);
+}
+
 static enum status follow_problems(struct jobs_watch *watch, struct state_view *view,
                                    const struct jobs_agreement *agreement, struct error *err)
 {
     struct error cause;
     if (find_cause(watch, agreement, &cause))
         TRY(follow_problem(watch, view, "", cause, err));
+    TRY(follow_label_problems(watch, view, err));
 
     /* An older leader does not know this subject, and would end the problem. */
     if (watch->reboot.waiting == NULL || watch->level < LEVEL_MACHINES)
@@ -389,6 +420,7 @@ static void on_timer(uv_timer_t *timer)
     timer_start(timer, on_timer, is_starting ? START_STEP_MS : LOOK_MS, 0);
     if (watch->edits.count > 0)
         held_review(watch->node->runner);
+    label_helper_step(&watch->helper, now_of(watch));
     if (watch->is_busy)
         return;
 
@@ -425,6 +457,7 @@ static void on_signal(uv_signal_t *handle, int number)
     struct jobs_watch *watch = handle->data;
     (void)number;
     watch->has_signal = true;
+    label_helper_wake(&watch->helper);
 }
 
 enum status jobs_watch_start(struct jobs_watch *watch, struct node *node, void (*stop)(struct node *node),
@@ -470,4 +503,5 @@ void jobs_watch_deinit(struct jobs_watch *watch)
     cJSON_Delete(watch->renames);
     cJSON_Delete(watch->reboot.waiting);
     line_edits_deinit(&watch->edits);
+    label_helper_deinit(&watch->helper);
 }

@@ -6,6 +6,7 @@
 
 #include "model/jobs_file/content.h"
 #include "node/daemon/jobs_file/edits.h"
+#include "node/daemon/jobs_file/label_helper.h"
 #include "node/daemon/jobs_file/reboot.h"
 
 enum { JOBS_WATCH_SIGNALS = 2 };
@@ -27,6 +28,7 @@ struct jobs_watch {
     cJSON *renames;               /* of the last plan; see line_names.h */
     struct line_edits edits;
     struct reboot_lines reboot;
+    struct label_helper helper; /* if the settings have labels */
     bool has_explained_overlap;
     bool is_alone, wants_checks; /* the node has no peer; nothing has checked whether the applied jobs can start */
 

@@ -1,0 +1,30 @@
+/* Compares the problems that labels have with the stored ones. Each job or container has a problem of its own, because
+ * an open or dismissed problem sends no further alert. Loop thread. */
+#ifndef CHRONOS_NODE_DAEMON_JOBS_FILE_LABEL_PROBLEMS_H
+#define CHRONOS_NODE_DAEMON_JOBS_FILE_LABEL_PROBLEMS_H
+
+#include <cjson/cJSON.h>
+
+#include "state/problems/system.h"
+
+enum { LABEL_PROBLEMS_MAX = 100 }; /* one more problem counts the rest */
+
+struct label_facts {
+    const char *node;
+    const cJSON *problems; /* see model/jobs_file/labels.h; NULL: none */
+    bool has_problems;     /* false: they are not known yet, so the stored ones stay */
+    const char *failure;   /* why the labels cannot be read; NULL: no lasting failure */
+    bool is_failing;       /* perhaps not for long yet, so a stored problem about that stays */
+    bool is_in_cluster;
+};
+
+struct label_change {
+    char suffix[PROBLEM_VALUES_SIZE]; /* follows the node in the subject */
+    struct error cause;               /* no message: the problem has ended */
+};
+
+/* Finds one problem to open, change or end. NOT_FOUND: the stored ones are right. */
+must_use enum status label_problems_find_change(struct state_view *view, const struct label_facts *facts,
+                                                struct label_change *ret, struct error *err);
+
+#endif

@@ -1,0 +1,281 @@
+/* A source of jobs is a Compose service or another container. One container speaks for each source: the node's own, or
+ * else the newest. The order of the sources does not depend on the engine, so equal containers give an equal file. */
+#include "collect.h"
+
+#include <stdio.h>
+
+#include "container.h"
+#include "definitions.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+
+struct collection {
+    const struct collect_input *input;
+    struct container *containers;
+    size_t count;
+    bool has_own;
+    struct report report;
+    cJSON *sources;
+};
+
+/* --- the containers --- */
+
+static const char *id_of(const struct container *container)
+{
+    return json_get_text(container->json, "Id");
+}
+
+/* A container that uses the network of another one also mounts that one's /etc/hostname. So if several containers have
+ * the mount, the node's own is the only one of them that runs Chronos. Returns NULL if that is unclear. */
+static struct container *find_own(const struct collection *c)
+{
+    const char *id = c->input->mounted_id;
+    char mode[TARGET_SIZE];
+    (void)snprintf(mode, sizeof mode, "container:%s", id);
+
+    struct container *owner = NULL, *reader = NULL;
+    size_t guest_count = 0, reader_count = 0;
+    for (struct container *one = c->containers; id[0] != '\0' && one < c->containers + c->count; one++) {
+        const bool is_guest = json_has_string(json_get(one->json, "HostConfig"), "NetworkMode", mode);
+        if (is_guest)
+            guest_count++;
+        else if (strcmp(id_of(one), id) == 0)
+            owner = one;
+        else
+            continue;
+
+        if (container_reader(one) == READER_CHRONOS) {
+            reader = one;
+            reader_count++;
+        }
+    }
+
+    if (guest_count == 0)
+        return owner;
+    return reader_count == 1 ? reader : NULL;
+}
+
+/* Sorts by source, and puts the container that speaks for a source first. */
+static int compare_containers(const void *first, const void *second)
+{
+    const struct container *a = first, *b = second;
+    const int by_target = strcmp(a->target, b->target);
+    if (by_target != 0)
+        return by_target;
+    if (a->is_own != b->is_own)
+        return a->is_own ? -1 : 1;
+    if (a->is_one_off != b->is_one_off)
+        return a->is_one_off ? 1 : -1;
+
+    const int64_t a_created = json_get_int(a->json, "Created", 0), b_created = json_get_int(b->json, "Created", 0);
+    if (a_created != b_created)
+        return a_created > b_created ? -1 : 1;
+    return strcmp(id_of(a), id_of(b));
+}
+
+static void read_containers(struct collection *c)
+{
+    c->containers = calloc((size_t)cJSON_GetArraySize(c->input->containers) + 1, sizeof *c->containers);
+    if (c->containers == NULL)
+        abort();
+    const cJSON *json;
+    cJSON_ArrayForEach(json, c->input->containers)
+        c->containers[c->count++] = container_read(json, c->input->images);
+
+    struct container *own = find_own(c);
+    c->has_own = own != NULL;
+    if (own != NULL) {
+        own->is_own = true;
+        own->is_one_off = false;
+    }
+    qsort(c->containers, c->count, sizeof *c->containers, compare_containers);
+}
+
+static bool speaks_for_source(const struct collection *c, const struct container *container)
+{
+    const bool is_first = container == c->containers || strcmp(container[-1].target, container->target) != 0;
+    return is_first && !container->is_one_off;
+}
+
+static void keep_images(const struct collection *c)
+{
+    cJSON *images = cJSON_AddObjectToObject(c->report.file, "images");
+    for (const struct container *one = c->containers; one < c->containers + c->count; one++) {
+        const char *id = json_get_text(one->json, "ImageID");
+        if (one->inherited != NULL && json_get(images, id) == NULL)
+            (void)cJSON_AddStringToObject(images, id, one->inherited);
+    }
+}
+
+/* --- sources --- */
+
+/* Adds the jobs that a source had in the previous file, and returns their names. */
+static cJSON *keep_jobs(struct collection *c, const cJSON *source)
+{
+    cJSON *kept = cJSON_CreateArray();
+    const cJSON *names = json_get(source, "jobs"), *jobs = json_get(c->input->previous, "jobs"), *name, *job;
+    cJSON_ArrayForEach(name, names) {
+        cJSON_ArrayForEach(job, jobs) {
+            if (!cJSON_IsString(name) || !json_has_string(job, "name", name->valuestring))
+                continue;
+
+            struct error err;
+            if (report_job(&c->report, cJSON_Duplicate(job, true), &err) == STATUS_OK)
+                (void)cJSON_AddItemToArray(kept, cJSON_Duplicate(name, false));
+            else if (err.code != STATUS_CONFLICT)
+                report_problem(&c->report, name->valuestring, "the job %s does not run: %s", name->valuestring,
+                               err.message);
+        }
+    }
+    return kept;
+}
+
+static void add_source(struct collection *c, const struct container *container)
+{
+    if (!container_has_scheduler_labels(container->json))
+        return;
+
+    cJSON *names;
+    if (container->inherited != NULL) {
+        names = definitions_report(container, c->input->zone, &c->report);
+    } else {
+        char subject[TARGET_SIZE + sizeof "image of "];
+        (void)snprintf(subject, sizeof subject, "image of %s", container->target);
+        report_problem(&c->report, subject,
+                       "the engine lacks the image of %s, so its labels are not trusted, and its earlier jobs stay; "
+                       "create the container again",
+                       container_name(container));
+        names = keep_jobs(c, json_get(json_get(c->input->previous, "sources"), container->target));
+    }
+    if (names->child == NULL) {
+        cJSON_Delete(names);
+        return;
+    }
+
+    cJSON *source = cJSON_AddObjectToObject(c->sources, container->target);
+    (void)cJSON_AddItemToObject(source, "jobs", names);
+    if (container->is_own)
+        (void)cJSON_AddTrueToObject(source, "is_own");
+}
+
+/* The node's own container comes first, so that no other one takes the names of its jobs. */
+static void add_sources(struct collection *c)
+{
+    const struct container *end = c->containers + c->count;
+    for (const struct container *one = c->containers; one < end; one++)
+        if (one->is_own)
+            add_source(c, one);
+
+    bool has_match = false;
+    for (const struct container *one = c->containers; one < end; one++) {
+        if (!container_matches(one, c->input->filter))
+            continue;
+        has_match = true;
+        if (!one->is_own && speaks_for_source(c, one))
+            add_source(c, one);
+    }
+
+    if (!has_match && c->input->filter[0] != '\0')
+        report_problem(&c->report, "the filter", "no container matches the filter %s", c->input->filter);
+    if (c->input->is_in_container && !c->has_own)
+        report_problem(&c->report, "the container of Chronos",
+                       "Chronos cannot find its own container, so jobs from the labels there do not run; give it a "
+                       "network of its own, and do not mount /etc/hostname");
+}
+
+static bool exists(const struct collection *c, const char *target)
+{
+    for (const struct container *one = c->containers; one < c->containers + c->count; one++)
+        if (!one->is_one_off && strcmp(one->target, target) == 0)
+            return true;
+    return false;
+}
+
+/* A removed container may come back, so its runs fail for an hour. A job may have no run in that hour, so a problem
+ * reports its end. */
+static void add_removed_source(struct collection *c, const cJSON *previous)
+{
+    /* A new container of the node may have another name. Its earlier jobs need no container, and would run twice. */
+    if (json_has_true(previous, "is_own") || exists(c, previous->string))
+        return;
+
+    const int64_t removed_ms = json_get_int(previous, "removed_ms", c->input->now_ms);
+    const int64_t age_ms = c->input->now_ms - removed_ms;
+    if (age_ms >= REMOVED_KEEPS_PROBLEM_MS)
+        return;
+
+    cJSON *source = cJSON_AddObjectToObject(c->sources, previous->string);
+    (void)cJSON_AddNumberToObject(source, "removed_ms", (double)removed_ms);
+    if (age_ms < REMOVED_KEEPS_JOBS_MS && json_get(previous, "jobs") != NULL) {
+        (void)cJSON_AddItemToObject(source, "jobs", keep_jobs(c, previous));
+        return;
+    }
+
+    char subject[TARGET_SIZE + sizeof "removal of "];
+    (void)snprintf(subject, sizeof subject, "removal of %s", previous->string);
+    report_problem(&c->report, subject,
+                   "the container %s was removed, so its jobs do not run; create it again, or dismiss this problem",
+                   previous->string);
+}
+
+/* --- other schedulers --- */
+
+static bool has_label_of_ofelia(const struct container *container)
+{
+    const cJSON *label;
+    cJSON_ArrayForEach(label, container->labels)
+        if (strncmp(label->string, "ofelia.", strlen("ofelia.")) == 0)
+            return true;
+    return false;
+}
+
+/* Returns a source whose jobs the other scheduler runs too, or NULL. Its command line has its filter. */
+static const char *find_shared_source(const struct collection *c, const struct container *scheduler,
+                                      enum label_reader reader)
+{
+    for (const struct container *one = c->containers; one < c->containers + c->count; one++) {
+        const bool is_readable = reader == READER_OFELIA ? has_label_of_ofelia(one) : true;
+        const bool has_jobs = speaks_for_source(c, one) && json_get(c->sources, one->target) != NULL;
+        if (is_readable && has_jobs && container_matches(one, json_get_text(scheduler->json, "Command")))
+            return one->target;
+    }
+    return NULL;
+}
+
+static void report_other_schedulers(struct collection *c)
+{
+    const bool may_be_own = c->input->is_in_container && !c->has_own;
+    for (const struct container *one = c->containers; one < c->containers + c->count; one++) {
+        const enum label_reader reader = one->is_own ? READER_NONE : container_reader(one);
+        if (reader == READER_NONE || (reader == READER_CHRONOS && may_be_own))
+            continue;
+        const char *shared = find_shared_source(c, one, reader);
+        if (shared == NULL)
+            continue;
+
+        char subject[TARGET_SIZE + sizeof "scheduler "];
+        (void)snprintf(subject, sizeof subject, "scheduler %s", container_name(one));
+        report_problem(&c->report, subject,
+                       "%s runs in the container %s and reads the labels of %s too, so jobs may run twice; remove that "
+                       "container, or give both schedulers a filter",
+                       reader == READER_OFELIA ? "ofelia" : "another Chronos", container_name(one), shared);
+    }
+}
+
+cJSON *labels_collect(const struct collect_input *input)
+{
+    struct collection c = {.input = input, .report = report_new()};
+    c.sources = cJSON_AddObjectToObject(c.report.file, "sources");
+
+    read_containers(&c);
+    keep_images(&c);
+    add_sources(&c);
+    report_other_schedulers(&c);
+
+    const cJSON *sources = json_get(input->previous, "sources");
+    for (const cJSON *source = cJSON_IsObject(sources) ? sources->child : NULL; source != NULL; source = source->next)
+        add_removed_source(&c, source);
+
+    free(c.containers);
+    return c.report.file;
+}
