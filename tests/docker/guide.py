@@ -3,7 +3,6 @@
 
 No registry is needed: the images are stand-ins, made of BusyBox, this build and this machine's libraries."""
 import os
-import re
 import sys
 import unittest
 from pathlib import Path
@@ -12,11 +11,7 @@ import engine
 from support import uml
 from support.cases import container as containers
 from engine import WORK, call
-from guide_blocks import COMPOSE, JOBS, ROOT, UP, copy, shell
-from support.harness import BUILD
-
-PLUGINS = ("chronos-shell-guardian", "storage_lmdb.so", *(f"executor_{name}.so" for name in ("shell", "http", "smtp", "container")))
-PROGRAMS = ["bin/chronos", "bin/chronosctl", "lib/chronos/chronos-supervisor", *(f"lib/chronos/plugins/{name}" for name in PLUGINS)]
+from guide_blocks import COMPOSE, JOBS, UP, make_chronos_image, shell
 
 
 def log_until_a_run(container):
@@ -30,17 +25,7 @@ def make_images():
     shell(f"tar -C {root} -c . | docker import - alpine:3")
 
     (root / "etc/alpine-release").unlink()
-    for name in ("mkdir", "chown"):
-        (root / "bin" / name).symlink_to("busybox")
-    (root / "etc/passwd").write_text("root:x:0:0::/:/bin/sh\n")
-    for library in set(re.findall(r"(/\S+) \(0x", call("ldd", *(BUILD / name for name in PROGRAMS)).decode())):
-        copy(library, root / library[1:])
-
-    for name in PROGRAMS:
-        copy(BUILD / name, root / "usr" / name)
-    copy(ROOT / "packaging/container/chronos.yaml", root / "etc/chronos/chronos.yaml")
-    entrypoint = re.search("ENTRYPOINT .*", (ROOT / "packaging/container/Dockerfile").read_text())[0].replace('"/usr/bin/tini", "--", ', "")
-    shell(f"tar -C {root} -c . | docker import --change '{entrypoint}' - {re.search(r'image: (chronos:.*)', COMPOSE)[1]}")
+    make_chronos_image(root)
 
 
 def setUpModule():

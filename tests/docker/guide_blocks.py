@@ -1,4 +1,4 @@
-"""The blocks of docs/guides/container-cron.md, and a shell that runs them."""
+"""The blocks of docs/guides/container-cron.md, a shell that runs them, and a stand-in for the image of Chronos."""
 import os
 import re
 import shutil
@@ -6,11 +6,15 @@ import subprocess
 from pathlib import Path
 
 import engine
-from engine import WORK
+from engine import WORK, call
+from support.harness import BUILD
 
 ROOT = Path(__file__).resolve().parents[2]
 BLOCKS = re.findall(r"```\w+\n(.*?)```", (ROOT / "docs/guides/container-cron.md").read_text(), re.DOTALL)
-CRONTAB, DOCKERFILE, START, LOOK, _, ALPINE, COMPOSE, JOBS, UP = BLOCKS
+CRONTAB, DOCKERFILE, START, LOOK, _, ALPINE, COMPOSE, JOBS, UP, SWAP, ALERTS = BLOCKS
+PLUGINS = ("chronos-shell-guardian", "storage_lmdb.so", *(f"executor_{name}.so" for name in ("shell", "http", "smtp", "container")))
+PROGRAMS = ["bin/chronos", "bin/chronosctl", "lib/chronos/chronos-supervisor", "lib/chronos/chronos-docker-jobs",
+            *(f"lib/chronos/plugins/{name}" for name in PLUGINS)]
 # Debian 12 has Compose only as a program of its own.
 PRELUDE = 'docker() { if [ "$1" = compose ]; then shift; docker-compose "$@"; else command docker "$@"; fi; }\n'
 
@@ -27,3 +31,22 @@ def shell(script):
 def copy(source, target):
     target.parent.mkdir(parents=True, exist_ok=True)
     shutil.copy(source, target)
+
+
+def make_chronos_image(root):
+    """Adds this build and its libraries to a root that has BusyBox."""
+    for name in ("mkdir", "chown"):
+        (root / "bin" / name).symlink_to("busybox")
+    (root / "etc/passwd").write_text("root:x:0:0::/:/bin/sh\n")
+    for library in set(re.findall(r"(/\S+) \(0x", call("ldd", *(BUILD / name for name in PROGRAMS)).decode())):
+        copy(library, root / library[1:])
+
+    for name in PROGRAMS:
+        copy(BUILD / name, root / "usr" / name)
+    copy(ROOT / "packaging/container/chronos.yaml", root / "etc/chronos/chronos.yaml")
+    (root / "var/lib/chronos").mkdir(mode=0o750, parents=True)
+    os.chown(root / "var/lib/chronos", 10001, 10001)
+
+    dockerfile = (ROOT / "packaging/container/Dockerfile").read_text().replace('"/usr/bin/tini", "--", ', "")
+    changes = " ".join(f"--change '{line}'" for line in re.findall("^(?:USER|VOLUME|ENTRYPOINT|WORKDIR /var).*", dockerfile, re.MULTILINE))
+    shell(f"tar -C {root} -c . | docker import {changes} - {re.search(r'image: (chronos:.*)', COMPOSE)[1]}")

@@ -114,7 +114,7 @@ static enum status await_first_poll(struct label_helper *helper, struct error *e
 enum status label_helper_start(struct label_helper *helper, const struct config *config, struct jobs_settings *settings,
                                struct error *err)
 {
-    if (config->cluster.raft.peer_count > 0)
+    if (config->cluster_raft.peer_count > 0)
         return error_set(err, STATUS_INVALID, JOBS_LABELS_NEED_ONE_NODE);
 
     TRY(directory_make(config->cluster.data_dir, 0700, err));
