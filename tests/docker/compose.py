@@ -21,7 +21,7 @@ from support.harness import Receiver, wait_for
 
 VOLUMES = WORK / "docker/volumes"
 BACKUP = VOLUMES / "shop_backup/_data"
-OFTEN, RARE = "@every 10s", "0 0 0 29 2 *"
+OFTEN, RARE = "@every 15s", "0 0 0 29 2 *"
 THREE = ("shop.db.dump", "shop.cron.report", "shop.cron.prune")
 IDLE = {"network_mode": "none", "command": ["sleep", "9999"], "stop_signal": "SIGKILL", "restart": "always"}  # this Docker has no bridge
 
@@ -105,7 +105,7 @@ class Shop(unittest.TestCase):
         try:
             return wait_for(condition, what)
         except AssertionError as error:
-            raise AssertionError(shell("docker ps --all; docker compose logs --tail 60 cron")) from error
+            raise AssertionError(shell("docker ps --all; docker compose logs --no-color --tail 60 cron") + str(ask("problems")) + str(self.receiver.received[-3:])) from error
 
     def await_ticks(self, count):
         goal = len(ticks()) + count
@@ -116,7 +116,7 @@ class Shop(unittest.TestCase):
         return [message for message in messages if message["event"] == "failed" and f'"{job}"' in json.dumps(message["job"])]
 
     def the_start_needs_root(self):
-        write_project(self.receiver.url, RARE, user="10001")
+        write_project(self.receiver.url, RARE, user="10001:10001")
         self.assertRegex(shell("docker compose run --rm -T cron || echo code $?"), "(?s)`user: root`.*code 78")
 
     def three_jobs_run_and_each_failure_alerts_once(self):
@@ -129,8 +129,9 @@ class Shop(unittest.TestCase):
         self.assertEqual((label_problems(), [job for job in THREE if self.alerts(job)]), ([], []))
 
         (BACKUP / "fail").touch()
-        self.until(lambda: all(len(runs(job, "failed")) >= 3 and self.alerts(job) for job in THREE), "the failures")
-        self.assertEqual([len(self.alerts(job)) for job in THREE], [1, 1, 1])
+        self.until(lambda: all(len(runs(job, "failed")) >= 2 and self.alerts(job) for job in THREE), "the failures")
+        self.await_ticks(2)
+        self.assertEqual([len(self.alerts(job)) for job in THREE], [1, 1, 1], self.receiver.received)
         (BACKUP / "fail").unlink()
 
     def a_changed_label_changes_the_job(self):

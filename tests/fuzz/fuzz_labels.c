@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     auto_json cJSON *images = cJSON_CreateObject();
     cJSON_AddItemToObject(images, "plain", image_digests(NULL));
     cJSON_AddItemToObject(images, "first", image_digests(json_get(containers->child, "Labels")));
-    struct collect_input input = {containers, images, NULL, "", "UTC", "own", true, 1000};
+    struct collect_input input = {containers, images, NULL, "", "UTC", "own", 1000};
     auto_json cJSON *file = labels_collect(&input);
     CHECK(broken_law_of_labels(file) == NULL);
 

@@ -19,7 +19,7 @@ enum { NAME_SIZE = 64 };
 
 struct reader {
     const char *at;
-    unsigned line;
+    unsigned line, value_count;
     cJSON *sections, *section;
     struct map by_heading;
     struct error *err;
@@ -190,12 +190,14 @@ static enum status add_note(const struct reader *r, const char *key, const char 
     return STATUS_OK;
 }
 
-static enum status add_value(const struct reader *r, const char *key, const char *text)
+static enum status add_value(struct reader *r, const char *key, const char *text)
 {
     cJSON *keys = json_get(r->section, "keys"), *count = json_get(r->section, "values");
-    if (++count->valueint > OFELIA_SECTION_VALUES_MAX)
-        return error_set(r->err, STATUS_TOO_LARGE, "line %u: a section has at most %d values", r->line,
-                         OFELIA_SECTION_VALUES_MAX);
+    count->valueint++;
+    r->value_count++;
+    if (count->valueint > OFELIA_SECTION_VALUES_MAX || r->value_count > OFELIA_VALUES_MAX)
+        return error_set(r->err, STATUS_TOO_LARGE, "line %u: a section has at most %d values, and a file %d", r->line,
+                         OFELIA_SECTION_VALUES_MAX, OFELIA_VALUES_MAX);
 
     cJSON *values = json_get(keys, key);
     if (values == NULL)
@@ -237,6 +239,11 @@ static enum status take_setting(struct reader *r)
 static enum status read_lines(struct reader *r)
 {
     for (; *r->at != '\0'; r->line++) {
+        const char *line_end = r->at + strcspn(r->at, "\r\n");
+        line_end += strspn(line_end, "\r");
+        if (*line_end != '\n' && *line_end != '\0')
+            return refuse(r, "a carriage return is inside the line; end lines with LF or CRLF");
+
         r->at += strspn(r->at, BLANKS);
         if (*r->at == '[')
             TRY(take_heading(r));

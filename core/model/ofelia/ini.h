@@ -7,7 +7,7 @@
 #include "lib/base/buffer.h"
 #include "lib/base/error.h"
 
-enum { OFELIA_SECTIONS_MAX = 10000, OFELIA_SECTION_VALUES_MAX = 2000 };
+enum { OFELIA_SECTIONS_MAX = 10000, OFELIA_SECTION_VALUES_MAX = 500, OFELIA_VALUES_MAX = 100000 };
 
 /* Reads UTF-8 text whose lines end with "\n". *ret is an array with an object for each section; free it with
  * cJSON_Delete. Sections with the same heading are one section. Each has:

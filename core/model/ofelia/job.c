@@ -266,7 +266,7 @@ static enum status write_container(const struct ofelia_job *job, enum work work,
         return error_set(err, STATUS_INVALID, "container is missing");
 
     TRY(write_command(job, w, "args", work == WORK_EXEC, err));
-    write_option(w, "user", user[0] != '\0' ? user : "root");
+    write_option(w, "user", user[0] != '\0' ? user : "0"); /* the name root needs an /etc/passwd */
     return write_environment(job, w, "environment", err);
 }
 

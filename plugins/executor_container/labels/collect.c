@@ -177,10 +177,6 @@ static void add_sources(struct collection *c)
 
     if (!has_match && c->input->filter[0] != '\0')
         report_problem(&c->report, "the filter", "no container matches the filter %s", c->input->filter);
-    if (c->input->is_in_container && !c->has_own)
-        report_problem(&c->report, "the container of Chronos",
-                       "Chronos cannot find its own container, so jobs from the labels there do not run; give it a "
-                       "network of its own, and do not mount /etc/hostname");
 }
 
 static bool exists(const struct collection *c, const char *target)
@@ -242,12 +238,27 @@ static const char *find_shared_source(const struct collection *c, const struct c
     return NULL;
 }
 
+/* The node may also run on the host, or beside another engine. So only a container that may be its own is a problem. */
+static void report_unknown_own(struct collection *c)
+{
+    for (const struct container *one = c->containers; one < c->containers + c->count; one++) {
+        const bool is_mounted = c->input->mounted_id[0] != '\0' && strcmp(id_of(one), c->input->mounted_id) == 0;
+        const bool has_labels = container_has_scheduler_labels(one->json) && container_matches(one, c->input->filter);
+        if (is_mounted || (has_labels && container_reader(one) == READER_CHRONOS)) {
+            report_problem(&c->report, "the container of Chronos",
+                           "this node cannot tell whether it runs in %s, so it does not trust the labels there; give "
+                           "the container of Chronos a network of its own, and do not mount /etc/hostname",
+                           container_name(one));
+            return;
+        }
+    }
+}
+
 static void report_other_schedulers(struct collection *c)
 {
-    const bool may_be_own = c->input->is_in_container && !c->has_own;
     for (const struct container *one = c->containers; one < c->containers + c->count; one++) {
         const enum label_reader reader = one->is_own ? READER_NONE : container_reader(one);
-        if (reader == READER_NONE || (reader == READER_CHRONOS && may_be_own))
+        if (reader == READER_NONE)
             continue;
         const char *shared = find_shared_source(c, one, reader);
         if (shared == NULL)
@@ -270,6 +281,8 @@ cJSON *labels_collect(const struct collect_input *input)
     read_containers(&c);
     keep_images(&c);
     add_sources(&c);
+    if (!c.has_own)
+        report_unknown_own(&c);
     report_other_schedulers(&c);
 
     const cJSON *sources = json_get(input->previous, "sources");

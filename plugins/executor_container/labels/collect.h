@@ -16,7 +16,6 @@ struct collect_input {
     const cJSON *previous;   /* the last result; NULL: none */
     const char *filter, *zone;
     const char *mounted_id; /* from own_container_id; "": none */
-    bool is_in_container;
     int64_t now_ms;
 };
 

@@ -31,7 +31,7 @@ enum { HTTP_OK = 200, HTTP_NOT_FOUND = 404 };
 struct source {
     const char *path, *filter, *zone, *socket; /* `socket` NULL: the default */
     char mounted_id[CONTAINER_ID_SIZE];
-    bool is_in_container, has_lock;
+    bool has_lock;
     cJSON *file;        /* the last one; NULL: none */
     struct buffer text; /* of that file on disk */
 };
@@ -201,7 +201,6 @@ static enum status poll_engine(struct source *source, struct error *err)
                                                          .filter = source->filter,
                                                          .zone = source->zone,
                                                          .mounted_id = source->mounted_id,
-                                                         .is_in_container = source->is_in_container,
                                                          .now_ms = clock_wall_ms()});
     cJSON_Delete(source->file);
     source->file = file;
@@ -253,8 +252,7 @@ int main(int argc, char **argv)
                             .zone = json_get_text(settings, "zone"),
                             .socket = json_get_string(settings, "socket"),
                             .text = {.limit = LABELS_FILE_BYTES_MAX}};
-    const bool has_id = own_container_id(source.mounted_id);
-    source.is_in_container = has_id || access("/.dockerenv", F_OK) == 0 || access("/run/.containerenv", F_OK) == 0;
+    (void)own_container_id(source.mounted_id); /* on a host, it stays empty */
 
     do {
         struct error err;

@@ -17,6 +17,7 @@ from pathlib import Path
 from support.clock import Clock
 from support.file_node import FileNode, isolate
 from support.harness import BUILD, Receiver, TestCase, wait_for
+from support.members import free_port
 
 INI = Path(__file__).resolve().parents[2] / "fuzz/corpus/ofelia_ini/shop.ini"
 RARE = "0 0 0 29 2 *"
@@ -55,7 +56,7 @@ class Case(TestCase):
         self.node = node = FileNode(files, "jobs.yaml", ["--jobs", source], clock=self.clock)
         self.addCleanup(node.close)
         self.socket = node.work / "engine.sock"
-        node.environment["CHRONOS_EXECUTORS_CONTAINER_SOCKET"] = str(self.socket)
+        node.config = f"executors: {{container: {{socket: {self.socket}}}}}\n"
         self.engine = engine = socketserver.UnixStreamServer(str(self.socket), Listing)
         engine.containers, engine.images, engine.status, engine.polls = list(containers), {"sha256:0": None}, 200, 0
         threading.Thread(target=engine.serve_forever, args=(0.05,), daemon=True).start()
@@ -118,7 +119,7 @@ class Labels(Case):
                          container("web", job("sync"), project="blog"), source="docker:label=com.docker.compose.project=shop").start()
         self.await_state(["shop.web.sync"])
         found = node.job("shop")
-        self.assertEqual({key: found["config"][key] for key in ("exec", "args", "user")}, {"exec": "shop/web", "args": ["second"], "user": "root"})
+        self.assertEqual({key: found["config"][key] for key in ("exec", "args", "user")}, {"exec": "shop/web", "args": ["second"], "user": "0"})
         self.assertEqual((found["concurrency"], found["on_node_loss"], found["retry_policy"]["max_attempts"]), ("allow", "fail", 1))
 
         before = (node.data_dir / "docker-jobs.json").stat()
@@ -207,6 +208,19 @@ class Faults(Case):
         node.start()
         self.await_state([])
 
+    def test_a_node_with_labels_joins_no_cluster_and_reports_one_that_forms(self):
+        node = self.make(container("db", job("dump"))).start()
+        token = node.ctl("node", "token", "create", "--address", f"127.0.0.1:{free_port('127.0.0.1')}", "-o", "name").split()[-1]
+        config = node.config + f"cluster: {{raft: {{address: '127.0.0.1:{free_port('127.0.0.1')}'}}}}\n"
+        second = FileNode("jobs: []\n", "jobs.yaml", ["--jobs", "docker:", "--join-token", token], config=config, clock=self.clock,
+                          environment={"CHRONOS_CLUSTER_NODE_ID": "second"})
+        self.addCleanup(second.close)
+        self.assertIn("only on a single node", self.refusal(second))
+        del second.arguments[:2]
+        second.start()
+        self.assertIn("only on a single node", str(wait_for(self.problems, "the problem")["the cluster"]))
+        self.assertEqual(self.names(), ["shop.db.dump"])
+
     def test_the_start_names_what_is_wrong(self):
         node = self.make(container("db", job("dump"))).start()
         self.assertIn("another node uses this data directory", self.refusal(node))
@@ -220,7 +234,7 @@ class Faults(Case):
         node.arguments[1] = "docker:name=db"
         self.assertIn("docker:label=KEY=VALUE", self.refusal(node))
         node.arguments[1] = "docker:"
-        node.environment["CHRONOS_CLUSTER_RAFT_PEERS"] = "127.0.0.1:7001"
+        node.environment |= {"CHRONOS_CLUSTER_RAFT_PEERS": "127.0.0.1:7001", "CHRONOS_CLUSTER_RAFT_ADDRESS": "127.0.0.1:7000"}
         self.assertIn("only on a single node", self.refusal(node))
 
 
@@ -238,7 +252,10 @@ class Ini(Case):
         self.assertIn("host: mail.shop.test", done.stderr)
         self.assertNotIn("cret", done.stderr + (node.work / "jobs.yaml").read_text())
 
-        node.arguments[1] = "."
+        (node.work / "jobs").mkdir()
+        for name in ("ofelia.ini", "jobs.yaml"):
+            (node.work / name).rename(node.work / "jobs" / name)
+        node.arguments[1] = "jobs"
         node.start()
         wait_for(lambda: re.search("WARN.*ofelia.ini.*migrate ofelia", node.log()), "the warning about the skipped file")
         self.assertEqual(self.names(), ["dump", "ping", "prune", "report"])

@@ -136,6 +136,13 @@ class Readers(unittest.TestCase):
             "words": (lambda: dkron_job(command=fill("a ")), "more than 524288 values"),
             "headers": (lambda: dkron_job("http", headers="[" + times('"h#:"', 150_000, ",") + "]"), None)})
 
+    def test_ofelia(self):
+        job = '[job-local "j#"]\nschedule = @daily\n'
+        self.check(["migrate", "ofelia", "FILE"], {
+            "sections": (lambda: times(job, 100_000), "at most 10000 sections"),
+            "values": (lambda: "".join(job.replace("#", str(i)) + times("k#\n", 490) for i in range(1000)), "at most 500 values"),
+            "words": (lambda: times(job + "command = " + fill("a ", 100_000) + "\n", 40), TOO_MANY)})
+
     def test_json(self):
         members = ",".join(f'"{key}":"xx"' for key in "abcdefghijkl")
         self.check(["job", "apply", "-f", "FILE"], {

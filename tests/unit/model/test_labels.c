@@ -66,8 +66,8 @@ static cJSON *enabled(void)
 
 static cJSON *collect(const struct engine *engine, const char *own, const cJSON *previous)
 {
-    cJSON *file = labels_collect(
-        &(struct collect_input){engine->containers, engine->images, previous, "", "UTC", own, true, 1000});
+    cJSON *file =
+        labels_collect(&(struct collect_input){engine->containers, engine->images, previous, "", "UTC", own, 1000});
     const char *law = broken_law_of_labels(file);
     if (law != NULL)
         fail_msg("not true: %s", law);

@@ -120,6 +120,7 @@ static void an_ini_file_has_the_values_that_ofelia_reads(void **unused)
         {"command = \"a", NULL, "line 2"},
         {"command = a\\b", NULL, "line 2"},
         {"\ncommand: a", NULL, "line 3"},
+        {"; note\rcommand = a", NULL, "carriage return"},
         {"[job-exec j]", NULL, "line 2"},
     };
     (void)unused;

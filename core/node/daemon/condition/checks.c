@@ -12,7 +12,6 @@
 #include "node/daemon/condition/broken_plugins.h"
 #include "replication/cluster/machines.h"
 #include "replication/cluster/members.h"
-#include "node/daemon/jobs_file/reboot.h"
 #include "state/hosts/rows.h"
 #include "state/sources/jobs_file.h"
 #include "state/tables.h"
@@ -493,7 +492,7 @@ static bool has_jobs_file(const struct condition_facts *facts, const char *whole
 {
     char subject[FINDING_SUBJECT_SIZE];
     (void)snprintf(subject, sizeof subject, "%s", whole_subject);
-    char *suffix = strstr(subject, REBOOT_SUBJECT_SUFFIX);
+    char *suffix = strstr(subject, " ("); /* as in "node cedar (@reboot)" */
     if (suffix != NULL)
         *suffix = '\0';
 

@@ -7,8 +7,8 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "model/jobs_file/labels.h"
-#include "state/resources/rows.h"
 #include "state/state.h"
+#include "state/tables.h"
 
 #define SUFFIX_BEGINNING " (labels: "
 #define ENGINE_SUBJECT "the engine"
@@ -23,18 +23,12 @@ struct comparison {
 
 /* --- the wanted problems --- */
 
-static enum status refuse_row(void *arg, struct bytes key, struct bytes row, struct error *err)
-{
-    (void)arg;
-    (void)key;
-    (void)row;
-    return error_set(err, STATUS_CONFLICT, "a notifier exists");
-}
-
 static bool has_notifier(struct state_view *view)
 {
     struct error ignored; /* if the state cannot be read, the walk of the problems fails too */
-    return resource_rows_load(view, RESOURCE_NOTIFIER, refuse_row, NULL, &ignored) == STATUS_CONFLICT;
+    struct rows rows = rows_of(view, KEY(&names_table, NOTIFIER_PREFIX), &ignored);
+    const bool is_found = rows_next_key(&rows);
+    return rows_end(&rows, STATUS_OK) == STATUS_OK && is_found;
 }
 
 /* The first cause of a subject counts. */
