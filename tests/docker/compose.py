@@ -112,8 +112,8 @@ class Shop(unittest.TestCase):
         self.until(lambda: len(ticks()) >= goal, "further runs")
 
     def alerts(self, job):
-        messages = [json.loads(body) for *_, body in self.receiver.received]
-        return [message for message in messages if message["event"] == "failed" and f'"{job}"' in json.dumps(message["job"])]
+        events = [event for *_, body in self.receiver.received for event in json.loads(body)["events"]]
+        return [event for event in events if (event["event"], event["job"]) == ("failed", job)]
 
     def the_start_needs_root(self):
         write_project(self.receiver.url, RARE, user="10001:10001")
@@ -171,8 +171,9 @@ class Shop(unittest.TestCase):
         self.assertEqual(({name: job["version"] for name, job in jobs().items()}, label_problems()), (before, []))
 
     def a_stopped_or_removed_container_fails_its_runs(self):
+        before = len(self.alerts("shop.web.tick"))
         shell("docker compose stop web")
-        self.until(lambda: self.alerts("shop.web.tick") and runs("shop.web.tick", "failed"), "the alert")
+        self.until(lambda: len(self.alerts("shop.web.tick")) > before, "the alert")
         shell("docker compose rm --force web")
         failed = len(runs("shop.web.tick", "failed"))
         self.until(lambda: len(runs("shop.web.tick", "failed")) >= failed + 3, "runs without a container")

@@ -317,7 +317,8 @@ static enum status follow_label_problems(struct jobs_watch *watch, struct state_
     TRY(status);
 
     if (change.cause.message[0] != '\0' && !watch->is_reporting)
-        LOG_ERROR("check the labels", LOG_STRING("reason", change.cause.message));
+        LOG_ERROR("check the labels", LOG_STRING("about", change.suffix + 1),
+                  LOG_STRING("reason", change.cause.message));
     return follow_problem(watch, view, change.suffix, change.cause, err);
 }
 
