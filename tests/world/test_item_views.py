@@ -74,6 +74,7 @@ class Items(RetryCase):
                            ("so it cannot have a schedule", step("new", "load", schedule="@daily")),
                            ("its parent other does not", step("new", "other", "load")),
                            ("its parent customers does not", step("new", "customers", "load")),
+                           ("lacks the parameter", step("new", "load", gather=True, env={"C": "${param:customer}"})),
                            ("move its schedule", step("new", "below-sets", gather=True))):
             with self.subTest(job=job):
                 self.assert_refused(words, **job)
@@ -120,6 +121,24 @@ class Items(RetryCase):
         for name, words in ("extract", "for each item of customers.list"), ("load", advice), ("report", "once, after all items of extract"):
             self.assertIn(words, self.say("job", "get", name))
         self.assertRegex(self.say("pipeline", "get", "load"), r"\nload .* for each item\nreport .* once, after all items\n")
+
+    def test_dry_runs_and_trials_need_no_saved_parent(self):
+        lines = "".join(json.dumps(job) + "\n" for job in self.jobs())
+        answer = self.node.request("POST", "/api/v1/jobs:import?dry_run=true", lines.encode(), {"Content-Type": "application/x-ndjson"})
+        self.assertEqual([json.loads(line)["result"] for line in answer.body.splitlines()], ["created"] * 4, answer.body)
+
+        file = self.folder / "jobs.json"
+        file.write_text(json.dumps(self.jobs()))
+        for _ in "unsaved", "saved":
+            for name, flags in ("extract", ["-p", "customer=x"]), ("load", ["-p", "customer=x"]), ("report", []):
+                self.say("job", "try", "-f", str(file), "--job", name, *flags)
+            self.assertEqual(self.did(), ["extract-x", "load-x", "report"])
+            self.say("job", "apply", "-f", str(file))
+        for job, flags in (self.jobs()[1], ["-p", "customer=x"]), (self.jobs()[3], []):
+            file.write_text(json.dumps(job))
+            self.say("job", "try", "-f", str(file), *flags)
+        self.assertEqual(self.did(), ["extract-x", "report"])
+        self.assertIn("from an output", self.say("job", "update", "extract", "--add-each", "customer=x", code=2))
 
     def test_the_forecast_assumes_the_last_list(self):
         self.pipeline(schedule="0 2 * * *")

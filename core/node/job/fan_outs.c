@@ -91,6 +91,36 @@ static enum status check_first_jobs(struct fan_out_check *c, const struct job_sp
     return above.status ? lineage_error(&above, c->err) : STATUS_OK;
 }
 
+/* Refuses a parameter that only per-item jobs declare, because the gathering job would fail without a value. */
+static enum status check_gathered_param(struct fan_out_check *c, uint64_t serial, const char *name)
+{
+    __attribute__((cleanup(lineage_deinit))) struct lineage above;
+    uint64_t fan_out = 0;
+    lineage_init(&above, c->view, &parents_table);
+    lineage_add_links(&above, serial);
+    for (const struct relative *at = lineage_next(&above, NULL); at != NULL; at = lineage_next(&above, at)) {
+        struct job_spec spec;
+        if (!lineage_read(&above, at->serial, &spec) || !value_names_have(spec.rules.param_names, name))
+            continue;
+        TRY(state_find_fan_out(c->view, at->serial, &fan_out, c->err));
+        if (fan_out == 0)
+            return STATUS_OK;
+    }
+    if (fan_out == 0)
+        return STATUS_OK;
+    return refuse(c, serial, "/gather",
+                  "%s runs once, so it lacks the parameter \"%s\" of the items; each entry of a gathered output has it",
+                  NAME(serial), name);
+}
+
+static enum status check_gathered_params(struct fan_out_check *c, const struct job_spec *spec)
+{
+    for (const char *use = NULL; (use = texts_next(spec->rules.value_uses, use)) != NULL;)
+        if (strchr(use, '.') == NULL && !value_names_have(spec->rules.param_names, use))
+            TRY(check_gathered_param(c, spec->serial, use));
+    return STATUS_OK;
+}
+
 /* Steps do not count for quotas, so a list must not start the jobs of another team. */
 static enum status check_team(struct fan_out_check *c, uint64_t fan_out, uint64_t serial)
 {
@@ -229,6 +259,8 @@ static enum status check_boundary(struct fan_out_check *c, uint64_t serial)
     TRY(state_get_spec(c->view, serial, &spec, c->err));
     if (job_ends_items(&spec.rules))
         TRY(check_first_jobs(c, &spec));
+    if (spec.rules.gathers)
+        TRY(check_gathered_params(c, &spec));
     return spec.rules.fans_out ? check_fan_out(c, serial) : STATUS_OK;
 }
 

@@ -154,7 +154,11 @@ static enum status check_patterns(const cJSON *list, const char *host, struct er
 
 static enum status change_list(const struct item_change *change, const char *text, struct error *err)
 {
-    const bool is_given = json_get(change->parent, change->key) != NULL;
+    const cJSON *given = json_get(change->parent, change->key);
+    if (strcmp(change->list_flag, "each") == 0 && cJSON_IsString(given != NULL ? given : change->present))
+        return error_set(err, STATUS_INVALID, "the job gets its list from an output; to replace that list, use --each");
+
+    const bool is_given = given != NULL;
     const bool is_of_hosts = strcmp(change->list_flag, "hosts") == 0;
     cJSON *list = open_list(change), *items = cJSON_CreateArray();
     const int size = cJSON_GetArraySize(list);

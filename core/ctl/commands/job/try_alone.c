@@ -58,9 +58,13 @@ static enum status add_params(const cJSON *job, cJSON *declared, struct error *e
 static enum status inherit_params(const struct manifest *files, const cJSON *job, cJSON *declared, struct error *err)
 {
     const cJSON *steps[STEPS_MAX] = {job};
+    bool is_above_gather[STEPS_MAX] = {false};
     size_t count = 1;
     for (size_t i = 0; i < count; i++) {
-        TRY(add_params(steps[i], declared, err));
+        /* The values of items end at the step that gathers them. */
+        const bool is_gathered = is_above_gather[i] && json_get_given(steps[i], "each") != NULL;
+        if (!is_gathered)
+            TRY(add_params(steps[i], declared, err));
 
         const cJSON *parents = json_get(steps[i], "depends_on"), *reference;
         JOB_FILE_EACH_REFERENCE(reference, parents) {
@@ -71,8 +75,10 @@ static enum status inherit_params(const struct manifest *files, const cJSON *job
             if (is_new && count == STEPS_MAX)
                 return error_set(err, STATUS_TOO_MANY, "the job has %d or more earlier steps; save them first",
                                  STEPS_MAX);
-            if (is_new)
-                steps[count++] = parent;
+            if (!is_new)
+                continue;
+            is_above_gather[count] = is_above_gather[i] || json_has_true(steps[i], "gather");
+            steps[count++] = parent;
         }
     }
     return STATUS_OK;
@@ -96,6 +102,8 @@ enum status try_alone(const struct manifest *files, cJSON *job, const cJSON *out
     if (!*ret_took_outputs)
         return STATUS_OK;
 
+    if (cJSON_IsString(json_get(job, "each"))) /* A trial runs one item, so it needs no list. */
+        cJSON_DeleteItemFromObjectCaseSensitive(job, "each");
     cJSON_DeleteItemFromObjectCaseSensitive(job, "params");
     TRY(trial_replace_outputs(job, outputs, declared, missing, err));
     if (!cJSON_AddItemToObjectCS(job, "params", declared))

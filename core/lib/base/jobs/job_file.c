@@ -59,6 +59,15 @@ static bool add_manual_schedule(cJSON *job)
     return cJSON_AddStringToObject(job, "schedule", "@manually") != NULL;
 }
 
+/* Removes what only a step can have. Without parents, only a list of maps is valid in `each`. */
+static void drop_step_fields(cJSON *job)
+{
+    const cJSON *each = json_get(job, "each");
+    if (!cJSON_IsArray(each) || !cJSON_IsObject(each->child))
+        cJSON_DeleteItemFromObjectCaseSensitive(job, "each");
+    cJSON_DeleteItemFromObjectCaseSensitive(job, "gather");
+}
+
 bool job_file_cut(cJSON *job, const char *member, job_file_test is_cut, const void *arg, bool *is_changed)
 {
     const bool is_dependency = strcmp(member, "depends_on") == 0;
@@ -75,7 +84,11 @@ bool job_file_cut(cJSON *job, const char *member, job_file_test is_cut, const vo
     if (!done || !is_empty)
         return done;
     cJSON_DeleteItemFromObjectCaseSensitive(job, member);
-    return !is_dependency || add_manual_schedule(job);
+    if (!is_dependency)
+        return true;
+
+    drop_step_fields(job);
+    return add_manual_schedule(job);
 }
 
 /* --- other members --- */

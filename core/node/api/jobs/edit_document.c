@@ -556,7 +556,7 @@ static bool may_change_fan_outs(const struct edit *edit, const struct job_curren
     if (present == NULL)
         return job->depends.size > 0;
 
-    bool differs = edit_depends_differ(edit, present);
+    bool differs = job->spec.rules.gathers || edit_depends_differ(edit, present);
     for (size_t i = 0; i < sizeof members / sizeof *members && !differs; i++)
         differs = !texts_equal(document_member(present->row.document, members[i]),
                                document_member(buffer_bytes(&job->text), members[i]));

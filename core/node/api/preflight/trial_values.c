@@ -15,6 +15,7 @@
 #include "state/rounds/inheritance.h"
 #include "state/rounds/values.h"
 #include "state/sets/sets.h"
+#include "state/sets/items.h"
 #include "state/values/params.h"
 
 enum { QUERY_NAME_SIZE = 256 };
@@ -178,8 +179,17 @@ static enum status gather_params(const struct gathering *g, struct state_view *v
     lineage_init(&above, view, &parents_table);
     lineage_add_depends(&above, buffer_bytes(&g->definition->depends));
     inheritance_scope(&g->edit->change.api->indexes.teams, g->definition->spec.name, tags, &inherited);
-    for (const struct relative *at = lineage_next(&above, NULL); at != NULL; at = lineage_next(&above, at))
-        TRY(inherit_from(g, view, &inherited, at->serial, err));
+
+    /* The values of items end at the step that gathers them. */
+    uint64_t own_fan_out = 0;
+    if (above.first != NULL && !job_ends_items(&g->definition->spec.rules))
+        TRY(state_find_fan_out(view, above.first->serial, &own_fan_out, err));
+    for (const struct relative *at = lineage_next(&above, NULL); at != NULL; at = lineage_next(&above, at)) {
+        uint64_t fan_out = 0;
+        TRY(state_find_fan_out(view, at->serial, &fan_out, err));
+        if (fan_out == 0 || fan_out == own_fan_out)
+            TRY(inherit_from(g, view, &inherited, at->serial, err));
+    }
     if (above.status != STATUS_OK)
         return lineage_error(&above, err);
 
