@@ -322,6 +322,19 @@ static enum status skip_late(struct apply *a, struct step *step)
     return save_step(a, step);
 }
 
+/* The result of a repair may start a decided step again. A resume that was planned before would start it twice. */
+static enum status outdate_plans(struct apply *a, const struct step *arrived, const struct step *step)
+{
+    const bool is_repair = (arrived->row.flags & ROUND_IS_REPAIR) != 0;
+    if (!is_repair || !step_has_result(&step->row) || !has_rule(a, RULE_REPAIR_OUTDATES_PLANS))
+        return STATUS_OK;
+
+    struct round_row round;
+    TRY(need_round(a, &step->round, &round));
+    round.restarts++;
+    return save_round(a, &step->round, &round);
+}
+
 /* BUSY: nothing has changed, because the job needs the times of the source. */
 static enum status arrive(struct apply *a, const struct arrival *arrival, uint64_t serial)
 {
@@ -358,6 +371,8 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
     if (is_join && !is_reached)
         return arrival->times.next_ms == SOURCE_TIMES_UNKNOWN.next_ms ? STATUS_BUSY
                                                                       : collect_end(a, arrival, serial, parent_count);
+    if (!is_new)
+        TRY(outdate_plans(a, arrived, &step));
     if (is_new || (arrived->row.flags & ROUND_IS_REPAIR) != 0) {
         step.row.scheduled_ms = arrived->row.scheduled_ms;
         step.row.origin = arrived->row.origin;
