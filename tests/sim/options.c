@@ -137,8 +137,9 @@ void options_draw(struct sim *sim)
     static const uint32_t voters[] = {1, 2, 3, 3, 3, 3, 4, 5, 5, 7};
     struct options *o = &sim->options;
     *o = (struct options){.full = options_full(sim->seed), .voters = voters[sim_below(sim, 10)]};
-    o->leases = o->full && sim->seed >= LEASE_SEEDS_FROM;
-    o->hosts = o->full && sim->seed >= HOST_SEEDS_FROM && !o->leases;
+    o->items = o->full && sim->seed >= ITEM_SEEDS_FROM;
+    o->leases = o->full && sim->seed >= LEASE_SEEDS_FROM && !o->items;
+    o->hosts = o->full && sim->seed >= HOST_SEEDS_FROM && sim->seed < LEASE_SEEDS_FROM;
     o->spares = (uint32_t)sim_below(sim, NODES_MAX - o->voters + 1);
     if (o->spares > 3)
         o->spares = 3;

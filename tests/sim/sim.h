@@ -244,6 +244,7 @@ struct options {
     bool orderly;   /* and without faults: nodes only stop as planned, one at a time */
     bool hosts;     /* and jobs on hosts: in seeds from HOST_SEEDS_FROM on */
     bool leases;    /* or leases and processes: in seeds from LEASE_SEEDS_FROM on */
+    bool items;     /* or a pipeline that fans out: in seeds from ITEM_SEEDS_FROM on */
     bool goes_back; /* disks go back to copies instead of getting damaged entries */
     uint32_t voters, spares;
     struct raft_config core;
@@ -336,6 +337,7 @@ bool event_pop(struct sim *sim, struct event *ret);
 void options_draw(struct sim *sim);
 #define HOST_SEEDS_FROM UINT64_C(2000000000000)
 #define LEASE_SEEDS_FROM UINT64_C(3000000000000)
+#define ITEM_SEEDS_FROM UINT64_C(6000000000000)
 bool options_full(uint64_t seed); /* whether the seed uses the full stack */
 
 /* --- log_image.c --- */

@@ -51,7 +51,8 @@ explore_simulators() {
     check "power cuts" rounds "$(share 5)" 10 power_cuts
     check "simulator with hosts" build/bin/chronos-sim --start $((2000000000000 + first_seed)) --seconds "$(share 4)" --full
     check "simulator with leases" build/bin/chronos-sim --start $((3000000000000 + first_seed)) --seconds "$(share 4)" --full
-    check "simulator with waits" build/bin/chronos-sim --start $((5000000000000 + first_seed)) --seconds "$(share 2)" --full
+    check "simulator with waits" build/bin/chronos-sim --start $((5000000000000 + first_seed)) --seconds "$(share 3)" --full
+    check "simulator with items" build/bin/chronos-sim --start $((6000000000000 + first_seed)) --seconds "$(share 2)" --full
     check "simulator" build/bin/chronos-sim --start "$first_seed" --seconds "$(share 1)"
 }
 

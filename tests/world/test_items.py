@@ -1,12 +1,15 @@
 # ctest: tier=ci
 """`each` on a step, and `gather`: each item's work happens once, and no gathering step takes a part of its list for the whole."""
 import json
+import os
 import unittest
 from pathlib import Path
 
 from support.world import Fleet, Node, listens
 
+from support import simulation
 from support.harness import wait_for
+from support.work_law import items as item_law
 from support.world_cases.problems import Case
 
 # A run notes "JOB" or "JOB-ITEM". Files of that name make it wait (slow-), have nothing to do (idle-) or fail (bad-).
@@ -18,6 +21,7 @@ if [ -e "bad-$word" ]; then exit 1; fi
 LISTS = '{ echo "list<<END"; cat list; echo; echo END; } >>"$CHRONOS_OUTPUTS"; echo token=t1 >>"$CHRONOS_OUTPUTS"'
 COUNTS = 'echo "count=n$CHRONOS_PARAM_WHO" >>"$CHRONOS_OUTPUTS"'
 ALL = ["extract-a", "extract-b", "extract-c", "list", "load-a", "load-b", "load-c", "report"]
+SEEDS = 14
 
 
 def on(condition, job):
@@ -512,6 +516,18 @@ class Hosts(ItemsCase):
         on_host = {"placement": {"hosts": ["web-1"]}}
         self.pipeline(extract=on_host, load=on_host, report=on_host)
         self.assertEqual((self.play()[0], self.did(), len(self.gathered())), ("success", ALL, 3))
+
+
+class Law(unittest.TestCase):
+    def test_each_item_is_done_once_and_each_lack_shows(self):
+        first = int(os.environ.get("CHRONOS_TEST_SEED", 1))
+        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))):
+            simulation.SEED = seed
+            with item_law.Story(seed) as story:
+                try:
+                    item_law.play(story)
+                except AssertionError as error:
+                    self.fail(f"CHRONOS_TEST_SEED={seed}: {error}\n\n{story.describe()}")
 
 
 if __name__ == "__main__":

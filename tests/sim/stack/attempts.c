@@ -41,7 +41,7 @@ static uint64_t draw_duration(struct sim *sim)
     static const uint64_t longest[] = {50, 2000, 10000, 40000}, longest_with_leases[] = {2000, 40000, 120000, 120000};
     if (sim->options.leases && !sim->calm)
         return 1 + sim_below(sim, longest_with_leases[sim_below(sim, 4)]);
-    return 1 + sim_below(sim, longest[sim_below(sim, sim->calm ? 2 : 4)]);
+    return 1 + sim_below(sim, longest[sim_below(sim, sim->calm || sim->options.items ? 2 : 4)]);
 }
 
 static void start(struct sim *sim, struct node *node, const struct open_run *run)
@@ -165,6 +165,7 @@ static bool report(struct sim *sim, struct node *node, struct attempt *attempt, 
                               .duration_ms = 5,
                               .outcome = attempt->outcome,
                               .retry = attempt->retry,
+                              .outputs = items_outputs(sim, attempt),
                               .exit_code = attempt->outcome == RUN_SUCCESS ? 0 : 1};
     if (attempt->status_code != 0) {
         item.exit_code = -1;

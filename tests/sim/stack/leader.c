@@ -76,6 +76,11 @@ bool leader_forward(struct sim *sim, const struct node *from, struct buffer *com
 
 /* --- the scheduler --- */
 
+static bool begin_view(void *stack, struct state_view *ret)
+{
+    return state_view_begin(((struct stack *)stack)->state, ret, &stack_error) == STATUS_OK;
+}
+
 static void lead(struct sim *sim, struct node *node)
 {
     struct stack *stack = node->stack;
@@ -88,6 +93,8 @@ static void lead(struct sim *sim, struct node *node)
                                       .executions_per_job = 100000,
                                       .executions_max_bytes = UINT64_C(1) << 40,
                                       .wait_divisor = WAIT_DIVISOR,
+                                      .begin_view = sim->options.items ? begin_view : NULL,
+                                      .arg = stack,
                                       .seed = random_next(&sim->random) | 1};
     struct state_view view;
     STACK_OK(sim, scheduler_new(&config, &stack->scheduler, &stack_error));

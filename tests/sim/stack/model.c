@@ -415,9 +415,11 @@ void model_apply(struct sim *sim, struct node *node, const struct blob *blob)
     if (command_format_of(command) == COMMAND_FORMAT_TAGGED) /* other commands lack the wall clock */
         follow_clock(sim->model);
     rules_entry(sim, command);
-    for (uint32_t i = 0; i < node->stack->changes.count; i++)
-        if (!hosts_take_change(sim, node, &node->stack->changes.items[i]))
-            change_one(sim, node, &node->stack->changes.items[i]);
+    for (uint32_t i = 0; i < node->stack->changes.count; i++) {
+        const struct state_change *change = &node->stack->changes.items[i];
+        if (!hosts_take_change(sim, node, change) && !items_take_change(sim, node, change))
+            change_one(sim, node, change);
+    }
     hosts_end_entry(sim, node);
 }
 

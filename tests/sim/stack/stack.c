@@ -235,6 +235,7 @@ void stack_event(struct sim *sim, struct node *node)
     leader_run(sim, node);
     attempts_run(sim, node);
     hosts_run(sim, node);
+    items_run(sim, node);
     if (!stop_run(sim, node))
         return;
     event_push(sim, sim->now + STACK_EVERY, EVENT_STACK, node, NULL, 0, 0);
@@ -284,7 +285,7 @@ void stack_world_begin(struct sim *sim)
         model->duties.has_rules = true;
         model->duties.has_pauses = model->flow.is_wanted = model->stops_nodes = false;
     }
-    if (!sim->options.hosts)
+    if (!sim->options.hosts && !sim->options.items)
         return;
     model->raises_at = model->upgrades_at = 0;
     model->wanted = 1;
@@ -339,6 +340,7 @@ static void check_quiet(struct sim *sim)
     sim_require(sim, node < sim->nodes + sim->node_count, "stack: a node has applied the newest entry", NULL);
     STACK_OK(sim, state_view_begin(node->stack->state, &view, &stack_error));
     rounds_end(sim, &view);
+    items_end(sim);
     receiver_end(sim, &view);
     state_view_end(&view);
 }

@@ -197,6 +197,7 @@ struct model {
     struct flow flow;
     struct receiver receiver;
     struct model_hosts *hosts; /* NULL: none yet */
+    struct model_items *items; /* the same */
     struct model_job jobs[MODEL_JOBS_MAX];
     uint32_t job_count, wanted;
     struct map runs;
@@ -322,6 +323,13 @@ void hosts_run(struct sim *sim, struct node *node); /* the node's agents, and us
 bool hosts_take_change(struct sim *sim, struct node *node,
                        const struct state_change *change); /* false: of another job */
 void hosts_end_entry(struct sim *sim, struct node *node);  /* after the changes of each entry */
+
+/* --- items.c: a pipeline that fans out, if options.items is set --- */
+void items_run(struct sim *sim, struct node *node); /* the node's users */
+bool items_take_change(struct sim *sim, struct node *node,
+                       const struct state_change *change);                  /* false: of another job */
+struct bytes items_outputs(struct sim *sim, const struct attempt *attempt); /* for its report */
+void items_end(struct sim *sim);                                            /* all is quiet */
 
 /* --- rounds.c: rules for rounds and joins --- */
 void rounds_open(struct sim *sim, struct model_run *run, const struct open_run *open); /* call it for a new run */

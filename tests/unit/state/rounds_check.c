@@ -4,6 +4,7 @@
 
 #include "lib/base/codec.h"
 #include "state/health/alerts.h"
+#include "state/sets/items.h"
 #include "state/tables.h"
 #include "state_check.h"
 #include "state/problems/problems.h"
@@ -13,6 +14,7 @@
 /* What belongs to a round, or to one step of it. */
 struct census {
     int64_t runs, starts, events, waiting, superseded;
+    int64_t summaries, lists; /* open ones */
 };
 
 /* The index of the first row whose key is not below the prefix. */
@@ -55,7 +57,7 @@ static enum status count_runs(const struct table_rows *open, const struct id *ro
     return status;
 }
 
-/* An event with a negative count stands for a run that has ended, and that its step still counts as open. */
+/* An event with the count -1 stands for a run that has ended, and that its step still counts as open. */
 static enum status count_events(const struct table_rows *events, const struct id *round, uint64_t serial,
                                 struct census *census, struct error *err)
 {
@@ -66,7 +68,7 @@ static enum status count_events(const struct table_rows *events, const struct id
         if (status || id_compare(&event.round, round) != 0 || (serial != 0 && (uint64_t)event.serial != serial))
             continue;
         census->events++;
-        census->starts += event.kind == EVENT_START || event.count < 0;
+        census->starts += event.kind == EVENT_START || event.count == -1;
     }
     return status;
 }
@@ -83,6 +85,19 @@ static void count_superseded(const struct table_rows *tables, const struct id *r
         const uint8_t *own_round = (const uint8_t *)key.data + key.size - sizeof *round;
         census->superseded += memcmp(own_round, round->bytes, sizeof *round) == 0;
     }
+}
+
+static enum status count_open_lists(const struct table_rows *tables, const struct id *round, struct census *census,
+                                    struct error *err)
+{
+    const struct table_rows *rows = &tables[fan_outs_table.store];
+    const struct row_key *prefix = KEY(&fan_outs_table, round);
+    for (uint32_t i = first_row_from(rows, prefix); has_prefix(rows, i, prefix); i++) {
+        struct fan_out_row list;
+        TRY(row_decode(&fan_outs_table, rows->items[i].row, &list, err));
+        census->lists += list.counts[RUN_RUNNING] > 0;
+    }
+    return STATUS_OK;
 }
 
 /* A key of `rounds`; what it lacks is zero. False: it is none. */
@@ -125,9 +140,10 @@ static enum status check_step(const struct table_rows *tables, const struct id *
         return status;
     if (table_rows_find(&tables[STATE_ROUNDS], head->bytes, head->size) == NULL)
         return BROKEN("a step of job %" PRIu64 " stays without its round", serial);
-    if (step.open != census->runs + census->starts + census->superseded)
+    const int64_t open = census->runs + census->starts + census->superseded + (step.summary == SUMMARY_OPEN);
+    if (step.open != open)
         return BROKEN("a step of job %" PRIu64 " counts %" PRId64 " open runs, and has %" PRId64, serial, step.open,
-                      census->runs + census->starts + census->superseded);
+                      open);
     if ((table_rows_find(&tables[STATE_ROUNDS], listed->bytes, listed->size) != NULL) != (step.is_waiting != 0))
         return BROKEN("the list of waiting steps is wrong about job %" PRIu64, serial);
     return STATUS_OK;
@@ -152,16 +168,19 @@ static enum status check_round(const struct table_rows *rounds, const struct id 
         if (!round_key_read(rounds->items[i].key, &table, &id, &serial) || id_compare(&id, round) != 0)
             continue;
         census->waiting += table == &waiting_steps_table;
-        if (table == &steps_table && !row_decode(&steps_table, rounds->items[i].row, &step, err))
+        if (table == &steps_table && !row_decode(&steps_table, rounds->items[i].row, &step, err)) {
             counts[step_status(&step)]++;
+            census->summaries += step.summary == SUMMARY_OPEN;
+        }
         if (has_values(table) && !row_decode(&round_params_table, rounds->items[i].row, &values, err))
             value_bytes += (int64_t)values.list.size;
     }
     if (memcmp(counts, head.counts, sizeof counts) != 0 || value_bytes != head.value_bytes)
         return BROKEN("a round counts other steps or values than it has");
-    if (head.active != census->runs + census->events + census->superseded || head.waiting != census->waiting)
+    const int64_t active = census->runs + census->events + census->superseded + census->summaries + census->lists;
+    if (head.active != active || head.waiting != census->waiting)
         return BROKEN("a round counts %" PRId64 " active and %" PRId64 " waiting, and has %" PRId64 " and %" PRId64,
-                      head.active, head.waiting, census->runs + census->events + census->superseded, census->waiting);
+                      head.active, head.waiting, active, census->waiting);
     if (head.active == 0 && !head.is_deleted && (head.waiting > 0 || head.runs == 0 || head.work != ROUND_WORK_NONE))
         return BROKEN("a round stays that nothing will end");
     return STATUS_OK;
@@ -190,6 +209,7 @@ static enum status check_row_of_rounds(const struct table_rows *tables, const st
     if (status)
         return status;
     count_superseded(tables, &round, serial, &census);
+    TRY(count_open_lists(tables, &round, &census, err));
     return serial == 0 ? check_round(&tables[STATE_ROUNDS], &round, row->row, &census, err)
                        : check_step(tables, &round, serial, row->row, &census, err);
 }

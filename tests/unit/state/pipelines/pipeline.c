@@ -261,8 +261,11 @@ enum status pipeline_resume(struct pipeline *p, const struct id *id, const char 
     const struct round round = round_of(p, id);
     uint64_t serials[2 * LETTERS];
     struct resume_mark marked[2 * LETTERS];
-    struct resume_request request = {serials, marked, (uint32_t)strlen(from), (uint32_t)strlen(marks),
-                                     REPEAT_EVERYWHERE};
+    struct resume_request request = {.from = serials,
+                                     .marks = marked,
+                                     .from_count = (uint32_t)strlen(from),
+                                     .mark_count = (uint32_t)strlen(marks),
+                                     .repeat = REPEAT_EVERYWHERE};
     struct resume_plan plan;
     struct state_view view;
     struct buffer command = command_buffer();

@@ -1,0 +1,318 @@
+/* A pipeline that fans out and gathers, its users, and its rules. The rest of the model does not see these jobs.
+ *
+ *   list ── extract (each) ── load ── report (gather) */
+#include "stack_internal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "state/rounds/resume.h"
+#include "state/sets/items.h"
+#include "state/values/list.h"
+
+enum role { LIST, EXTRACT, LOAD, REPORT, PIPELINE_JOBS };
+static const char *const names[PIPELINE_JOBS] = {"items-list", "items-extract", "items-load", "items-report"};
+
+enum { LIST_LENGTH = 3, ROUNDS_IN_REACH = 4, CANCELS_ONE_IN = 25 };
+static const char list_values[] = "list\0ta\nb\nc";
+static const char document[] = "{\"name\":\"a\",\"params\":{\"who\":{}}}";
+
+struct work {
+    bool is_open, is_done;
+};
+
+struct list_round {
+    struct id id, items[LIST_LENGTH];
+    struct work works[PIPELINE_JOBS][LIST_LENGTH]; /* a job that runs once has only the first */
+    bool was_cancelled;                            /* a user has tried it, for the round or for an item */
+    bool owes_report;
+    struct list_round *next;
+};
+
+struct item_run {
+    struct model_run run; /* first, so that model_find gives the whole */
+    struct list_round *round;
+    struct work *work;
+};
+
+struct model_items {
+    uint64_t serials[PIPELINE_JOBS];
+    struct id ids[PIPELINE_JOBS];
+    uint32_t job_count;
+    struct list_round *rounds; /* the newest first */
+};
+
+/* --- the rules --- */
+
+static struct model_items *items_of(struct sim *sim)
+{
+    if (sim->model->items == NULL)
+        sim->model->items = memset(sim_alloc(sim, sizeof(struct model_items)), 0, sizeof(struct model_items));
+    return sim->model->items;
+}
+
+/* PIPELINE_JOBS: the change is of another job. */
+static enum role role_of(struct sim *sim, const struct state_change *change)
+{
+    struct model_items *items = items_of(sim);
+    for (uint32_t i = 0; i < items->job_count; i++)
+        if (items->serials[i] == change->serial)
+            return (enum role)i;
+    if (change->kind != CHANGE_JOB || items->job_count == PIPELINE_JOBS)
+        return PIPELINE_JOBS;
+
+    struct job_spec spec;
+    STACK_OK(sim, job_spec_decode(change->serial, change->row, &spec, &stack_error));
+    if (strcmp(spec.name, names[items->job_count]) != 0)
+        return PIPELINE_JOBS;
+    items->serials[items->job_count] = change->serial;
+    items->ids[items->job_count] = spec.id;
+    return (enum role)items->job_count++;
+}
+
+static struct list_round *round_of(struct sim *sim, const struct id *id)
+{
+    struct model_items *items = items_of(sim);
+    struct list_round *round = items->rounds;
+    while (round != NULL && id_compare(&round->id, id) != 0)
+        round = round->next;
+    if (round != NULL)
+        return round;
+
+    round = sim_alloc(sim, sizeof *round);
+    *round = (struct list_round){.id = *id, .next = items->rounds};
+    items->rounds = round;
+    return round;
+}
+
+static bool is_all_loaded(const struct list_round *round)
+{
+    for (uint32_t i = 0; i < LIST_LENGTH; i++)
+        if (!round->works[LOAD][i].is_done)
+            return false;
+    return true;
+}
+
+static struct round read_round(struct sim *sim, struct node *node, const struct id *execution)
+{
+    struct state_view view;
+    struct round round;
+    STACK_OK(sim, state_view_begin(node->stack->state, &view, &stack_error));
+    STACK_OK(sim, state_find_round(&view, execution, &round, &stack_error));
+    state_view_end(&view);
+    return round;
+}
+
+static void trace_run(struct sim *sim, const struct item_run *run, enum role role, const char *what)
+{
+    char round[ID_TEXT_SIZE];
+    id_format("exec_", &run->round->id, round);
+    TRACE(sim, NULL, "round %s: %s[%d] %s", round, names[role], (int)(run->work - run->round->works[role]), what);
+}
+
+static void check_new_run(struct sim *sim, const struct item_run *run, enum role role, int64_t index)
+{
+    const struct list_round *round = run->round;
+    sim_require(sim, !run->work->is_open && !run->work->is_done, "items: work starts twice", NULL);
+    if (role == EXTRACT)
+        sim_require(sim, round->works[LIST][0].is_done, "items: one starts without its list", NULL);
+    if (role == LOAD)
+        sim_require(sim, round->works[EXTRACT][index].is_done, "items: a step starts before its parent", NULL);
+    if (role == REPORT)
+        sim_require(sim, is_all_loaded(round), "items: a part of the list is gathered", NULL);
+}
+
+static void open_run(struct sim *sim, struct node *node, const struct state_change *change, enum role role)
+{
+    const struct round own = read_round(sim, node, &change->execution);
+    const bool is_item = round_is_item(&own.row);
+    const int64_t index = own.row.item_index;
+    sim_require(sim, is_item == (role == EXTRACT || role == LOAD), "items: a job runs in the wrong round", NULL);
+    sim_require(sim, index < LIST_LENGTH, "items: one is not in the list", NULL);
+
+    struct list_round *round = round_of(sim, is_item ? &own.row.parent : &own.id);
+    struct item_run *run = sim_alloc(sim, sizeof *run);
+    *run = (struct item_run){.run = {.execution = change->execution, .serial = change->serial},
+                             .round = round,
+                             .work = &round->works[role][index]};
+    trace_run(sim, run, role, "begins");
+    check_new_run(sim, run, role, index);
+
+    run->work->is_open = true;
+    round->owes_report &= role != REPORT;
+    if (is_item)
+        round->items[index] = own.id;
+    sim->model->open_count++;
+    sim->model->run_count++;
+    STACK_OK(sim, map_put(&sim->model->runs, run->run.execution.bytes, sizeof(struct id), run, NULL));
+}
+
+static void close_run(struct sim *sim, const struct state_change *change, enum role role)
+{
+    struct item_run *run = (struct item_run *)model_find(sim, &change->execution);
+    trace_run(sim, run, role, run_status_name(change->status));
+    *run->work = (struct work){.is_done = change->status == RUN_SUCCESS};
+    run->round->owes_report |= role == LOAD && is_all_loaded(run->round);
+    sim->model->open_count--;
+}
+
+bool items_take_change(struct sim *sim, struct node *node, const struct state_change *change)
+{
+    const enum role role = sim->options.items ? role_of(sim, change) : PIPELINE_JOBS;
+    if (role == PIPELINE_JOBS)
+        return false;
+
+    if (change->kind == CHANGE_OPEN && model_find(sim, &change->execution) == NULL)
+        open_run(sim, node, change, role);
+    if (change->kind == CHANGE_CLOSED && change->was_open)
+        close_run(sim, change, role);
+    return true;
+}
+
+void items_end(struct sim *sim)
+{
+    const struct list_round *round = sim->options.items ? items_of(sim)->rounds : NULL;
+    for (; round != NULL; round = round->next) {
+        if (round->was_cancelled || !round->works[LIST][0].is_done)
+            continue;
+        for (uint32_t i = 0; i < LIST_LENGTH; i++)
+            sim_require(sim, !id_is_zero(&round->items[i]), "items: in the end, each has a run", NULL);
+        sim_require(sim, !round->owes_report, "items: in the end, a whole list is gathered", NULL);
+    }
+}
+
+struct bytes items_outputs(struct sim *sim, const struct attempt *attempt)
+{
+    const struct model_run *run = sim->options.items ? model_find(sim, &attempt->execution) : NULL;
+    const bool has_list = run != NULL && run->serial == items_of(sim)->serials[LIST] && attempt->outcome == RUN_SUCCESS;
+    return has_list ? (struct bytes){list_values, sizeof list_values} : (struct bytes){NULL, 0};
+}
+
+/* --- users --- */
+
+/* Gives the job a literal list, or else the output of its parent. `storage` keeps the bytes. */
+static void draw_each(struct sim *sim, struct job_rules *rules, struct buffer *storage)
+{
+    rules->fans_out = 1;
+    rules->param_names = texts_one("who");
+    if (sim_below(sim, 2) == 0) {
+        char source[ID_TEXT_SIZE];
+        id_format(JOB_ID_PREFIX, &items_of(sim)->ids[LIST], source);
+        buffer_appendf(storage, "%s.list", source);
+        rules->list_output = rules->value_uses = texts_one(storage->data);
+        return;
+    }
+
+    struct params *params = NULL;
+    struct value list = {.name = NULL};
+    (void)values_next((struct bytes){list_values, sizeof list_values}, &list);
+    STACK_OK(sim, params_of_document((struct bytes){document, strlen(document)}, &params, &stack_error));
+    STACK_OK(sim, list_read_output(params, &list, storage, &stack_error));
+    params_free(params);
+    rules->list = buffer_bytes(storage);
+}
+
+/* The first job is enabled when all exist. */
+static void create_job(struct sim *sim, struct node *node, enum role role, struct buffer *command)
+{
+    struct job_put put = {.id = id_next(&sim->model->ids, stack_now(sim, node)),
+                          .mark_ms = stack_now(sim, node),
+                          .spec = leader_draw_spec(sim, 0),
+                          .document = {document, strlen(document)}};
+    (void)snprintf(put.spec.name, sizeof put.spec.name, "%s", names[role]);
+    put.spec.enabled = role != LIST;
+    put.spec.placement = PLACEMENT_ANY;
+    put.spec.concurrency = role == LIST || sim_below(sim, 3) > 0 ? CONCURRENCY_ALLOW : CONCURRENCY_QUEUE_ALL;
+    put.spec.schedules[0] = role == LIST ? "*/10 * * * * *" : "@manually";
+    put.spec.rules = (struct job_rules){.depends_count = role != LIST,
+                                        .gathers = role == REPORT,
+                                        .outputs = role == LIST ? texts_one("list") : (struct bytes){NULL, 0}};
+
+    struct buffer storage;
+    buffer_init(&storage, JOB_DOCUMENT_MAX);
+    if (role == EXTRACT)
+        draw_each(sim, &put.spec.rules, &storage);
+    job_put_encode(&put, command);
+    buffer_deinit(&storage);
+    if (role == LIST)
+        return;
+
+    uint8_t link[sizeof(struct id) + 1] = {[sizeof(struct id)] = LINK_ON_SUCCESS};
+    memcpy(link, items_of(sim)->ids[role - 1].bytes, sizeof(struct id));
+    command_add_field(command, COMMAND_FIELD_DEPENDS, (struct bytes){link, sizeof link});
+}
+
+static void resume(struct state_view *view, const struct id *id, struct buffer *command)
+{
+    const struct resume_request request = {.repeat = REPEAT_EVERYWHERE};
+    struct resume_plan plan = {.steps = NULL};
+    struct round round;
+    if (state_find_round(view, id, &round, &stack_error) == STATUS_OK &&
+        resume_plan_init(&plan, view, &round, &request, &stack_error) == STATUS_OK)
+        round_resume_encode(&round, &request, &plan, command);
+    resume_plan_deinit(&plan);
+}
+
+/* Cancels or resumes one of the newest rounds, or one of its items. The view may be old. */
+static void repair_or_cancel(struct sim *sim, struct state_view *view, struct buffer *command)
+{
+    struct list_round *round = items_of(sim)->rounds;
+    for (uint64_t back = sim_below(sim, ROUNDS_IN_REACH); back > 0 && round->next != NULL; back--)
+        round = round->next;
+
+    const uint64_t item = sim_below(sim, LIST_LENGTH + 1);
+    const struct id *id = item < LIST_LENGTH ? &round->items[item] : &round->id;
+    if (id_is_zero(id))
+        return;
+
+    const bool cancels = sim_below(sim, CANCELS_ONE_IN) == 0;
+    round->was_cancelled |= cancels;
+    if (cancels)
+        round_cancel_encode(id, command);
+    else
+        resume(view, id, command);
+
+    char text[ID_TEXT_SIZE];
+    id_format("exec_", &round->id, text);
+    if (command->size > 0)
+        TRACE(sim, NULL, "round %s: %s of item %d (%d: all)", text, cancels ? "cancel" : "resume", (int)item,
+              LIST_LENGTH);
+}
+
+/* In the end the first job is disabled. */
+static void act_as_user(struct sim *sim, struct node *node, struct state_view *view, struct buffer *command)
+{
+    const struct model_items *items = items_of(sim);
+    if (items->job_count < PIPELINE_JOBS) {
+        if (!sim->calm)
+            create_job(sim, node, (enum role)items->job_count, command);
+        return;
+    }
+
+    struct job_spec first;
+    if (state_get_spec(view, items->serials[LIST], &first, &stack_error) != STATUS_OK)
+        return;
+    if (first.enabled == sim->calm)
+        job_enable_encode(&(struct job_enable){.id = first.id, .enabled = !sim->calm, .mark_ms = stack_now(sim, node)},
+                          command);
+    else if (items->rounds != NULL && !sim->calm)
+        repair_or_cancel(sim, view, command);
+}
+
+void items_run(struct sim *sim, struct node *node)
+{
+    enum { ACTS_ONE_IN = 20 };
+    if (!sim->options.items || state_feature_level(node->stack->state) < LEVEL_ALERTS ||
+        sim_below(sim, ACTS_ONE_IN) > 0)
+        return;
+
+    struct state_view view;
+    struct buffer command;
+    buffer_init(&command, COMMAND_BYTES_MAX);
+    STACK_OK(sim, state_view_begin(node->stack->state, &view, &stack_error));
+    act_as_user(sim, node, &view, &command);
+    state_view_end(&view);
+    if (command.size > 0)
+        (void)leader_forward(sim, node, &command, NULL);
+    buffer_deinit(&command);
+}
