@@ -46,19 +46,21 @@ struct place {
     enum place_kind kind;
     char *path;
     struct file_facts facts;
+    bool is_writable; /* of PLACE_ABOVE: this user can create files in it, so changes below it are allowed */
 };
 
 /* The file system around the private paths, at one moment. */
 struct layout {
     struct place *places;
     uint32_t count, capacity;
-    struct inodes closed; /* the private paths and all directories above them */
-    int64_t read_ms;      /* monotonic */
-    bool has_failed;      /* out of memory */
+    struct buffer private_paths; /* resolved */
+    struct inodes closed;        /* the private paths and all directories above them */
+    int64_t read_ms;             /* monotonic */
+    bool has_failed;             /* out of memory */
 };
 
 struct confinement {
-    int ruleset;
+    int ruleset;         /* -1: the system has no Landlock */
     struct buffer named; /* the plugin's file, and the paths in its settings */
     struct layout layout;
     struct inodes allowed; /* sorted */
@@ -88,7 +90,7 @@ static void add_text(struct buffer *list, const char *text)
 
 static bool is_within(const char *path, const char *directory)
 {
-    const size_t size = strlen(directory);
+    const size_t size = strcmp(directory, "/") == 0 ? 0 : strlen(directory);
     return strncmp(path, directory, size) == 0 && (path[size] == '/' || path[size] == '\0');
 }
 
@@ -189,6 +191,7 @@ static void layout_deinit(struct layout *layout)
     for (uint32_t i = 0; i < layout->count; i++)
         free(layout->places[i].path);
     free(layout->places);
+    buffer_deinit(&layout->private_paths);
     free(layout->closed.items);
     *layout = (struct layout){.count = 0};
 }
@@ -199,7 +202,7 @@ static void add_place(struct layout *layout, enum place_kind kind, const char *p
         if (strcmp(layout->places[i].path, path) == 0)
             return;
 
-    struct place place = {.kind = kind};
+    struct place place = {.kind = kind, .is_writable = kind == PLACE_ABOVE && access(path, W_OK) == 0};
     if (!read_facts(AT_FDCWD, path, &place.facts))
         return;
 
@@ -251,14 +254,15 @@ static void close_path(struct layout *layout, const char *private_path, struct b
 /* The layout has no places if nothing needs rules. */
 static struct layout layout_read(struct bytes named)
 {
-    auto_buffer struct buffer list = {.limit = LIST_BYTES_MAX};
+    struct buffer list = {.limit = LIST_BYTES_MAX};
     add_private(&list, settings.data_dir);
     const bool has_home = list.size > 0;
     const struct bytes given = settings.private_paths;
     for (const char *path = next_text(given, NULL); path != NULL; path = next_text(given, path))
         add_private(&list, path);
 
-    struct layout layout = {.read_ms = clock_monotonic_ms(), .has_failed = list.failed != STATUS_OK};
+    struct layout layout = {
+        .private_paths = list, .read_ms = clock_monotonic_ms(), .has_failed = list.failed != STATUS_OK};
     const struct bytes all = buffer_bytes(&list);
     for (const char *path = next_text(all, NULL); path != NULL; path = next_text(all, path))
         close_path(&layout, path, all);
@@ -371,12 +375,20 @@ static bool allow(struct confinement *confinement, int directory, const char *na
 {
     if (!inodes_add(&confinement->allowed, inode))
         return false;
-    if (landlock_allow_reading(confinement->ruleset, directory, name))
+    if (landlock_allow(confinement->ruleset, directory, name, LANDLOCK_READ_AND_CHANGE))
         return true;
 
     /* Other errors are about this entry alone: it is gone, or is a broken mount. */
     const bool lacks_descriptors = errno == EMFILE || errno == ENFILE;
     return !lacks_descriptors && errno != ENOMEM;
+}
+
+/* Returns false with errno. */
+static bool allow_place(struct confinement *confinement, const struct place *place)
+{
+    if (place->is_writable && !landlock_allow(confinement->ruleset, AT_FDCWD, place->path, LANDLOCK_CHANGE))
+        return false;
+    return visit_place(confinement, place, allow);
 }
 
 static enum status make_rules(struct confinement *confinement, struct error *err)
@@ -385,7 +397,7 @@ static enum status make_rules(struct confinement *confinement, struct error *err
     const struct layout *layout = &confinement->layout;
     if (layout->has_failed || confinement->named.failed != STATUS_OK)
         return error_no_memory(err);
-    if (layout->count == 0)
+    if (layout->count == 0 || !landlock_is_available())
         return STATUS_OK;
 
     confinement->ruleset = landlock_ruleset_new();
@@ -393,8 +405,8 @@ static enum status make_rules(struct confinement *confinement, struct error *err
         return error_set_errno(err, STATUS_IO, errno, "make the Landlock rules of a plugin");
 
     for (uint32_t i = 0; i < layout->count; i++)
-        if (!visit_place(confinement, &layout->places[i], allow))
-            return error_set_errno(err, STATUS_IO, errno, "let a plugin read %.200s", layout->places[i].path);
+        if (!allow_place(confinement, &layout->places[i]))
+            return error_set_errno(err, STATUS_IO, errno, "let a plugin use %.200s", layout->places[i].path);
     inodes_sort(&confinement->allowed);
     return STATUS_OK;
 }
@@ -405,7 +417,7 @@ enum status confinement_new(const char *directory, const char *file, const struc
     char path[PATH_MAX];
     write_plugin_path(directory, file, path);
     *ret = NULL;
-    if (!is_wanted(path) || !landlock_is_available())
+    if (!is_wanted(path))
         return STATUS_OK;
 
     struct confinement *confinement = calloc(1, sizeof *confinement);
@@ -422,7 +434,7 @@ enum status confinement_new(const char *directory, const char *file, const struc
     }
 
     const enum status status = make_rules(confinement, err);
-    if (status == STATUS_OK && confinement->ruleset >= 0)
+    if (status == STATUS_OK && confinement->layout.count > 0)
         *ret = confinement;
     else
         confinement_free(confinement);
@@ -500,7 +512,7 @@ static bool names_new_entry(struct confinement *confinement, const char *path)
 
 bool confinement_is_outdated(struct confinement *confinement, const struct chronos_run *run)
 {
-    if (confinement == NULL)
+    if (confinement_ruleset(confinement) < 0)
         return false;
     if (needs_rescan(&confinement->layout) && has_new_entry(confinement))
         return true;
@@ -509,4 +521,77 @@ bool confinement_is_outdated(struct confinement *confinement, const struct chron
         if (names_new_entry(confinement, run->params[i].value.data))
             return true;
     return false;
+}
+
+/* --- options that name a private path --- */
+
+/* Writes the real path that the value of an option stands for. Returns false if the value does not look like a path.
+ * Words such as `log` and topics such as `office/lights` are no paths, even if the plugin runs in the data directory.
+ */
+static bool resolve_value(const char *value, char out[PATH_MAX])
+{
+    static const char file_url[] = "file://";
+    if (strncmp(value, file_url, strlen(file_url)) == 0)
+        value += strlen(file_url);
+    if (value[0] == '/')
+        return resolve(value, out);
+
+    const bool may_be_relative = strpbrk(value, "/.") != NULL && strcmp(value, ".") != 0;
+    return may_be_relative && realpath(value, out) != NULL;
+}
+
+/* Whether a place allows `real`, as the rules of visit_place do. */
+static bool is_allowed_by(const struct layout *layout, const struct place *place, const char *real)
+{
+    if (place->kind == PLACE_ABOVE || !is_within(real, place->path))
+        return false;
+    if (place->kind == PLACE_NAMED)
+        return true;
+    if (strncmp(real + strlen(place->path), "/.", 2) != 0)
+        return false;
+
+    const struct bytes all = buffer_bytes(&layout->private_paths);
+    for (const char *path = next_text(all, NULL); path != NULL; path = next_text(all, path))
+        if (is_within(real, path) && !is_within(place->path, path))
+            return false;
+    return true;
+}
+
+/* Whether `real` is private, and the kernel would let the plugin read or change it. */
+static bool is_exposed(const struct confinement *confinement, const char *real)
+{
+    const struct layout *layout = &confinement->layout;
+    if (!is_within_any(real, buffer_bytes(&layout->private_paths)))
+        return false;
+
+    bool is_open = confinement->ruleset < 0;
+    for (uint32_t i = 0; i < layout->count; i++) {
+        const struct place *place = &layout->places[i];
+        if (is_allowed_by(layout, place, real))
+            return false;
+        is_open |= place->is_writable && is_within(real, place->path);
+    }
+    return is_open;
+}
+
+static bool rules_protect_all(const struct confinement *confinement)
+{
+    for (uint32_t i = 0; i < confinement->layout.count; i++)
+        if (confinement->layout.places[i].is_writable)
+            return false;
+    return confinement->ruleset >= 0;
+}
+
+const char *confinement_find_private_option(const struct confinement *confinement, const struct chronos_run *run)
+{
+    if (confinement == NULL || rules_protect_all(confinement))
+        return NULL;
+
+    for (uint64_t i = 0; i < run->n_params; i++) {
+        const struct chronos_param *param = &run->params[i];
+        char real[PATH_MAX];
+        if (param->value.size < PATH_MAX && resolve_value(param->value.data, real) && is_exposed(confinement, real))
+            return param->name;
+    }
+    return NULL;
 }

@@ -1,8 +1,12 @@
-/* Keeps the processes of plugins from reading the private files of a node or agent.
+/* Keeps the processes of plugins from reading and changing the private files of a node or agent.
  *
  * Landlock can only allow. So the rules allow each entry of each directory above a private path, except the entries
  * that lead to one. The rules of a process never change, so it cannot read an entry that appears in such a directory
- * later, such as a replaced /etc/resolv.conf. confinement_is_outdated tells when new runs need a new process. */
+ * later, such as a replaced /etc/resolv.conf. confinement_is_outdated tells when new runs need a new process.
+ *
+ * If the plugin's user can create files in a directory above a private path, the plugin keeps that right, and Landlock
+ * extends it to everything below. For such paths, and for all paths without Landlock, there is only a weaker guard:
+ * confinement_find_private_option. */
 #ifndef CHRONOS_EXEC_ISOLATION_CONFINEMENT_H
 #define CHRONOS_EXEC_ISOLATION_CONFINEMENT_H
 
@@ -25,17 +29,22 @@ void confinement_setup(const struct confinement_settings *settings);
 bool confinement_is_missing(const char *file);
 
 struct confinement;
-/* Makes the rules for one process. `file` and `directory` are as for plugin_load. The process can also read the paths
- * in `options`, the node's settings for the plugin (NULL: none). *ret is NULL if the process gets no rules. [any] */
+/* Makes the rules for one process. `file` and `directory` are as for plugin_load. The process can also use the paths
+ * in `options`, the node's settings for the plugin (NULL: none). *ret is NULL if the process needs no guard. [any] */
 must_use enum status confinement_new(const char *directory, const char *file, const struct plugin_params *options,
                                      struct confinement **ret, struct error *err);
 void confinement_free(struct confinement *confinement); /* accepts NULL */
 
-int confinement_ruleset(const struct confinement *confinement); /* for landlock_enforce; -1 for NULL */
+int confinement_ruleset(
+    const struct confinement *confinement); /* for landlock_enforce; -1 for NULL, and without Landlock */
 
 /* Whether new rules would allow a file that these do not. Accepts NULL. One thread at a time.
  *
  * Directories such as /tmp change all the time, so a new entry there counts only if an option of `run` names it. */
 bool confinement_is_outdated(struct confinement *confinement, const struct chronos_run *run);
+
+/* Returns the name of an option of `run` that leads to a private path which the rules do not fully protect, or NULL.
+ * Accepts NULL. One thread at a time. */
+const char *confinement_find_private_option(const struct confinement *confinement, const struct chronos_run *run);
 
 #endif

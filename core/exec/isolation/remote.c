@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <chronos/plugin_error.h>
+
 #include "exec/isolation/confinement.h"
 #include "exec/isolation/isolated.h"
 #include "exec/isolation/plugin_process.h"
@@ -261,9 +263,26 @@ static void put_handle(struct buffer *frame, uint32_t version, const struct chro
     put_blob(frame, handle->data, (size_t)handle->size);
 }
 
+static int32_t refuse_private_path(struct remote *remote, const struct chronos_run *run, struct chronos_error *err)
+{
+    (void)pthread_mutex_lock(&remote->confining); /* a default mutex that no thread locks twice */
+    const char *option = confinement_find_private_option(remote->confinement, run);
+    (void)pthread_mutex_unlock(&remote->confining);
+    if (option == NULL)
+        return CHRONOS_OK;
+
+    return plugin_error(err, CHRONOS_INVALID, 0,
+                        "%.64s: a plugin may not use the keys, settings or data of Chronos; choose another path",
+                        option);
+}
+
 int32_t remote_attach(struct remote *remote, const struct chronos_run *run, uint32_t version,
                       const struct chronos_bytes *handle, struct chronos_error *err)
 {
+    const int32_t refusal = handle == NULL ? refuse_private_path(remote, run, err) : CHRONOS_OK;
+    if (refusal != CHRONOS_OK)
+        return refusal;
+
     struct call call = {
         .kind = handle != NULL ? WIRE_ATTACH : WIRE_START, .run_token = run->run_token, .job = run->job_name};
     struct buffer *frame = enter_queue(remote, QUEUE_RUNS, call.kind);

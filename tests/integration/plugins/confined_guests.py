@@ -30,6 +30,9 @@ class Confined(InstalledCase):
         for path in ("/var/lib/chronos/keys/secrets.key", "/etc/chronos/chronos.yaml"):
             self.assertIn("Permission denied", self.read(path))
 
+        delete = """--config '{"do": "delete", "path": "/var/lib/chronos/keys/secrets.key"}'"""
+        self.assertIn("Permission denied", node.shell(f"chronosctl job trigger read {delete} --wait 2>&1 || true"))
+
         self.assertIn("success", self.read("/etc/passwd"))
         node.shell("useradd web")  # replaces that file
         self.assertIn("success", self.read("/etc/passwd"))

@@ -4,9 +4,11 @@
  * process is gone, so a run that cannot get one overlaps with another. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <chronos/simple_executor.h>
@@ -35,26 +37,49 @@ static void pass_gate(struct chronos_task *task)
         continue;
 }
 
-static void read_file(struct chronos_task *task, const char *path)
+static void open_file(struct chronos_task *task, const char *path, int flags)
 {
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const int fd = open(path, flags | O_CLOEXEC, 0666);
     if (fd < 0)
         chronos_task_fail(task, "%s", strerror(errno));
     else
         (void)close(fd);
 }
 
+/* A leading @ hides a path from the node, as if the plugin had composed it. */
+static const char *path_in(struct chronos_task *task, const char *option)
+{
+    const char *text = chronos_task_option(task, option);
+    return text != NULL && text[0] == '@' ? text + 1 : text;
+}
+
+/* Returns -1 with errno if `what` is a change that fails. */
+static int change_file(const char *what, const char *path, const char *target)
+{
+    if (strcmp(what, "link") == 0)
+        return link(path, target);
+    if (strcmp(what, "rename") == 0)
+        return rename(path, target);
+    if (strcmp(what, "truncate") == 0)
+        return truncate(path, 0);
+    if (strcmp(what, "mkdir") == 0)
+        return mkdir(path, 0777);
+    return strcmp(what, "delete") == 0 ? remove(path) : 0;
+}
+
 static void act(struct chronos_task *task, const char *what)
 {
-    const char *path = chronos_task_option(task, "path"), *target = chronos_task_option(task, "target");
+    const char *path = path_in(task, "path"), *target = path_in(task, "target");
     if (strcmp(what, "crash") == 0)
         abort();
     while (strcmp(what, "hang") == 0)
         (void)pause();
 
     if (strcmp(what, "read") == 0)
-        read_file(task, path);
-    if (strcmp(what, "link") == 0 && link(path, target) != 0)
+        open_file(task, path, O_RDONLY);
+    if (strcmp(what, "write") == 0)
+        open_file(task, path, O_WRONLY | O_CREAT | O_TRUNC);
+    if (change_file(what, path, target) != 0)
         chronos_task_fail(task, "%s", strerror(errno));
     if (strcmp(what, "privileges") == 0)
         chronos_task_printf(task, "no_new_privs=%d", prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0));
@@ -89,16 +114,21 @@ __attribute__((constructor)) static void refuse_second_process(void)
 }
 #endif
 
+#ifndef CHECK
+#define CHECK NULL
+#endif
+
 #define OF_JOB(option, kind, text) .name = option, .type = kind, .help = text, .flags = CHRONOS_OPTION_PER_JOB
 static const struct chronos_option options[] = {
     {.name = "directory", .type = CHRONOS_OPTION_STRING, .help = "For the ledger.", .flags = CHRONOS_OPTION_REQUIRED},
     {.name = "own", .type = CHRONOS_OPTION_STRING, .help = "A path that the node's settings name."},
-    {OF_JOB("do", CHRONOS_OPTION_STRING, "work, crash, hang, read, link or privileges."), .def = "work"},
+    {OF_JOB("do", CHRONOS_OPTION_STRING, "work, crash, hang, privileges, or what to do with `path`."), .def = "work"},
     {OF_JOB("time", CHRONOS_OPTION_DURATION, "How long it works before that."), .def = "0s"},
     {OF_JOB("gate", CHRONOS_OPTION_STRING, "A file for which it waits first.")},
-    {OF_JOB("path", CHRONOS_OPTION_STRING, "The file to read or link.")},
-    {OF_JOB("target", CHRONOS_OPTION_STRING, "The new link.")},
+    {OF_JOB("path", CHRONOS_OPTION_STRING, "The file to read, write, truncate, delete, link, rename or mkdir.")},
+    {OF_JOB("target", CHRONOS_OPTION_STRING, "Its new name.")},
     {OF_JOB("excludes", CHRONOS_OPTION_STRING, "Names that no other run may have meanwhile.") | CHRONOS_OPTION_LIST},
 };
 
-CHRONOS_SIMPLE_EXECUTOR(options, .id = "faulty", .version = "1.0", .summary = "Misbehaves on request", .run = work);
+CHRONOS_SIMPLE_EXECUTOR(options, .id = "faulty", .version = "1.0", .summary = "Misbehaves on request", .run = work,
+                        .check = CHECK);

@@ -1,6 +1,7 @@
 # ctest: tier=ci part=threads once
 # may skip: needs Landlock
-"""The process of a plugin cannot read the keys, tokens and data of its node or agent, and can read all other files."""
+# may skip: needs a mount namespace
+"""The process of a plugin cannot read or change the keys, tokens and data of its node or agent, and can use all other files."""
 import ctypes
 import os
 import subprocess
@@ -13,8 +14,17 @@ from support.documents import ctl
 from support.harness import wait_for
 
 CREATE_RULESET, ASK_FOR_VERSION = 444, 1
-HAS_LANDLOCK = ctypes.CDLL(None).syscall(CREATE_RULESET, None, 0, ASK_FOR_VERSION) >= 2
+LANDLOCK_VERSION = ctypes.CDLL(None).syscall(CREATE_RULESET, None, 0, ASK_FOR_VERSION)
+HAS_LANDLOCK = LANDLOCK_VERSION >= 2
 DENIED = "Permission denied"
+REFUSED = "path: a plugin may not use the keys, settings or data of Chronos; choose another path"
+# As ProtectSystem=strict: only the directories before "--" stay writable.
+READ_ONLY = """set -e
+while [ "$1" != -- ]; do mount --bind "$1" "$1"; last=$1; shift; done; shift
+until [ "$last" = / ]; do last=$(dirname "$last"); ! mountpoint -q "$last" || mount -o remount,bind,ro "$last"; done
+exec "$@"
+"""
+OWN_MOUNTS = ["unshare", "--map-root-user", "--mount"]
 
 
 class ConfinementCase(FaultyCase):
@@ -29,12 +39,25 @@ class ConfinementCase(FaultyCase):
 
     def read(self, path, **more):
         self.assertTrue(os.path.isfile(path), path)
-        return self.act(do="read", path=path, **more)
+        return self.act(do="read", path=f"@{path}", **more)
 
     def data_files(self, directory):
         files = [path for path in directory.rglob("*") if path.is_file()]
         self.assertTrue(files)
         return files
+
+    def check_options(self, node):
+        """For a node whose private files the kernel does not fully protect."""
+        private = self.data_files(node.data_dir)[0]
+        link = self.directory / "link"
+        link.symlink_to(node.data_dir)
+        for path in (private, f"file://{private}", private.relative_to(node.work), "chronos.yaml", node.data_dir, link / "new",
+                     node.data_dir / ".." / "chronos.yaml"):
+            self.assertEqual(self.act(do="read", path=path), REFUSED, path)
+        self.assertEqual(len(self.pids("act")), 0)
+
+        for text in ("/", ".", "data", "data/topic", "/etc/passwd", node.work, f"{node.data_dir}2", node.data_dir / ".pgpass"):
+            self.assertIsNone(self.act(path=text), text)
 
     def notes(self):
         return [text for text in self.node.get("/api/v1/cluster/status").json.get("warnings", []) if "unconfined" in text]
@@ -54,8 +77,49 @@ class WithLandlock(ConfinementCase):
             self.assertEqual(self.read(path), DENIED, path)
         (self.programs / "link").symlink_to(key)
         self.assertEqual(self.read(self.programs / "link"), DENIED)
-        self.assertEqual(self.act(do="link", path=key, target=self.programs / "key"), "Invalid cross-device link")
+        self.assertEqual(self.act(do="link", path=f"@{key}", target=self.programs / "key"), "Invalid cross-device link")
         self.assertEqual((len(set(self.pids("act"))), self.notes()), (1, []))
+
+    def test_changes_on_a_protected_system(self):
+        if subprocess.run([*OWN_MOUNTS, "true"], capture_output=True).returncode != 0:
+            self.skipTest("needs a mount namespace")
+        node = self.new_node()
+        other, home, own = node.work / "other", node.data_dir / ".cache", node.data_dir / "own"
+        other.mkdir()
+        self.start(node)
+        self.assertEqual(node.stop(), 0)
+        home.mkdir()
+        own.mkdir()
+        key = node.data_dir / "keys" / "example.key"
+        key.parent.mkdir(mode=0o700, exist_ok=True)
+        key.write_text("whole")
+        node.config = "executors:\n" + self.settings(options=f", own: {own}")
+        writable = [self.directory, other, node.data_dir]
+        node.command = lambda command=node.command: [*OWN_MOUNTS, "sh", "-c", READ_ONLY, "sh", *writable, "--", *command()]
+        self.begin_with(node)
+
+        for do in ("read", "write", "delete", *(["truncate"] if LANDLOCK_VERSION >= 3 else [])):
+            self.assertEqual(self.act(do=do, path=key), DENIED, do)
+        for do in ("write", "mkdir"):
+            self.assertEqual(self.act(do=do, path=key.with_name("new")), DENIED, do)
+        (home / "forged").touch()
+        self.assertEqual(self.act(do="rename", path=home / "forged", target=key), DENIED)
+        self.assertEqual(self.act(do="rename", path=key.parent, target=node.data_dir / ".keys"), DENIED)
+        self.assertEqual(key.read_text(), "whole")
+
+        for directory in (other, home, own):
+            self.change_files_in(directory)
+        self.assertIsNone(self.act(do="write", path="/dev/null"))
+
+    def change_files_in(self, directory):
+        file, folder = directory / "file", directory / "folder"
+        for do, path in (("write", file), ("truncate", file), ("mkdir", folder), ("rename", file), ("delete", folder / "file"), ("delete", folder)):
+            self.assertIsNone(self.act(do=do, path=path, target=folder / "file"), (do, path))
+
+    def test_changes_below_a_writable_directory(self):
+        node = self.begin_with(self.new_node())
+        self.check_options(node)
+        self.change_files_in(node.work)
 
     def test_other_files(self):
         node = self.new_node()
@@ -74,7 +138,7 @@ class WithLandlock(ConfinementCase):
         elsewhere = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-test-")))
         for path in (elsewhere / "file", node.work / "beside", node.data_dir / ".pgpass"):
             path.touch()
-            self.assertIsNone(self.read(path), path)
+            self.assertIsNone(self.act(do="read", path=path), path)
         (node.work / "draft").touch()
         (node.work / "draft").replace(node.work / "beside")
         self.assertIsNone(self.read(node.work / "beside"))
@@ -112,16 +176,36 @@ class WithLandlock(ConfinementCase):
             for path in (agent.data_dir / "identity", agent.data_dir / "agent.yaml"):
                 self.assertEqual(self.read(path, job=name), error, path)
             self.assertIsNone(self.read("/etc/passwd", job=name))
+            self.assertEqual(self.act(name, path=agent.data_dir / "identity"), error and REFUSED)
 
 
 class WithoutLandlock(ConfinementCase):
-    def begin_filtered(self, **more):
+    def filtered_node(self, **more):
         wrapper = self.programs / "without_landlock"
         subprocess.run(["cc", "-o", wrapper, SOURCES / "without_landlock.c"], check=True)
         node = self.new_node(**more)
         node.program, node.arguments = wrapper, [str(node.program)]
-        self.begin_with(node)
+        return node
+
+    def begin_filtered(self, **more):
+        node = self.begin_with(self.filtered_node(**more))
         self.assertIsNone(self.read(self.data_files(node.data_dir)[0]))
+
+    def test_an_option_names_a_private_path(self):
+        self.check_options(self.begin_with(self.filtered_node()))
+
+    def test_a_check_names_a_private_path(self):
+        self.plugin = self.compile("checks.so", "-DCHECK=work")
+        node = self.begin_with(self.filtered_node())
+        self.create(node, "key", {"path": str(node.data_dir / "keys")})
+        self.assertIn(REFUSED, ctl("job", "check", "key", "--server", node.address()).stdout)
+
+    def test_a_path_that_the_settings_name(self):
+        node = self.filtered_node(options=", own: data/own.pem")
+        self.assertEqual(self.start(node).stop(), 0)
+        (node.data_dir / "own.pem").touch()
+        self.begin_with(node)
+        self.assertIsNone(self.act(do="read", path=node.data_dir / "own.pem"))
 
     def test_the_status_names_the_plugin(self):
         self.begin_filtered()
@@ -132,6 +216,7 @@ class WithoutLandlock(ConfinementCase):
 
     def test_no_note_after_a_decision(self):
         self.begin_filtered(entry=", confine: false")
+        self.assertIsNone(self.act(path=self.node.data_dir))
         self.assertEqual(self.notes(), [])
 
     def test_a_wrong_value(self):
