@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/escape.h"
 #include "lib/base/text/safe.h"
 
 enum { INSPECTED_BYTES_MAX = 64 * 1024, ESCAPED_BYTE_MAX = 8 };
@@ -60,7 +61,14 @@ void output_end_write(const struct capture *output, uint32_t count, char out[ERR
     if (output == NULL || capture_kept(output).size == 0)
         return;
 
-    struct bytes rest = utf8_last(capture_kept(output), INSPECTED_BYTES_MAX);
+    const struct bytes inspected = utf8_last(capture_kept(output), INSPECTED_BYTES_MAX);
+    auto_buffer struct buffer plain = {.limit = INSPECTED_BYTES_MAX + 1};
+    buffer_append(&plain, inspected.data, inspected.size);
+    if (plain.failed != STATUS_OK)
+        return;
+
+    enum escape_state state = ESCAPE_NONE; /* Drops colours. The masker has found the secrets that this joins. */
+    struct bytes rest = {plain.data, escape_strip(&state, plain.data, plain.size, plain.data)};
     auto_buffer struct buffer escaped = {.limit = (size_t)ESCAPED_BYTE_MAX * OUTPUT_END_MAX};
     char text[OUTPUT_END_MAX];
     size_t at = sizeof text; /* It is filled from the end. */

@@ -46,6 +46,8 @@ static enum status announce(struct apply *a, const struct open_run *run, enum re
 
 /* --- repeated starts --- */
 
+enum { QUOTED_ERROR_MAX = 240 };
+
 static enum status save_repetition(struct apply *a, const struct open_run *run, const char *cause)
 {
     struct notice notice = {.at_ms = a->wall_ms, .execution = run->execution};
@@ -78,6 +80,16 @@ static bool may_repeat_work(const struct apply *a, const struct open_run *run, e
     return may_have_started && run->trigger != TRIGGER_NOTIFICATION;
 }
 
+/* Returns the error of the attempt that its executor has lost, such as the crash of a plugin, or "". */
+static const char *executor_error(const struct apply *a, const struct open_run *run, enum reason reason)
+{
+    if (reason != REASON_EXECUTOR_FAILED || !has_rule(a, RULE_LOST_CONTACT))
+        return "";
+
+    const struct attempt_record *last = run->history_count > 0 ? &run->history[run->history_count - 1] : NULL;
+    return last != NULL && last->attempt == run->attempt ? last->error : "";
+}
+
 enum status notice_repetition(struct apply *a, const struct open_run *run, enum reason reason, bool is_reported)
 {
     if (!has_rule(a, RULE_INTERRUPTIONS) || strcmp(run->job_name, BACKUP_JOB) == 0)
@@ -86,8 +98,13 @@ enum status notice_repetition(struct apply *a, const struct open_run *run, enum 
         return STATUS_OK;
 
     char text[ERROR_TEXT_SIZE];
-    (void)snprintf(text, sizeof text, "node %s %s, " DONE_TWICE "%s", run->node, words_of(a, reason),
-                   reason == REASON_SHUTDOWN ? "; use chronosctl node drain --wait before a stop" : "");
+    const char *error = executor_error(a, run, reason);
+    if (error[0] != '\0')
+        (void)snprintf(text, sizeof text, "node %.64s lost the run (%.*s), " DONE_TWICE, run->node,
+                       (int)utf8_cut(error, strlen(error), QUOTED_ERROR_MAX), error);
+    else
+        (void)snprintf(text, sizeof text, "node %s %s, " DONE_TWICE "%s", run->node, words_of(a, reason),
+                       reason == REASON_SHUTDOWN ? "; use chronosctl node drain --wait before a stop" : "");
     if (has_rule(a, RULE_NOTICES))
         TRY(save_repetition(a, run, text));
     return announce(a, run, reason, "", text);

@@ -6,6 +6,7 @@ import signal
 import unittest
 
 from support.cases.faulty import NOT_ENDED, FaultyCase
+from support.documents import ctl
 from support.harness import DEADLINE_S, ENDED, wait_for
 from support.members import QuickCluster
 
@@ -45,6 +46,7 @@ class OneNode(FaultyCase):
         users = self.begin(node, "users")  # its next run, because it has no next attempt
         self.gate.touch()
         self.assertEqual([self.status(run) for run in (orders, users, node.trigger("later")["id"])], ["success"] * 3)
+        self.assertRegex(ctl("status", "--server", node.address()).stdout, r"orders was interrupted .* lost the run \(plugin .*signal 6")
         self.assertEqual([job_of(node, name)["enabled"] for name in ("orders", "users", "later", "guilty")], [True, True, True, False])
 
         alone = self.pids("orders")[1:] + self.pids("users")[1:] + self.pids("guilty")[1:]
@@ -75,6 +77,9 @@ class OneNode(FaultyCase):
         self.create(node, "fresh", {})
         waiting = node.trigger("next")["id"]
         self.wait_for_message("a run has timed out on node node-1, but the executor faulty does not end it")
+
+        cause = node.get("/api/v1/problems?job=stuck").json["problems"][0]["cause"]
+        self.assertIn(healthy, ctl(*cause.partition("chronosctl ")[2].split(), "--server", node.address()).stdout)
 
         self.assertEqual(self.status(node.trigger("fresh")["id"]), "success")
         self.assertNotEqual(self.pids("fresh"), self.pids("stuck"))

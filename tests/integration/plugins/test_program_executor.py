@@ -248,6 +248,7 @@ class Rules(ProgramCase):
             self.assertNotIn("run-as", output)
         job = {"name": "refused", "schedule": "@manually", "executor": "show", "config": {"run-as": "bin"}}
         self.problem(self.node.post("/api/v1/jobs", job), 422, "INVALID", "allowed_users", field="/config/run-as")
+        self.assertNotIn('"user: ', self.node.post("/api/v1/jobs", job).body.decode())
         self.assertRegex(str(self.node.post("/api/v1/jobs?dry_run=true", job | on_host).json["warnings"]), "bin")
         self.assertIn("--run-as", self.ctl("job", "create", "j", "--schedule", "@manually", "--executor", "redis-pop", "--user", "nobody", code=1))
 
@@ -304,7 +305,8 @@ exec(options["user"])
         plain = "the process exited with code 3"
         cases = (("sys.exit('cannot log in with ' + options['key'])", "cannot log in with ********"),
                  ("raise KeyError('port')", "KeyError: 'port'"),
-                 (r"os.write(1, b'10%\r  no space\x1b\xff \n\n'); sys.exit(3)", r"no space\x1b\xff"),
+                 (r"os.write(1, b'10%\r  no space\x01\xff \n\n'); sys.exit(3)", r"no space\x01\xff"),
+                 (r"print('\x1b[31mrefused: the-secret\x1b[1m-key\n\x1b[0m'); sys.exit(3)", "refused: ********"),
                  ("sys.exit('é' * 1000)", "é" * 148 + "..."),
                  ("os.kill(os.getpid(), 9)", "the process ended by signal 9 (SIGKILL)"))
         for place in ({}, {"placement": {"hosts": ["web-1"]}}):

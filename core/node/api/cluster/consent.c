@@ -238,6 +238,16 @@ static enum status validate_command(const struct api *api, const struct validate
     return error_set_field(err, STATUS_INVALID, "user", "%s", why.message);
 }
 
+/* Moves a refusal from the option `user` of a command to `run-as`. A program's own `user` has another meaning. */
+static void blame_run_as(struct error *err)
+{
+    static const char label[] = "user: "; /* an executor begins its refusal with the option */
+    const size_t size = strlen(label);
+    if (strncmp(err->message, label, size) == 0)
+        memmove(err->message, err->message + size, strlen(err->message + size) + 1);
+    memcpy(err->field, RUN_AS_OPTION, sizeof RUN_AS_OPTION);
+}
+
 /* Validates a command that has only the program's system user. */
 static enum status validate_program(const struct api *api, const struct validated_job *job, struct error *err)
 {
@@ -252,7 +262,7 @@ static enum status validate_program(const struct api *api, const struct validate
     command.params = &params;
     const enum status status = validate_command(api, &command, err);
     if (status != STATUS_OK && user != NULL)
-        memcpy(err->field, RUN_AS_OPTION, sizeof RUN_AS_OPTION);
+        blame_run_as(err);
     return status;
 }
 

@@ -304,8 +304,10 @@ static enum status note_overdue(struct apply *a, struct open_run *run, const str
     char why[ERROR_TEXT_SIZE];
     (void)snprintf(why, sizeof why,
                    "a run %s on node %.64s, but the executor %.64s does not end it; it keeps its place and its locks "
-                   "until the other runs in the plugin's process have ended, and is killed then",
-                   report->reason == REASON_TIMEOUT ? "has timed out" : "was cancelled", run->node, run->executor);
+                   "until the other runs in the plugin's process have ended, and is killed then; to end the wait, "
+                   "cancel the executor's other runs among these: chronosctl run list --status running --node %.64s",
+                   report->reason == REASON_TIMEOUT ? "has timed out" : "was cancelled", run->node, run->executor,
+                   run->node);
     if (!run->extras.is_warned)
         return note_slow_run(a, run, &(struct slow_cause){.since_ms = run->started_ms, .text = why});
 
