@@ -40,7 +40,9 @@ def cpu_s(pid: int) -> float:
 
 
 def files(node: FileNode) -> set[tuple[Path, int, int]]:
-    return {(path, path.stat().st_ino, path.stat().st_mtime_ns) for path in (node.log_path, *node.data_dir.rglob("*"))}
+    """Without `alive`, which each node touches."""
+    paths = [path for path in (node.log_path, *node.data_dir.rglob("*")) if path.name != "alive"]
+    return {(path, path.stat().st_ino, path.stat().st_mtime_ns) for path in paths}
 
 
 def measure() -> None:
