@@ -15,7 +15,7 @@ static void check_items(struct bytes sets)
     struct value_set first;
     uint32_t count = 0;
     for (struct value_set set = {.key = 0}; sets_next(sets, &set); count++) {
-        CHECK(set.values.size > 0 && values_are_valid(set.values));
+        CHECK(set.values.size > 0 && values_are_valid_params(set.values));
         CHECK(sets_find(sets, set.key, &first) && first.values.data == set.values.data);
     }
     CHECK(count <= ITEMS_MAX);

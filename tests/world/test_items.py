@@ -8,7 +8,7 @@ from pathlib import Path
 from support.world import Fleet, Node, listens
 
 from support import simulation
-from support.harness import wait_for
+from support.harness import Receiver, wait_for
 from support.work_law import items as item_law
 from support.world_cases.problems import Case
 
@@ -336,6 +336,60 @@ class Triggers(ItemsCase):
         self.node.clock.step(1)
         self.assertEqual(self.did(), sorted(ALL * 2))
         self.assertEqual(len({run["scheduled_time"] for run in self.node.executions("load")}), 2)
+
+
+class OtherRounds(ItemsCase):
+    def test_one_round_at_a_time_waits_for_all_items_and_their_gather(self):
+        self.pipeline("a\nb", source={"one_round_at_a_time": True})
+        self.files("slow-load-b")
+        self.start()
+        self.start()
+        self.node.clock.step(30)
+        self.assertEqual(self.did(), ["extract-a", "extract-b", "list", "load-a", "load-b"])
+        self.files()
+        self.assertEqual((self.end()[0], (self.folder / "did").read_text().split()[:2]), ("success", ["report", "list"]))
+
+    def test_the_retry_of_an_item_takes_the_turn_of_its_parent(self):
+        self.pipeline("a\nb", source={"one_round_at_a_time": True})
+        self.play("bad-extract-a")
+        first, item = self.round, self.item("a")
+        self.files("slow-list")
+        self.start()
+        self.resume(item, 409)
+        self.api("POST", f"/rounds/{self.round}/cancel")
+        self.end()
+        self.did()
+
+        self.files("slow-load-a")
+        self.resume(item)
+        self.start()
+        self.assertEqual(self.did(), ["extract-a", "load-a"])
+        self.files()
+        self.assertEqual((self.end()[0], self.api("GET", f"/rounds/{first}")["status"]), ("success", "success"))
+
+    def test_each_call_has_its_own_list(self):
+        self.pipeline("a\nb", source={"concurrency": "allow", "calls": {"dependents": True}})
+        for key in "xy":
+            self.api("POST", "/jobs/list/calls", {"key": key})
+        self.node.clock.step(10)
+        self.assertEqual((self.did(), self.problems()), (sorted(["list", "extract-a", "extract-b", "load-a", "load-b", "report"] * 2), []))
+
+    def test_a_gather_joins_a_job_of_another_round(self):
+        self.step("rates")
+        self.pipeline("a\nb", report={"depends_on": ["load", "rates"]})
+        self.play("bad-load-b")
+        self.trigger("rates")
+        self.assertNotIn("report", self.did())
+        self.files()
+        self.resume(self.item("b"))
+        self.node.clock.step(5)
+        self.assertEqual((self.did(), self.gathered()), (["load-b", "report"], [("a", "success", "na"), ("b", "success", "nb")]))
+
+    def test_a_webhook_gives_the_list(self):
+        source = self.enterContext(Receiver(lambda path, nth: (200, {}, b'{"customers": [{"who": "a", "age": 7}, {"who": "b"}]}')))
+        self.node.create(name="list", schedule="@manually", webhook=source.url, outputs={"list": "/customers"})
+        self.step("extract", depends_on=["list"], params=["who"], each="${output:list.list}")
+        self.assertEqual((self.play()[0], self.did()), ("success", ["extract-a", "extract-b"]))
 
 
 class People(ItemsCase):

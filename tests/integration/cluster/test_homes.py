@@ -104,6 +104,23 @@ class HomeTest(TestCase):
         self.third.crash()
         self.assertIn("without its parent's files, which are on chronos-3; that node was down", run(self.leader, "upload")["placement_note"])
 
+    def test_items_and_their_gather_follow_the_command_before_the_list(self):
+        def nodes(job, count):
+            return {one["node_id"] for one in self.ended_runs(job, count)[:6 if job != "report" else 1]}
+        create_at(self.leader, "list", "chronos-2")
+        create(self.leader, "extract", depends_on=["list"], params=["who"], each=list("abcdef"))
+        create(self.leader, "load", depends_on=["extract"])
+        create(self.leader, "report", depends_on=["load"], gather=True)
+        run(self.leader, "list")
+        self.assertEqual([nodes("report", 1), nodes("extract", 6), nodes("load", 6)], [{"chronos-2"}] * 3)
+
+        place(self.leader, "extract", "spread")
+        run(self.leader, "list")
+        self.assertEqual(nodes("report", 2), {"chronos-2"})
+        self.assertGreater(len(nodes("extract", 12)), 1)
+        extracts, loads = ({one["round"]: one["node_id"] for one in self.ended_runs(job, 12)} for job in ("extract", "load"))
+        self.assertEqual(loads, extracts)
+
     def test_runs_and_notifications_avoid_a_node_that_cannot_start_them(self):
         config = {"command": "true", "env": {"A": "${env:ONLY_HERE}"}}
         self.leader.create(name="job", schedule="@manually", placement="spread", executor="shell", config=config)

@@ -10,7 +10,8 @@ def check_joins(world):
     for job in () if world.pipeline else world.unedited():  # law 9 is stricter
         if job.parents:
             yield from starts_after_its_parents(world, job)
-        if job.parents and job.is_active and world.before[job.key].is_active and not world.is_disturbed:
+        is_in_round_of_parents = job.parents and not job.fields.keys() & {"each", "gather"}  # law 8 judges these two
+        if is_in_round_of_parents and job.is_active and world.before[job.key].is_active and not world.is_disturbed:
             yield from follows_each_round(world, job)
         if job.is_join and job.is_active and world.calm_hour:
             yield from joins_across_rounds(world, job)
@@ -22,7 +23,7 @@ def starts_after_its_parents(world, job):
     attempts = world.commands.attempts()
     for run in world.fresh(job.key):
         start = next((attempt.start for attempt in attempts if attempt.execution == run["id"]), None)
-        if run["trigger"] != "dependency" or start is None:
+        if run["trigger"] != "dependency" or start is None or "gather" in job.fields:
             continue
         parents = world.parents_of(run)
         if any(a.result and a.end > start for a in attempts if a.execution in run["parents"]):

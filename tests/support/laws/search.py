@@ -16,6 +16,7 @@ from support.laws.features import check_fields, draw_node, draw_on_all_hosts, dr
 from support.laws.files import check_apply, check_export
 from support.laws.health import check_health
 from support.laws.hosts import CHANGING_HOST
+from support.laws.items import draw_items
 from support.laws.joins import check_joins
 from support.laws.machines import check_machines
 from support.laws.operations import KEYS, draw_job, draw_step, perform
@@ -34,6 +35,7 @@ STEPS = 24
 AFTER_FROM_SEED = 100
 AGREEMENTS_FROM_SEED = 200
 FIRST_HOMES_FROM_SEED = 300
+ITEMS_FROM_SEED = 400
 SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
 
 performed = collections.Counter()
@@ -71,6 +73,8 @@ def draw_steps(seed):
     numbers = random.Random(seed)
     keys = list(KEYS[:numbers.randint(3, len(KEYS))])
     steps = [{"do": "add_notifier", "name": name} for name in NOTIFIERS if numbers.random() < 0.85]
+    if seed >= ITEMS_FROM_SEED and seed % 12 == 10:
+        return steps + draw_items(numbers)
     if seed % 3 == 1:
         return steps + draw_pipeline(numbers)
     jobs = {key: draw_job(numbers, key) for key in keys}

@@ -108,8 +108,9 @@ class Story(contextlib.ExitStack):
     def draw_target(self):
         """The newest round, or one of its items."""
         newest = self.rounds[-1]
-        runs = [run for run in self.node.executions("extract") if run["id"] > newest.id and run["round"] != newest.id]
-        return self.numbers.choice([newest.id, *sorted({run["round"] for run in runs})])
+        rounds = sorted({run["round"] for run in self.node.executions("extract")})
+        items = [one for one in rounds if (self.api("GET", f"/rounds/{one}", may_refuse=True) or {}).get("item", {}).get("parent") == newest.id]
+        return self.numbers.choice([newest.id, *items])
 
     def cancel(self):
         target = self.draw_target()
