@@ -18,6 +18,7 @@
 #include "state/problems/system.h"
 #include "state/runs/waiting_retry.h"
 #include "state/hosts/rollout.h"
+#include "state/rounds/correction.h"
 #include "state/rounds/inheritance.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
@@ -171,6 +172,24 @@ static enum status find_item(const struct writing *p, struct round_row *ret)
     return round_is_item(ret) ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
+/* Whether the items block this step of their parent round. If it has run since, its job may still be blocked. */
+static enum status is_blocked_by_items(const struct writing *p, const struct round_row *item, uint64_t serial,
+                                       const struct step_row *step, bool *ret)
+{
+    if (step->end.reason == REASON_PARENT && !step->end.is_planned) {
+        struct step_row culprit;
+        const enum status status =
+            state_get_step(p->view, &item->parent, (uint64_t)step->end.culprit, &culprit, p->err);
+        *ret = status == STATUS_OK && culprit.fan_out == item->first;
+        return or_absent(status);
+    }
+
+    struct values_row params;
+    TRY(row_get_or_zeros(p->view, KEY(&round_params_table, &item->parent, serial), &params, p->err));
+    const uint64_t values = step_work_values(step, params.list);
+    return row_exists(p->view, KEY(&blocked_jobs_table, p->problem->key.serial, values, serial), ret, p->err);
+}
+
 /* An item also blocks the steps that gather it. They have other values, so only the parent round names them. */
 static enum status write_blocked_gathers(const struct writing *p)
 {
@@ -179,17 +198,17 @@ static enum status write_blocked_gathers(const struct writing *p)
     if (status)
         return or_absent(status);
 
-    struct step_row step, culprit;
+    struct step_row step;
     struct rows rows = rows_of(p->view, KEY(&steps_table, &item.parent), p->err);
     for (uint32_t left = BLOCKS_SHOWN_MAX; status == STATUS_OK && left > 0 && rows_next(&rows, &step);) {
-        if (step.fan_out != 0 || step.end.reason != REASON_PARENT || step.end.is_planned)
-            continue;
-        status = state_get_step(p->view, &item.parent, (uint64_t)step.end.culprit, &culprit, p->err);
-        if (status == STATUS_OK && culprit.fan_out == item.first) {
+        const uint64_t serial = key_number(&rows.key, 1);
+        bool is_blocked = false;
+        if (step.fan_out == 0)
+            status = is_blocked_by_items(p, &item, serial, &step, &is_blocked);
+        if (status == STATUS_OK && is_blocked) {
             left--;
-            status = write_blocked(p, key_number(&rows.key, 1));
+            status = write_blocked(p, serial);
         }
-        status = or_absent(status);
     }
     return rows_end(&rows, status);
 }

@@ -107,8 +107,6 @@ def draw_parents(random, keys):
 @feature("tags", 0.8, {"team": "ops"})
 @feature("ping", 0.08, {"grace": "9m"})
 @feature("every_run_counts", 0.1, True)
-@feature("each", 0)
-@feature("gather", 0)
 @feature("outputs", 0)
 @feature("env", 0)
 @feature("skip_exit_codes", 0)
@@ -122,6 +120,36 @@ def draw_parents(random, keys):
 @feature("ignore_advice", 0, ["pipe_hides_failure"])
 def judged_by_other_laws(world, job, value):
     return ()
+
+
+@feature("each", 0)
+def each_item_runs_once(world, job, items):
+    """For each success of its parent that nothing has disturbed."""
+    for parent in (run for key in job.parents for run in world.fresh(key) if run["status"] == "success" and not run["reason"]):
+        own = [run for run in world.fresh(job.key) if parent["id"] in run.get("parents", ())]
+        ran = sorted(run["params"]["region"] for run in own if has_attempts(run))
+        if ran != sorted(items) and job.is_active and world.before[job.key].is_active and not world.is_disturbed:
+            yield f"after {parent['id']}, it ran for {ran}"
+
+
+@feature("gather", 0)
+def it_follows_all_items(world, job, _):
+    (parent,) = job.parents
+    (items,) = (world.jobs[key].fields["each"] for key in world.above(job) if "each" in world.jobs[key].fields)
+    done = collections.defaultdict(dict)  # by the round of all items: when each item was first done
+    for attempt in reversed(world.commands.attempts(parent)):
+        if attempt.result == "success" and attempt.execution in world.runs:
+            done[world.parent_round(world.runs[attempt.execution])][attempt.region] = attempt.end
+
+    own = fresh_attempts(world, job, ("dependency",))
+    for attempt in own:
+        ends = done[world.runs[attempt.execution]["round"]]
+        if any(ends.get(item, attempt.end) > attempt.start for item in items):
+            yield f"{attempt.execution} started after only {sorted(ends)}"
+    is_calm = job.is_active and world.before[job.key].is_active and not world.is_disturbed
+    for whole in {world.parent_round(run) for run in world.fresh(parent) if run["status"] == "success" and not run["reason"]} - {None} if is_calm else ():
+        if done[whole].keys() == set(items) and not any(world.runs[attempt.execution]["round"] == whole for attempt in own):
+            yield f"it did not run after all items of {whole}"
 
 
 @feature("strict", 0, True)

@@ -362,6 +362,10 @@ class World(Stage):
     def parents_of(self, run):
         return [self.runs[parent] for parent in run.get("parents", ()) if parent in self.runs]
 
+    def parent_round(self, run):
+        """None: the run is of no item."""
+        return self.get(f"/rounds/{run['round']}").get("item", {}).get("parent")
+
     def causes(self, run):
         """The run, and all runs above it."""
         return [run] + [cause for parent in self.parents_of(run) for cause in self.causes(parent)]
