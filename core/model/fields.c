@@ -255,6 +255,11 @@ const struct job_field job_fields[] = {
      .label = "One round at a time",
      .help = "`true` on the first job of a pipeline: the pipeline starts again only when all steps of its [previous "
              "run](../guides/pipelines.md#one-round-at-a-time) have ended."},
+    {.name = "on_excluded", CHOICE(WORDS("skip", "next", "previous")), .level = 9, AT(rules.on_excluded), .standard = "skip",
+     FLAG(WHEN, "on-excluded", "POLICY", "if a calendar excludes a due time: skip (default), or move it to the next or previous allowed day"),
+     .label = "If a calendar excludes a due time",
+     .help = "`next` and `previous` [move an excluded due time](../guides/schedules.md#business-days) to the next or "
+             "previous allowed day, at the same time of day. `skip` drops it."},
     {.name = "depends_on", OWN(list, "list of names"), .level = 2,
      FLAG(PIPELINE, "depends-on", "JOB[:ON]", "run after this job; ON: success (default), failed, any, always, not_failed; repeatable"),
      .flag.is_repeatable = true,

@@ -1,5 +1,7 @@
 #include "model/rules.h"
 
+#include "model/calendar_moves.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -241,7 +243,7 @@ void rules_read(const struct fields *document, const cJSON *stored, const struct
 
 static bool is_unchanged(const cJSON *stored, const cJSON *input, const char *zone)
 {
-    static const char *const keys[] = {"schedule", "start_at", "end_at", "exclude", "only"};
+    static const char *const keys[] = {"schedule", "start_at", "end_at", "exclude", "only", "on_excluded"};
     const char *stored_zone = cJSON_GetStringValue(get_value(stored, "timezone"));
     bool same = stored_zone != NULL && strcmp(stored_zone, zone) == 0;
     for (size_t i = 0; same && i < sizeof keys / sizeof *keys; i++)
@@ -310,8 +312,9 @@ static uint32_t find_planned(const struct job_defaults *defaults, struct bytes n
 }
 
 void rules_check_due_times(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
-                           struct schedule *schedule, const struct job_spec *spec)
+                           struct schedule **compiled, struct job_document *job)
 {
+    const struct job_spec *spec = &job->spec;
     const struct job_rules *rules = &spec->rules;
     struct rules_calendars found;
     rules_find_calendars(defaults->scheduler, rules, &found);
@@ -322,6 +325,9 @@ void rules_check_due_times(const struct fields *document, const cJSON *stored, c
         found.only_count = find_planned(defaults, rules->only, found.only);
     }
     const struct calendar_rules calendars = calendar_rules_of(&found);
+    calendar_moves_check(document, defaults, &calendars, compiled, job);
+
+    struct schedule *schedule = *compiled;
     int64_t from_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms, due_time_ms;
     if (schedule_after_ms(schedule) > 0)
         schedule_count_from(schedule, defaults->now_ms, rules->start_ms, &calendars);

@@ -11,9 +11,9 @@
 void rules_read(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
                 struct job_document *job, struct json_writer *out);
 /* Refuses bounds and calendars that leave no due time of the schedule, unless they are as before. @after then counts
- * from now. */
+ * from now, and *schedule has the moves of `on_excluded`. */
 void rules_check_due_times(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
-                           struct schedule *schedule, const struct job_spec *spec);
+                           struct schedule **compiled, struct job_document *job);
 
 /* The calendars of a job, as they are now. Borrowed from the scheduler and the rules. */
 struct rules_calendars {

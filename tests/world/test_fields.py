@@ -231,6 +231,7 @@ TABLE = {
     "jitter": row(Effect("100s", lambda job: [second > 60 for second in job.starts], [True]), call="call warned", step="warned"),
     "exclude": row(Effect(["today"], starts, []), call="call warned"),
     "only": row(Effect(["tomorrow"], starts, []), call="call warned"),
+    "on_excluded": row(Elsewhere("world/test_business_days.py", "def test_each_view_has_the_moved_time"), call=Told("warned", "next"), step=Told("warned", "next")),
     "locks": row(Effect(["held"], lambda job: [second >= 90 for second in job.starts], [True]), autonomous="refused"),
     "notify": row(Effect(["named"], events, ["failed"], command="false")),
     "warn_after": row(Effect("10s", lambda job: "running_too_long" in events(job), True, {"notify": ["named"]}, "sleep 30")),

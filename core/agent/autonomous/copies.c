@@ -180,6 +180,8 @@ void copy_begin(struct copies *copies, struct copy *copy, int64_t after_ms)
     copy_set_text(&copy->kept.text, "");
     copy->awaits_reboot_run = copy->awaits_runs = false;
     memcpy(copy->boot_id, copies->host.boot_id, sizeof copy->boot_id);
+    copy->moves = copy->job->moves;
+    copy->moves_key = timetable_key(&copy->job->spec);
     take_facts(copy);
     move_mark_up(copy, after_ms);
     copy_changed(copies, copy);

@@ -7,7 +7,7 @@
 #include "exec/attempt/recent_pace.h"
 #include "lib/crontab/entry.h"
 #include "lib/crontab/reading.h"
-#include "lib/schedule/calendar.h"
+#include "lib/schedule/moves.h"
 
 enum {
     RECORD_SIZE = 28 << 10,
@@ -46,6 +46,7 @@ struct due_run {
     /* Not stored: */
     int watch; /* -1: none */
     bool is_start_sent;
+    bool is_held; /* by excluded hours */
     int64_t look_boot_ms, look_every_ms;
     struct output_flow flow;
 };
@@ -103,13 +104,15 @@ struct copy {
     char name[JOB_NAME_TEXT_SIZE];
     uint32_t version;
     int64_t updated_ms, start_after_ms;
-    int64_t mark_ms;     /* each due time up to this one is decided */
-    int64_t last_due_ms; /* the newest of them, or where the copy began */
-    int64_t ran_ms;      /* the newest that was not dropped */
-    int64_t passed_ms;   /* the mark before the clock was set back; 0: none */
-    int64_t seen_ms;     /* the clock when the record was written */
-    int64_t accepted_ms; /* of a line: its undecided due time that the agent has accepted; 0: none */
-    int64_t success_ms;  /* of a job: the due time of the last success here; 0: none */
+    int64_t mark_ms;         /* each due time up to this one is decided */
+    int64_t last_due_ms;     /* the newest of them, or where the copy began */
+    int64_t ran_ms;          /* the newest that was not dropped */
+    int64_t passed_ms;       /* the mark before the clock was set back; 0: none */
+    int64_t seen_ms;         /* the clock when the record was written */
+    int64_t accepted_ms;     /* of a line: its undecided due time that the agent has accepted; 0: none */
+    int64_t success_ms;      /* of a job: the due time of the last success here; 0: none */
+    struct move_marks moves; /* of a job with `on_excluded` */
+    uint64_t moves_key;      /* a hash of the schedule that they are about */
     uint8_t boot_id[BOOT_ID_SIZE];
     bool awaits_reboot_run; /* @reboot has not been decided in this boot */
     bool awaits_runs;       /* DROPPED: the next decider must not start while a run of the job is open here */
@@ -209,7 +212,8 @@ void line_note_end(struct line *line, int64_t due_ms, const struct run_report *r
 void timetable_compile(struct copies *copies, struct copy *copy); /* sets `problem` and `next_ms` */
 void timetable_clear(struct timetable_of_copy *timetable);
 bool timetable_next(const struct copy *copy, int64_t from_ms, int64_t *ret_ms);
-void timetable_aim(struct copy *copy); /* sets `next_ms` */
+void timetable_aim(struct copy *copy);               /* sets `next_ms`, and `moves` for the present mark */
+uint64_t timetable_key(const struct job_spec *spec); /* for `moves_key` */
 /* Why nothing of the copy may start at that time, apart from calendars. The answer holds until *ret_until_ms. */
 enum reason timetable_holds(const struct copies *copies, const struct copy *copy, int64_t at_ms, int64_t *ret_until_ms);
 /* Whether the host is drained, and such a due time waits for the end of the drain. */
@@ -222,6 +226,10 @@ void decide_copy(struct copies *copies, struct copy *copy);
 void decide_copy_until(struct copies *copies, struct copy *copy, int64_t until_ms); /* later times stay undecided */
 void decide_accepted(struct copies *copies, struct copy *copy);                     /* of an earlier boot */
 bool decide_is_due(const struct copies *copies, const struct copy *copy);
+
+/* --- hours.c --- */
+/* Sets `is_held`, and lowers *next_ms to when that can change. Returns why the run must end, or NONE. */
+enum reason hours_judge(const struct copies *copies, const struct copy *copy, struct due_run *run, int64_t *next_ms);
 
 /* --- runs.c --- */
 void runs_add(struct copies *copies, struct copy *copy, const struct due_run *run); /* or skips it */

@@ -5,7 +5,7 @@
 #include "agent/autonomous/copies_internal.h"
 #include "lib/base/codec.h"
 
-enum { HEADER_SIZE = 8, RECORD_VERSION = 1, FIXED_MAX = 1024, RUN_SIZE = 36, RESULT_MAX = 61 };
+enum { HEADER_SIZE = 8, RECORD_VERSION = 1, FIXED_MAX = 1152, RUN_SIZE = 36, RESULT_MAX = 61 };
 static_assert(FIXED_MAX + COPY_RUNS_MAX * RUN_SIZE + BACKLOG_RESULTS_MAX * RESULT_MAX <= RECORD_SIZE, "a record fits");
 
 static void put_run(struct buffer *out, const struct due_run *run)
@@ -74,10 +74,15 @@ void record_encode(const struct copy *copy, uint64_t sequence, struct buffer *ou
         put_run(out, &copy->runs[i]);
     for (uint32_t i = 0; i < copy->result_count; i++)
         put_result(out, &copy->results[i]);
-    if (copy->accepted_ms != 0 || copy->success_ms != 0)
+    const bool has_moves = copy->moves.at_ms != 0;
+    if (copy->accepted_ms != 0 || copy->success_ms != 0 || has_moves)
         put_i64(out, copy->accepted_ms);
-    if (copy->success_ms != 0)
+    if (copy->success_ms != 0 || has_moves)
         put_i64(out, copy->success_ms);
+    if (has_moves) {
+        put_u64(out, copy->moves_key);
+        put_move_marks(out, &copy->moves);
+    }
     if (out->failed)
         return;
     store_le32(out->data, (uint32_t)(out->size - HEADER_SIZE));
@@ -176,6 +181,10 @@ static enum status take_lists(struct reader *r, struct copy *copy)
         take_result(r, &copy->results[copy->result_count++]);
     copy->accepted_ms = reader_done(r) ? 0 : take_time(r);
     copy->success_ms = reader_done(r) ? 0 : take_time(r);
+    if (!reader_done(r)) {
+        copy->moves_key = take_u64(r);
+        take_move_marks(r, &copy->moves);
+    }
     return r->failed ? STATUS_INVALID : STATUS_OK;
 }
 

@@ -448,14 +448,16 @@ static int64_t judge_runs(struct copies *copies, struct copy *copy)
     for (uint32_t left = copy->run_count; left > 0; left--) { /* counted from the end, which stays */
         const uint32_t index = copy->run_count - left;
         struct due_run *run = &copy->runs[index];
-        const enum reason lapse = lapse_of(copies, copy, run);
+        enum reason lapse = hours_judge(copies, copy, run, &next_ms);
+        if (lapse == REASON_NONE)
+            lapse = lapse_of(copies, copy, run);
         if (lapse != REASON_NONE)
             give_up(copies, copy, index, lapse);
         else if (run->at_ms > copies->now_ms && (run->phase == DUE_DELAYED || run->phase == DUE_BACKOFF))
             next_ms = time_min(next_ms, run->at_ms);
         else if (waits_for_drain(copy, run))
             defer(copies, copy, run);
-        else if (run->phase == DUE_DELAYED)
+        else if (run->phase == DUE_DELAYED && !run->is_held)
             admit(copies, copy, index);
     }
     return next_ms;
@@ -523,7 +525,7 @@ static struct due_run *next_to_start(const struct copies *copies, struct copy **
             struct due_run *run = &copy->runs[k];
             const bool is_ready =
                 run->phase == DUE_READY || (run->phase == DUE_BACKOFF && run->at_ms <= copies->now_ms);
-            if (waits_for_boot(copies, run))
+            if (run->is_held || waits_for_boot(copies, run))
                 continue;
             if (is_ready && (best == NULL || run->at_ms < best->at_ms) && !is_paused_at(copy, copies->now_ms) &&
                 !waits_for_drain(copy, run)) {

@@ -1,5 +1,6 @@
 /* The compiled schedule and calendars of a copy, by the host's zone data. */
 #include "agent/autonomous/copies_internal.h"
+#include "lib/base/codec.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 
@@ -59,8 +60,13 @@ static enum status compile(struct copies *copies, const struct job_copy *job, co
         if (compile_calendar(copies->zones, document, &ret->calendars[is_only][(*count)++], err) != STATUS_OK)
             return error_wrap(err, "a calendar");
     }
-    return schedule_parse(spec->schedules, spec->schedule_count, zone, options,
-                          options.from_anchor ? spec->rules.start_ms : spec->anchor_ms, &ret->schedule, err);
+    TRY(schedule_parse(spec->schedules, spec->schedule_count, zone, options,
+                       options.from_anchor ? spec->rules.start_ms : spec->anchor_ms, &ret->schedule, err));
+    if (schedule_set_moves(&ret->schedule, (enum on_excluded)spec->rules.on_excluded, &ret->rules))
+        return STATUS_OK;
+
+    timetable_clear(ret);
+    return error_no_memory(err);
 }
 
 static enum status compile_line(struct copies *copies, struct copy *copy, struct error *err)
@@ -73,11 +79,50 @@ static enum status compile_line(struct copies *copies, struct copy *copy, struct
                           &copy->timetable.schedule, err);
 }
 
+uint64_t timetable_key(const struct job_spec *spec)
+{
+    uint8_t options[11] = {spec->dst_gap, spec->dst_overlap, spec->day_match};
+    store_le64(options + 3, (uint64_t)spec->rules.start_ms);
+    uint64_t hash = hash64(hash64(0, options, sizeof options), spec->timezone, strlen(spec->timezone));
+    for (uint32_t i = 0; i < spec->schedule_count; i++)
+        hash = hash64(hash, spec->schedules[i], strlen(spec->schedules[i]));
+    return hash;
+}
+
+static bool has_moves(const struct copy *copy)
+{
+    return copy->timetable.schedule != NULL && schedule_has_moves(copy->timetable.schedule);
+}
+
+/* Brings the move marks to the copy's mark, by the calendars that are compiled. */
+static void advance_moves(struct copy *copy)
+{
+    if (!has_moves(copy) || copy->moves.at_ms == copy->mark_ms)
+        return;
+
+    copy->moves = schedule_move_marks_at(copy->timetable.schedule, copy->mark_ms);
+    schedule_set_move_marks(copy->timetable.schedule, &copy->moves);
+}
+
+/* Gives a newly compiled schedule the move marks, unless they are about another one. */
+static void restore_moves(struct copy *copy)
+{
+    if (!has_moves(copy))
+        return;
+
+    const uint64_t key = timetable_key(&copy->job->spec);
+    if (copy->moves_key != key)
+        copy->moves = (struct move_marks){.at_ms = 0};
+    copy->moves_key = key;
+    schedule_set_move_marks(copy->timetable.schedule, &copy->moves);
+}
+
 void timetable_compile(struct copies *copies, struct copy *copy)
 {
     struct error err;
     if (copy->job == NULL)
         return;
+    advance_moves(copy); /* an edit has moved the mark while the old calendars were in force */
     timetable_clear(&copy->timetable);
     const enum status status = copy->line != NULL ? compile_line(copies, copy, &err)
                                                   : compile(copies, copy->job, copy->kept.zone, &copy->timetable, &err);
@@ -91,6 +136,7 @@ void timetable_compile(struct copies *copies, struct copy *copy)
     }
     if (copy->timetable.schedule == NULL)
         timetable_clear(&copy->timetable);
+    restore_moves(copy);
     timetable_aim(copy);
 }
 
@@ -103,6 +149,7 @@ bool timetable_next(const struct copy *copy, int64_t from_ms, int64_t *ret_ms)
 
 void timetable_aim(struct copy *copy)
 {
+    advance_moves(copy);
     const bool decides = copy->kept.stage == KEPT_ACTIVE || copy->kept.stage == KEPT_STOOD_DOWN;
     if (!decides || copy->timetable.schedule == NULL || !copy->job->spec.enabled ||
         !timetable_next(copy, copy->mark_ms, &copy->next_ms))

@@ -276,7 +276,8 @@ int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_v
 
 void run_view_begin(struct invocation *invocation, struct card *card, const cJSON *run)
 {
-    static const char *const times[][2] = {{"scheduled_time", "due"}, {"started_at", "started"}};
+    static const char *const times[][2] = {
+        {"scheduled_time", "due"}, {"moved_from", "moved from"}, {"started_at", "started"}};
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
     buffer_appendf(&text, "%s: ", json_get_text(run, "job_name"));
     run_view_result(invocation, text.size > 0 ? text.data : "", run);
@@ -311,7 +312,8 @@ bool run_view_covers(const char *member)
         "id",           "job_name",     "scheduled_time", "started_at",   "status",
         "reason",       "node_id",      "error",          "unusual",      "warning",
         "completed_at", "duration_ms",  "placement_note", "output_bytes", "late_result",
-        "late_success", "awaited_node", "waits_until",    "waiting_for",  "job_version"};
+        "late_success", "awaited_node", "waits_until",    "waiting_for",  "job_version",
+        "moved_from"};
     for (size_t i = 0; i < sizeof covered / sizeof *covered; i++)
         if (strcmp(member, covered[i]) == 0)
             return true;

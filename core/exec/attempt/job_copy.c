@@ -54,6 +54,20 @@ static void end_blob(struct buffer *out, size_t at)
         store_le32((char *)out->data + at, (uint32_t)(out->size - at - 4));
 }
 
+void put_move_marks(struct buffer *out, const struct move_marks *marks)
+{
+    put_i64(out, marks->at_ms);
+    for (int i = 0; i < MOVE_BOUNDS_MAX; i++)
+        put_i64(out, marks->bounds_ms[i]);
+}
+
+void take_move_marks(struct reader *r, struct move_marks *ret)
+{
+    ret->at_ms = take_i64(r);
+    for (int i = 0; i < MOVE_BOUNDS_MAX; i++)
+        ret->bounds_ms[i] = take_i64(r);
+}
+
 void job_copy_encode(const struct job_copy *copy, struct buffer *out)
 {
     struct run_assignment assignment = copy->assignment;
@@ -78,6 +92,8 @@ void job_copy_encode(const struct job_copy *copy, struct buffer *out)
     put_blob(out, copy->cron_entry.data, copy->cron_entry.size);
     put_blob(out, copy->cron_digest.data, copy->cron_digest.size);
     put_string(out, copy->cron_path);
+    if (copy->spec.rules.on_excluded != ON_EXCLUDED_SKIP)
+        put_move_marks(out, &copy->moves);
 }
 
 static bool are_calendars(struct bytes calendars)
@@ -122,5 +138,9 @@ enum status job_copy_decode(struct bytes encoded, struct job_copy *ret, struct e
     if (r.failed || encoded.size > JOB_COPY_MAX || job_spec_decode(0, spec, &ret->spec, err) != STATUS_OK ||
         run_assignment_decode(assignment, &ret->assignment, err) != STATUS_OK || !is_valid(ret))
         return error_set(err, STATUS_INVALID, "the copy of a job is damaged");
-    return STATUS_OK;
+
+    ret->moves = (struct move_marks){.at_ms = 0};
+    if (ret->spec.rules.on_excluded != ON_EXCLUDED_SKIP)
+        take_move_marks(&r, &ret->moves);
+    return r.failed ? error_set(err, STATUS_INVALID, "the copy of a job is damaged") : STATUS_OK;
 }

@@ -32,6 +32,7 @@ struct job_copy {
     struct bytes cron_entry;  /* the id of the entry */
     struct bytes cron_digest; /* of the file, as in the preview */
     char cron_path[JOB_COPY_PATH_SIZE];
+    struct move_marks moves; /* with `on_excluded`: those of the cluster, with which a new copy begins */
 };
 
 /* `document`: the calendar's stored JSON. At most JOB_CALENDARS_MAX with `is_only`, and as many without. */
@@ -43,6 +44,10 @@ bool job_copy_next_calendar(struct bytes *calendars, bool *ret_is_only, struct b
 void job_copy_add_pause(struct buffer *pauses, int64_t from_ms, int64_t until_ms);
 /* The answer holds until *ret_until_ms, which is later than at_ms. */
 bool job_copy_is_paused(struct bytes pauses, int64_t at_ms, int64_t *ret_until_ms);
+
+struct reader;
+void put_move_marks(struct buffer *out, const struct move_marks *marks);
+void take_move_marks(struct reader *r, struct move_marks *ret);
 
 /* Appends to `out`; check out->failed. */
 void job_copy_encode(const struct job_copy *copy, struct buffer *out);

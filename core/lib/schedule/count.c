@@ -4,6 +4,7 @@
 #include "lib/schedule/zone_internal.h"
 
 enum { SAMPLE_COUNT = 60, SAMPLE_MS = 10 * 60 * 1000, HOUR_MS = 3600 * 1000 };
+enum { MOVED_COUNT_MAX = 100 }; /* moved times are slow to find, so the original ones stand for the rest */
 
 static uint64_t bits_below(uint64_t bits, int64_t index)
 {
@@ -67,7 +68,10 @@ struct due_time_count schedule_count(const struct schedule *schedule, int64_t fi
             sum.is_estimate = true;
         }
         sum.count += count > 0 ? count : 1;
-        if (!schedule_next(schedule, count > 0 ? end_ms - 1 : at_ms, &sum.next_ms))
+        const bool skips_moves = schedule->has_moves && sum.count > MOVED_COUNT_MAX;
+        sum.is_estimate |= skips_moves;
+        const int64_t after_ms = count > 0 ? end_ms - 1 : at_ms;
+        if (!(skips_moves ? schedule_next_original : schedule_next)(schedule, after_ms, &sum.next_ms))
             sum.next_ms = INT64_MAX;
     }
     return sum;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/time_order.h"
 #include "lib/schedule/local_time.h"
 #include "lib/schedule/schedule_internal.h"
@@ -15,6 +16,8 @@
 #define DAY_MS (DAY_SECONDS * INT64_C(1000))
 #define REACH_MS ((MOVE_DAYS_MAX + 2) * DAY_MS) /* no move is longer, even across a change of the clock */
 #define NO_TIME INT64_MIN
+
+enum { STEPS_OF_A_MOVE = 8 }; /* for the budgets of searches; a move compares up to 31 days with the calendars */
 
 /* Follows the members of a schedule with `has_moves`. */
 struct moves {
@@ -221,7 +224,7 @@ bool schedule_next_moved(const struct schedule *schedule, int64_t from_ms, int64
     int64_t original_ms = reach_before(schedule, marks, from_ms);
     while (schedule_next_original(schedule, original_ms, &original_ms) && original_ms <= last_ms) {
         const int64_t due_time_ms = due_time_of(schedule, marks, original_ms);
-        *steps += schedule->count;
+        *steps += schedule->count + STEPS_OF_A_MOVE;
         if (due_time_ms <= from_ms || due_time_ms >= best_ms)
             continue;
         best_ms = due_time_ms;
@@ -292,6 +295,77 @@ bool schedule_find_move(const struct schedule *schedule, int64_t from_ms, int64_
         *ret_original_ms = original_ms;
         *ret_due_time_ms = due_time_ms != NO_TIME ? due_time_ms : 0;
         return true;
+    }
+    return false;
+}
+
+/* --- advice --- */
+
+/* Returns the months since the year 0, and the day of the month. */
+static int64_t month_of(const struct schedule *schedule, int64_t at_ms, int *ret_day)
+{
+    int64_t year;
+    int month;
+    civil_from_days((at_ms / 1000 + zone_offset(schedule->zone, at_ms / 1000)) / DAY_SECONDS, &year, &month, ret_day);
+    return year * 12 + month - 1;
+}
+
+static bool is_alone_in_month(const struct schedule *schedule, int64_t before_ms, int64_t at_ms, int64_t after_ms)
+{
+    int day;
+    const int64_t month = month_of(schedule, at_ms, &day);
+    return (before_ms == NO_TIME || month_of(schedule, before_ms, &day) != month) &&
+           (after_ms == NO_TIME || month_of(schedule, after_ms, &day) != month);
+}
+
+/* Whether the month has an allowed day in that direction. A month that is excluded as a whole is so on purpose. */
+static bool has_allowed_day(const struct schedule *schedule, const struct calendar_rules *rules, int64_t at_ms,
+                            int step)
+{
+    int day;
+    const int64_t month = month_of(schedule, at_ms, &day);
+    for (int days = 1; days <= MOVE_DAYS_MAX; days++) {
+        int64_t ignored;
+        const int64_t moved_ms = add_days(schedule, at_ms, days * step);
+        if (moved_ms == NO_TIME || month_of(schedule, moved_ms, &day) != month)
+            continue;
+        if (calendar_rules_refuse(rules, schedule->zone, moved_ms, &ignored) < 0)
+            return true;
+    }
+    return false;
+}
+
+static enum on_excluded suggest_direction(const struct schedule *schedule, const struct calendar_rules *rules,
+                                          int64_t at_ms)
+{
+    enum { LATE_DAY = 25 }; /* from here on, the next allowed day is often in the next month */
+    int day;
+    (void)month_of(schedule, at_ms, &day);
+    const bool has_next = has_allowed_day(schedule, rules, at_ms, +1);
+    if ((day >= LATE_DAY || !has_next) && has_allowed_day(schedule, rules, at_ms, -1))
+        return ON_EXCLUDED_PREVIOUS;
+    return has_next ? ON_EXCLUDED_NEXT : ON_EXCLUDED_SKIP;
+}
+
+bool schedule_find_lost_month(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
+                              int64_t until_ms, struct lost_month *ret)
+{
+    enum { TIMES_READ_MAX = 64 }; /* a schedule with more times in a year is not monthly */
+    int64_t before_ms = NO_TIME, at_ms, after_ms, ignored;
+    if (!schedule_can_move(schedule) || !schedule_next_original(schedule, from_ms - REACH_MS, &at_ms))
+        return false;
+
+    for (int i = 0; i < TIMES_READ_MAX && at_ms != NO_TIME && at_ms < until_ms; i++) {
+        if (!schedule_next_original(schedule, at_ms, &after_ms))
+            after_ms = NO_TIME;
+
+        const bool is_lost = at_ms > from_ms && is_alone_in_month(schedule, before_ms, at_ms, after_ms) &&
+                             calendar_rules_refuse(rules, schedule->zone, at_ms, &ignored) >= 0;
+        *ret = (struct lost_month){at_ms, is_lost ? suggest_direction(schedule, rules, at_ms) : ON_EXCLUDED_SKIP};
+        if (ret->direction != ON_EXCLUDED_SKIP)
+            return true;
+        before_ms = at_ms;
+        at_ms = after_ms;
     }
     return false;
 }

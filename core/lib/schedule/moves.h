@@ -40,4 +40,13 @@ int64_t schedule_moved_from(const struct schedule *schedule, int64_t due_time_ms
 bool schedule_find_move(const struct schedule *schedule, int64_t from_ms, int64_t until_ms, int64_t *ret_original_ms,
                         int64_t *ret_due_time_ms);
 
+struct lost_month {
+    int64_t due_time_ms;
+    enum on_excluded direction; /* that keeps the run in its month */
+};
+/* Finds the first original time in (from_ms, until_ms) that is the only one of its month, that `rules` refuse, and that
+ * a move would keep. False: there is none. */
+bool schedule_find_lost_month(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
+                              int64_t until_ms, struct lost_month *ret);
+
 #endif

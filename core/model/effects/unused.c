@@ -38,7 +38,8 @@ static void warn_without_schedule(const struct scheduler_settings *settings, str
                 {"/day_match", spec->day_match != DAY_MATCH_ANY},
                 {"/missed_run_policy", (int)spec->missed_policy != (int)settings->missed_run_policy},
                 {"/catchup_limit", spec->catchup_limit != settings->catchup_limit}, {"/max_runs", rules->max_runs != 0},
-                {"/jitter", rules->jitter_ms != 0}, {"/after_last", rules->deletes_after_last != AFTER_LAST_DISABLE},
+                {"/jitter", rules->jitter_ms != 0}, {"/on_excluded", rules->on_excluded != ON_EXCLUDED_SKIP},
+                {"/after_last", rules->deletes_after_last != AFTER_LAST_DISABLE},
                 {"/start_at", is_alone && rules->start_ms != 0}, {"/end_at", is_alone && rules->end_ms != 0},
                 {"/exclude", is_alone && rules->exclude.size > 0}, {"/only", is_alone && rules->only.size > 0}),
             "has no effect, because the job has no schedule", &job->warnings);
@@ -77,6 +78,9 @@ static void warn_of_partners(const cJSON *input, const struct scheduler_settings
         has_schedule && spec->missed_policy != MISSED_POLICY_IGNORE) /* `ignore` says itself that none are wanted */
         warnings_add(&job->warnings, "no_effect", "/catchup_limit",
                      "has no effect, unless missed_run_policy is \"execute_all\"");
+    if (rules->on_excluded != ON_EXCLUDED_SKIP && has_schedule && !job_rules_have_calendars(rules))
+        warnings_add(&job->warnings, "no_effect", "/on_excluded",
+                     "has no effect without a calendar in exclude or only");
     if (rules->depends_count == 0 && json_has_string(input, "depends_match", "any") &&
         json_get(input, "depends_on") == NULL)
         warnings_add(&job->warnings, "no_effect", "/depends_match", "has no effect without depends_on");

@@ -196,7 +196,7 @@ struct forecast_job {
     char *name, *place;
     bool exists, is_enabled;
     bool is_visible, is_shown; /* it is in the scope; it also passes the filters */
-    bool needs_approval, counts_each_run, is_any_join, has_one_round;
+    bool needs_approval, counts_each_run, ignores_hours, is_any_join, has_one_round;
     struct forecast_edit *cause; /* its own edit, or that of its calendar or of a job above it; NULL: none */
     bool uses_cause;             /* that is one of its own calendars */
 
@@ -264,6 +264,8 @@ bool forecast_job_has_schedule(const struct forecast_job *job); /* other than @m
 int64_t forecast_job_next(const struct forecast_job *job, int64_t from_ms);
 /* For these two, times must not go back between calls. The answer holds until *ret_until_ms. */
 bool forecast_job_is_paused(struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms);
+/* Likewise, but excluded hours also hold the start of a run for this due time. */
+bool forecast_job_is_held(struct forecast_job *job, int64_t due_ms, int64_t at_ms, int64_t *ret_until_ms);
 enum reason forecast_job_refuses(struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms);
 /* Whether a calendar or a bound leaves the time out. */
 bool forecast_job_leaves_out(const struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/schedule/moves.h"
 #include "node/forecast/forecast_internal.h"
 #include "model/lookup.h"
 #include "state/hosts/match.h"
@@ -32,6 +33,19 @@ bool forecast_job_is_paused(struct forecast_job *job, int64_t at_ms, int64_t *re
     const bool is_paused = has_pause && job->pauses->from_ms <= at_ms;
     *ret_until_ms = is_paused ? job->pauses->until_ms : has_pause ? job->pauses->from_ms : NEVER;
     return is_paused;
+}
+
+bool forecast_job_is_held(struct forecast_job *job, int64_t due_ms, int64_t at_ms, int64_t *ret_until_ms)
+{
+    if (forecast_job_is_paused(job, at_ms, ret_until_ms))
+        return true;
+    if (job->calendars.exclude_count + job->calendars.only_count == 0 || job->schedule == NULL || job->ignores_hours)
+        return false;
+
+    int64_t until_ms;
+    const bool is_held = calendar_rules_hold(&job->calendars, schedule_zone(job->schedule), due_ms, at_ms, &until_ms);
+    *ret_until_ms = is_held ? until_ms : earlier(*ret_until_ms, until_ms);
+    return is_held;
 }
 
 bool forecast_job_leaves_out(const struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms)
@@ -132,6 +146,7 @@ static void take_limits(struct forecast_group *g, struct forecast_job *job, cons
     job->needs_approval = rules->approval_role != 0;
     job->counts_each_run = rules->every_run_counts != 0;
     job->has_one_round = rules->one_round_at_a_time != 0;
+    job->ignores_hours = is_awaited || rules->is_cleanup != 0;
     job->is_any_join = rules->depends_any != 0;
 }
 
@@ -147,6 +162,23 @@ static enum status take_items(struct forecast_group *g, struct forecast_job *job
     stored.serial = job->member->serial;
     TRY(or_absent(state_expect_item_count(g->model->view, &stored, &count, g->model->err)));
     job->items = count >= 0 ? (uint32_t)count : 1;
+    return STATUS_OK;
+}
+
+/* The move marks are about the stored schedule, so an edited job does without them. */
+static enum status take_moves(struct forecast_group *g, struct forecast_job *job, const struct job_spec *spec)
+{
+    const struct forecast_model *m = g->model;
+    if (job->schedule == NULL)
+        return STATUS_OK;
+    if (!schedule_set_moves(&job->schedule, (enum on_excluded)spec->rules.on_excluded, &job->calendars))
+        return error_no_memory(m->err);
+    if (job->member->serial == 0 || (g->side == AFTER && job->member->edit != NULL))
+        return STATUS_OK;
+
+    struct job_tally tally;
+    TRY(state_get_tally(m->view, job->member->serial, &tally, m->err));
+    schedule_set_move_marks(job->schedule, &tally.moves);
     return STATUS_OK;
 }
 
@@ -168,7 +200,9 @@ static enum status take_spec(struct forecast_group *g, struct forecast_job *job,
     uint32_t excluded = 0;
     enum status status = add_calendars(g, job, spec->rules.exclude, &excluded);
     job->calendars = (struct calendar_rules){job->calendar_list, job->calendar_list + excluded, excluded, 0};
-    return status ? status : add_calendars(g, job, spec->rules.only, &job->calendars.only_count);
+    TRY(status);
+    TRY(add_calendars(g, job, spec->rules.only, &job->calendars.only_count));
+    return spec->rules.on_excluded != ON_EXCLUDED_SKIP ? take_moves(g, job, spec) : STATUS_OK;
 }
 
 /* Pauses and scopes choose jobs by name and tags. A rename takes the job's pauses along. */

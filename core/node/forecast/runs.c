@@ -158,13 +158,14 @@ void forecast_run_start(struct forecast_simulation *s, struct forecast_run *run,
                        later(s->now_ms, start_ms + forecast_job_takes_ms(job, run->round.due_ms, run->round.sets)));
 }
 
-/* A run does not wait for locks during jitter or a pause, so its event is the next end or beginning of these. */
+/* A run does not wait for locks during jitter, a pause or excluded hours, so its event is the next end or beginning of
+ * these. */
 void forecast_run_advance(struct forecast_simulation *s, struct forecast_run *run)
 {
     struct forecast_job *job = run->event.job;
     const bool awaits_round = has_turns(job) && (job->round_runs > 0 || run != job->first_run);
     int64_t until_ms = awaits_round ? NEVER : run->not_before_ms; /* the end of the round advances it */
-    const bool is_held = until_ms > s->now_ms || forecast_job_is_paused(job, s->now_ms, &until_ms);
+    const bool is_held = until_ms > s->now_ms || forecast_job_is_held(job, run->round.due_ms, s->now_ms, &until_ms);
     if (!is_held && job->lock_count == 0) {
         forecast_run_start(s, run, s->now_ms);
         return;

@@ -261,6 +261,11 @@ enum status runner_job_copy(struct runner *runner, struct state_view *view, uint
     }
     if (status == STATUS_OK)
         status = check_variables(runner, copy->assignment.variables, err);
+    if (status == STATUS_OK && copy->spec.rules.on_excluded != ON_EXCLUDED_SKIP) {
+        struct job_tally tally = {.runs = 0};
+        status = state_get_tally(view, serial, &tally, err);
+        copy->moves = tally.moves;
+    }
     if (status == STATUS_OK) {
         copy->misfire_threshold_ms = runner->config.misfire_threshold_ms;
         address_copy(copy, recipient);

@@ -285,6 +285,23 @@ static enum status say_wait(struct explain_context *e, const struct found_run *r
     return run->trigger == TRIGGER_DEPENDENCY ? say_pause(e, verdict) : STATUS_OK;
 }
 
+static void say_moved_from(const struct explain_context *e, int64_t original_ms, struct verdict *verdict)
+{
+    char text[VERDICT_WHEN_SIZE];
+    verdict_say(verdict, "The due time has moved here from %s (on_excluded).", verdict_when(e, original_ms, text));
+}
+
+static void say_calendar_times(const struct explain_context *e, const cJSON *execution, struct verdict *verdict)
+{
+    char text[VERDICT_WHEN_SIZE];
+    int64_t at_ms;
+    if (json_has_string(execution, "reason", reason_name(REASON_EXCLUDED_HOURS)) &&
+        json_get_time(execution, "next_attempt_at", &at_ms))
+        verdict_say(verdict, "The excluded hours end at %s.", verdict_when(e, at_ms, text));
+    if (json_get_time(execution, "moved_from", &at_ms))
+        say_moved_from(e, at_ms, verdict);
+}
+
 static enum status explain_whole(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
 {
     struct buffer text;
@@ -324,6 +341,7 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
         verdict_say(verdict, "It waits %s.", json_get_text(execution, "waiting_for"));
     else if (json_get_string(execution, "waiting_for") != NULL)
         verdict_say(verdict, "It waits: %s.", json_get_string(execution, "waiting_for"));
+    say_calendar_times(e, execution, verdict);
     say_hosts(verdict, json_get(execution, "hosts"));
     if (status == STATUS_OK && reason == REASON_RESTORED)
         status = say_restore_of_run(e, execution, verdict);
@@ -484,11 +502,21 @@ static enum status say_restore_of_due_time(const struct explain_context *e, int6
     return status;
 }
 
+static void say_if_moved_here(const struct explain_context *e, const struct era *era, int64_t due_time_ms,
+                              struct verdict *verdict)
+{
+    const bool is_compiled = era != NULL && era->schedule != NULL;
+    const int64_t original_ms = is_compiled ? schedule_moved_from(era->schedule, due_time_ms) : 0;
+    if (original_ms != 0)
+        say_moved_from(e, original_ms, verdict);
+}
+
 static enum status judge_dropped(struct explain_context *e, struct era *era, int64_t due_time_ms,
                                  const struct dropped_range *range, struct verdict *verdict)
 {
     enum reason ignored;
     verdict_judge_reason(verdict, EXPLAIN_DROPPED, range->reason);
+    say_if_moved_here(e, era, due_time_ms, verdict);
     if (range->reason == REASON_RESTORED)
         return say_restore_of_due_time(e, due_time_ms, range, verdict);
     bool is_filtered = range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR;
@@ -507,6 +535,7 @@ static enum status judge_future(struct explain_context *e, struct era *era, int6
         verdict_say(verdict, "The job is due then.");
     else if (filter.detail.size > 0)
         verdict_say(verdict, "%s", filter.detail.data);
+    say_if_moved_here(e, era, due_time_ms, verdict);
     buffer_deinit(&filter.detail);
     return status;
 }
@@ -593,10 +622,34 @@ static bool say_absence(struct explain_context *e, struct era *era, int64_t at_m
     return true;
 }
 
+/* False: `on_excluded` has moved no time of that minute. */
+static bool say_moved_away(const struct explain_context *e, const struct era *era, int64_t at_ms,
+                           struct verdict *verdict)
+{
+    enum { MINUTE_MS = 60 * 1000 };
+    int64_t original_ms, due_time_ms;
+    const int64_t until_ms = at_ms % MINUTE_MS == 0 ? at_ms + MINUTE_MS : at_ms + 1;
+    if (!schedule_find_move(era->schedule, at_ms, until_ms, &original_ms, &due_time_ms))
+        return false;
+
+    char text[VERDICT_WHEN_SIZE];
+    const char *calendar = era_calendars_refuse(era->moved_by, original_ms);
+    verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_SCHEDULE));
+    if (due_time_ms == 0)
+        verdict_say(verdict, "This due time was already decided on an earlier day, before a calendar was edited.");
+    else if (calendar == NULL)
+        verdict_say(verdict, "This due time has moved to %s, by a calendar that was edited since (on_excluded).",
+                    verdict_when(e, due_time_ms, text));
+    else
+        verdict_say(verdict, "The calendar \"%s\" excludes this due time, so it has moved to %s (on_excluded).",
+                    calendar, verdict_when(e, due_time_ms, text));
+    return true;
+}
+
 void explain_no_due_time(struct explain_context *e, int64_t at_ms, struct verdict *verdict)
 {
     struct era *era = timetable_era(&e->timetable, at_ms);
-    if (say_absence(e, era, at_ms, verdict))
+    if (say_absence(e, era, at_ms, verdict) || say_moved_away(e, era, at_ms, verdict))
         return;
     if (e->timetable.spec.rules.depends_count == 0 || !schedule_is_manual(era->schedule)) {
         say_schedule(verdict, era, at_ms);

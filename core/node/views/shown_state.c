@@ -16,6 +16,7 @@
 #include "state/runs/ended.h"
 #include "state/unusual/unusual.h"
 #include "state/warnings/warnings.h"
+#include "state/runs/excluded_hours.h"
 #include "state/words/result.h"
 
 enum {
@@ -177,9 +178,9 @@ static enum status judge_open_run(struct verdict *v, struct id execution)
         return STATUS_OK;
 
     v->is_waiting = true;
-    v->wait = run.reason;
-    v->lacks_machine = is_node_down || is_wait_for_machine(run.reason);
-    if (run.extras.on_hosts == ON_ALL_HOSTS && run.reason == REASON_NONE)
+    v->wait = run_shown_reason(&run);
+    v->lacks_machine = is_node_down || is_wait_for_machine(v->wait);
+    if (run.extras.on_hosts == ON_ALL_HOSTS && v->wait == REASON_NONE)
         (void)snprintf(v->awaited, sizeof v->awaited, "for its hosts");
     if (is_node_down)
         (void)snprintf(v->awaited, sizeof v->awaited, "for %s, which is down", run.node);

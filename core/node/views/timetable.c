@@ -78,6 +78,9 @@ void timetable_close(struct timetable *timetable)
     for (uint32_t i = 0; i < timetable->era_count; i++) {
         cJSON_Delete(timetable->eras[i].document);
         schedule_free(timetable->eras[i].schedule);
+        if (timetable->eras[i].moved_by != NULL)
+            era_calendars_close(timetable->eras[i].moved_by);
+        free(timetable->eras[i].moved_by);
     }
     free(timetable->eras);
     zone_table_free(timetable->zones);
@@ -121,6 +124,28 @@ static enum status count_from_mark(struct timetable *timetable, struct era *era,
     return STATUS_OK;
 }
 
+static enum status add_moves(struct timetable *timetable, struct era *era, enum on_excluded direction,
+                             struct error *err)
+{
+    era->moved_by = calloc(1, sizeof *era->moved_by);
+    if (era->moved_by == NULL)
+        return error_no_memory(err);
+    TRY(era_calendars_open(timetable, era, era->moved_by, err));
+
+    const struct calendar_rules rules = rules_of(era->moved_by);
+    if (rules.exclude_count > JOB_CALENDARS_MAX || rules.only_count > JOB_CALENDARS_MAX)
+        return error_set(err, STATUS_INVALID, "version %u of the job has too many calendars", era->version);
+    if (!schedule_set_moves(&era->schedule, direction, &rules))
+        return error_no_memory(err);
+    if (era->until_ms != INT64_MAX)
+        return STATUS_OK;
+
+    struct job_tally tally;
+    TRY(state_get_tally(timetable->view, timetable->job.serial, &tally, err));
+    schedule_set_move_marks(era->schedule, &tally.moves);
+    return STATUS_OK;
+}
+
 enum status era_compile(struct timetable *timetable, struct era *era, struct error *err)
 {
     struct field_errors errors = {.count = 0};
@@ -141,7 +166,12 @@ enum status era_compile(struct timetable *timetable, struct era *era, struct err
     if (status == STATUS_OK)
         status = schedule_parse(from.texts, from.count, zone, from.options,
                                 era->start_ms > 0 ? era->start_ms : timetable->spec.anchor_ms, &era->schedule, err);
-    return status != STATUS_OK || schedule_after_ms(era->schedule) == 0 ? status : count_from_mark(timetable, era, err);
+    TRY(status);
+    if (schedule_after_ms(era->schedule) > 0)
+        return count_from_mark(timetable, era, err);
+
+    const enum on_excluded direction = (enum on_excluded)field_choice(&fields, "on_excluded", ON_EXCLUDED_SKIP);
+    return direction != ON_EXCLUDED_SKIP ? add_moves(timetable, era, direction, err) : STATUS_OK;
 }
 
 struct era *timetable_era_of_backfill(const struct timetable *timetable, const struct backfill_row *row)

@@ -7,7 +7,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "lib/schedule/calendar.h"
+#include "lib/schedule/moves.h"
 #include "state/state.h"
 
 /* A version while it was in force. */
@@ -21,7 +21,8 @@ struct era {
     cJSON *document;
     /* After era_compile: */
     struct schedule *schedule;
-    int64_t start_ms, end_ms; /* due times lie in [start, end); 0: no bound */
+    struct era_calendars *moved_by; /* `schedule` borrows them for `on_excluded`; NULL: no time moves */
+    int64_t start_ms, end_ms;       /* due times lie in [start, end); 0: no bound */
 };
 
 enum { ERA_CALENDARS_MAX = 2 * JOB_CALENDARS_MAX };

@@ -18,4 +18,11 @@ static inline enum reason missed_policy_reason(enum missed_policy policy)
                                                  : REASON_MISSED;
 }
 
+/* Whether a job wants each of its due times, so that a run which waits does not give way to a newer one. */
+static inline bool missed_keeps_each_time(enum missed_policy policy, enum concurrency concurrency,
+                                          bool every_run_counts)
+{
+    return every_run_counts || policy == MISSED_POLICY_EXECUTE_ALL || concurrency == CONCURRENCY_QUEUE_ALL;
+}
+
 #endif

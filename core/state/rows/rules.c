@@ -238,7 +238,7 @@ static const struct member_field backfill_fields[] = {
     INT(13, backfill_row, no_dependents), INT(14, backfill_row, most_active), INT(15, backfill_row, stopped_ms),
     INT(16, backfill_row, resume_ms),     INT(17, backfill_row, with_done),   BYTES(18, backfill_row, params),
     TEXTS(30, backfill_row, asked_by),    BYTES(50, backfill_row, joined),    INT(90, backfill_row, set_runs),
-    BYTES(91, backfill_row, done_sets),   BYTES(100, backfill_row, schedule),
+    BYTES(91, backfill_row, done_sets),   BYTES(100, backfill_row, schedule), BYTES(180, backfill_row, times),
 };
 static const struct member_field strike_fields[] = {
     INT(1, strike_row, at_ms),      INT(2, strike_row, stamp_ms),  INT(3, strike_row, ends_node),
@@ -405,7 +405,7 @@ static bool backfill_is_possible(const void *row)
 {
     const struct backfill_row *backfill = row;
     return backfill->total >= 0 && backfill->total <= BACKFILL_DUE_TIMES_MAX && backfill->parallel >= 1 &&
-           backfill->left_out.size <= (BACKFILL_DUE_TIMES_MAX + 7) / 8;
+           backfill->left_out.size <= (BACKFILL_DUE_TIMES_MAX + 7) / 8 && backfill->times.size % sizeof(int64_t) == 0;
 }
 
 /* --- strikes --- */

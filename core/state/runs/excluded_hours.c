@@ -28,6 +28,7 @@ uint32_t run_pending_starts(const struct open_run *run)
     if (run->extras.on_hosts == ON_ALL_HOSTS && counts.size >= sizeof(uint32_t) * (RUN_PENDING + 1))
         return load_le32((const uint8_t *)counts.data + sizeof(uint32_t) * RUN_PENDING);
 
-    /* An attempt that its host has got has no reason. */
-    return run->extras.on_hosts == ON_ONE_HOST && run->phase == PHASE_ASSIGNED && run->reason != REASON_NONE;
+    /* An attempt that its host has got has no reason. An autonomous run stays RUNNING between its attempts. */
+    const bool waits = run->phase == PHASE_ASSIGNED ? run->reason != REASON_NONE : run->reason == REASON_RETRY;
+    return run->extras.on_hosts == ON_ONE_HOST && waits;
 }

@@ -12,7 +12,7 @@
 struct held_run {
     struct id execution;
     uint32_t attempt; /* STALE if the run has another one */
-    int64_t until_ms; /* as in struct run_hours; 0: the run is not held any more */
+    int64_t until_ms; /* as in struct run_hours; 0: the hours allow a start */
     uint32_t waits;   /* likewise */
     /* NONE: the run stays open. SUPERSEDED: it gives way to a newer due time. CATCHUP_WINDOW. MISSED: no allowed time
      * follows. */

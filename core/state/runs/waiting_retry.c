@@ -36,6 +36,17 @@ static bool find_waiting_host(void *arg, const struct host_run *run)
     return *found != WAITING_RETRY_STARTS;
 }
 
+/* In excluded hours, a host keeps waiting after its retry delay. */
+static bool find_held_host(void *arg, const struct host_run *run)
+{
+    const bool is_due = run->phase == HOST_READY || (run->phase == HOST_ABSENT && run->is_movable);
+    if (!is_due || !run_status_is_failure(run->outcome))
+        return find_waiting_host(arg, run);
+
+    *(enum waiting_retry *)arg = WAITING_RETRY_STARTS;
+    return false;
+}
+
 /* A run on nodes gets a node for each attempt. A run on hosts keeps the placement with which it began. */
 static enum status is_in_place(struct state_view *view, const struct open_run *run, const struct job_spec *spec,
                                bool *ret, struct error *err)
@@ -80,8 +91,9 @@ enum status waiting_retry_judge(struct state_view *view, const struct id *execut
     if (run.cancel != REASON_NONE)
         return STATUS_OK;
 
+    const bool is_held = run.extras.hours.waits > 0;
     if (run.extras.on_hosts)
-        TRY(state_walk_host_runs(view, execution, 0, find_waiting_host, ret, err));
+        TRY(state_walk_host_runs(view, execution, 0, is_held ? find_held_host : find_waiting_host, ret, err));
     else if (run.phase == PHASE_BACKOFF && run.failures > 0)
         *ret = WAITING_RETRY_STARTS;
     if (*ret != WAITING_RETRY_STARTS)

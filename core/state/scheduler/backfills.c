@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/rounds/joined.h"
+#include "state/scheduler/compile.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 #include "lib/base/time_order.h"
@@ -16,7 +17,7 @@ struct backfill_run {
     struct row_key key;
     struct id id, job;
     uint64_t serial;
-    struct backfill_row row; /* left_out and joined point behind the struct */
+    struct backfill_row row; /* left_out, joined and times point behind the struct */
     bool in_flight;
     /* With `row.schedule`, of which only the size is valid: */
     struct schedule *schedule; /* NULL: this node cannot read it, so the backfill waits */
@@ -39,12 +40,23 @@ static void compile_own_schedule(struct scheduler *s, struct backfill_run *backf
 
     backfill->start_ms = spec.rules.start_ms;
     backfill->end_ms = spec.rules.end_ms;
-    if (scheduler_compile(s, &spec, &backfill->schedule, &ignored) != STATUS_OK)
+    if (spec_compile(s->zones, &spec, &backfill->schedule, &ignored) != STATUS_OK)
         backfill->schedule = NULL;
 }
 
-static bool next_due_time(const struct job *job, const struct backfill_run *backfill, int64_t from_ms, int64_t *ret_ms)
+/* Returns the due time that follows the cursor and the position of `at`. */
+static bool next_due_time(const struct job *job, const struct backfill_run *backfill, const struct backfill_row *at,
+                          int64_t *ret_ms)
 {
+    const struct bytes times = backfill->row.times;
+    if (times.size > 0) {
+        if ((uint64_t)at->position >= times.size / sizeof(int64_t))
+            return false;
+        *ret_ms = (int64_t)load_le64((const uint8_t *)times.data + (size_t)at->position * sizeof(int64_t));
+        return true;
+    }
+
+    const int64_t from_ms = at->cursor_ms;
     if (backfill->schedule == NULL)
         return job_next_due_time(job, from_ms, ret_ms);
     if (!schedule_next(backfill->schedule, later(from_ms, backfill->start_ms - 1), ret_ms))
@@ -64,7 +76,8 @@ void backfills_clear(struct scheduler *s)
 
 static enum status keep(struct scheduler *s, const struct row_key *key, const struct backfill_row *row, bool in_flight)
 {
-    struct backfill_run *backfill = calloc(1, sizeof *backfill + row->left_out.size + row->joined.size);
+    struct backfill_run *backfill =
+        calloc(1, sizeof *backfill + row->left_out.size + row->joined.size + row->times.size);
     if (backfill == NULL)
         return STATUS_NO_MEMORY;
     backfill->key = *key;
@@ -82,6 +95,10 @@ static enum status keep(struct scheduler *s, const struct row_key *key, const st
     backfill->row.joined.data = (char *)(backfill + 1) + row->left_out.size;
     if (row->joined.size > 0)
         memcpy((char *)(backfill + 1) + row->left_out.size, row->joined.data, row->joined.size);
+    char *times = (char *)(backfill + 1) + row->left_out.size + row->joined.size;
+    backfill->row.times.data = times;
+    if (row->times.size > 0)
+        memcpy(times, row->times.data, row->times.size);
     if (map_put(&s->backfills, backfill->key.bytes, backfill->key.size, backfill, NULL) == STATUS_OK)
         return STATUS_OK;
     backfill_free(backfill);
@@ -172,7 +189,7 @@ static void take_due_times(struct scheduler *s, struct job *job, const struct ba
     struct backfill_row *at = &command->row;
     for (int i = 0; i < DUE_TIMES_AT_ONCE && (int64_t)command->due_time_count < room; i++) {
         int64_t due_time_ms;
-        if (!next_due_time(job, backfill, at->cursor_ms, &due_time_ms) || due_time_ms > row->to_ms) {
+        if (!next_due_time(job, backfill, at, &due_time_ms) || due_time_ms > row->to_ms) {
             at->position = row->total;
             return;
         }

@@ -35,7 +35,10 @@ static uint64_t restored_count_max(const struct scheduler *s)
 
 static uint32_t parts_of(const struct job *job)
 {
+    enum { PARTS_OF_MOVES = 256 }; /* each search reads the times of several days */
     const struct job_rules *given = job->rules != NULL ? &job->rules->given : NULL;
+    if (job_moves_due_times(job))
+        return PARTS_OF_MOVES;
     return (job->schedule != NULL ? schedule_member_count(job->schedule) : 0) +
            (given != NULL ? texts_count(given->exclude) + texts_count(given->only) : 0);
 }
@@ -191,6 +194,8 @@ static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
     job->has_only_missed = has_missed && ret->due_time_count == 0 && !is_autonomous(job);
     ret->disable_after =
         job->schedule != NULL && job_has_end(job) && !job_next_due_time(job, ret->to_mark_ms, &ignored);
+    if (job_moves_due_times(job))
+        decision_add_moves(s, job, ret);
 }
 
 /* Whether the job already has a run for which one at this home (0: anywhere) must wait. */
@@ -239,6 +244,8 @@ static void place_due_times(struct scheduler *s, struct flight *flight, struct j
         if (job->concurrency != CONCURRENCY_ALLOW && (i >= first || is_taken(job, due_times[i].home)))
             continue;
         if (starts_later(s, job, &due_times[i]))
+            continue;
+        if (job->rules != NULL && !is_autonomous(job) && job_hours_hold(s, job, due_times[i].scheduled_ms))
             continue;
         int node = place_for(s, job, &due_times[i]);
         if (node < 0)

@@ -45,7 +45,7 @@ static void follow_clock(struct scheduler *s, int64_t now_ms)
 }
 
 /* Time in a pause does not count, nor does a boot for which the run in front may have waited. */
-static int64_t due_at(struct scheduler *s, const struct run *run, int64_t now_ms)
+int64_t run_expires_ms(struct scheduler *s, const struct run *run, int64_t now_ms)
 {
     int64_t window_ms = run->job != NULL ? run->job->catchup_window_ms : 0, since_ms = waits_since(run);
     int64_t paused_ms = s->pauses != NULL ? job_paused_ms(s, run->serial, since_ms, now_ms) : 0;
@@ -76,7 +76,7 @@ static struct run *next_expired(struct scheduler *s, int64_t now_ms)
     struct heap_node *top;
     while ((top = heap_peek(&s->expiries)) != NULL && top->key <= now_ms) {
         struct run *run = (struct run *)((char *)top - offsetof(struct run, expiry));
-        int64_t due_ms = due_at(s, run, now_ms);
+        int64_t due_ms = run_expires_ms(s, run, now_ms);
         enum expiry expiry = due_ms > now_ms && !run_is_paused(s, run) ? EXPIRY_LATER : judge(s, run);
         if (expiry == EXPIRED)
             return run;

@@ -120,6 +120,9 @@ static void item_clear_in_flight(struct scheduler *s, enum command_type type, co
     case COMMAND_BACKFILL:
         backfill_clear_in_flight(s, &item->execution);
         break;
+    case COMMAND_EXCLUDED_HOURS:
+        hours_clear_in_flight(s, &item->execution);
+        break;
     case COMMAND_AWAIT_NODE:
         wait_clear_in_flight(s, &item->execution);
         break;

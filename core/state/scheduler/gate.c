@@ -97,6 +97,8 @@ static bool are_free(struct scheduler *s, const struct run *run)
 bool run_is_paused(struct scheduler *s, const struct run *run)
 {
     int64_t ignored;
+    if (run->is_in_excluded_hours)
+        return true;
     return s->pauses != NULL && !run_is_asked_for(run) && run->trigger != TRIGGER_NOTIFICATION &&
            job_is_paused(s, run->serial, s->wall_ms, &ignored);
 }

@@ -153,8 +153,8 @@ static void complete(struct scheduler *s, struct flight *flight, struct job *job
     offer->reason = step_refusal(s, job, offer->scheduled_ms, now_ms);
     const int reporter = node_find(s, offer->node.name);
     offer->node.name[0] = '\0';
-    const int node =
-        offer->may_run && offer->reason == REASON_NONE && starts_at_once(s, job) ? choose_node(s, job, reporter) : -1;
+    const bool may_start = offer->may_run && offer->reason == REASON_NONE && starts_at_once(s, job);
+    const int node = may_start && !job_hours_hold(s, job, offer->scheduled_ms) ? choose_node(s, job, reporter) : -1;
     if (node < 0)
         return;
     memcpy(offer->node.name, s->nodes[node].name, sizeof offer->node.name);

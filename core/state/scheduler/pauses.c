@@ -124,6 +124,7 @@ void pauses_follow(struct scheduler *s, int64_t now_ms)
     }
     runs_follow_pauses(s);
     timers_follow_pauses(s);
+    hours_watch_all(s);
     watched_all_changed(s);
 }
 

@@ -106,7 +106,7 @@ static uint32_t find_calendars(const struct scheduler *s, struct bytes names, co
     return count;
 }
 
-static const struct calendar_rules *calendars_of(const struct scheduler *s, struct rules *rules)
+const struct calendar_rules *job_calendars(const struct scheduler *s, struct rules *rules)
 {
     if (rules->calendars_version == s->calendars_version)
         return &rules->calendars;
@@ -116,6 +116,20 @@ static const struct calendar_rules *calendars_of(const struct scheduler *s, stru
     rules->calendars_version = s->calendars_version;
     rules->searched = (struct long_search){.from_ms = INT64_MAX};
     return &rules->calendars;
+}
+
+bool spec_add_moves(const struct scheduler *s, const struct job_spec *spec, struct schedule **schedule)
+{
+    const struct calendar *exclude[JOB_CALENDARS_MAX], *only[JOB_CALENDARS_MAX];
+    const struct calendar_rules calendars = {exclude, only, find_calendars(s, spec->rules.exclude, exclude),
+                                             find_calendars(s, spec->rules.only, only)};
+    if (!schedule_set_moves(schedule, (enum on_excluded)spec->rules.on_excluded, &calendars))
+        return false;
+
+    const struct job *job = scheduler_job(s, spec->serial);
+    if (job != NULL && job->rules != NULL && job->version == spec->version)
+        schedule_set_move_marks(*schedule, &job->rules->moves);
+    return true;
 }
 
 /* --- locks --- */
@@ -158,7 +172,7 @@ bool job_is_filtered(const struct scheduler *s, const struct job *job)
 /* The answer holds until *ret_until_ms. */
 static bool calendars_refuse(struct scheduler *s, struct job *job, int64_t at_ms, int64_t *ret_until_ms)
 {
-    const struct calendar_rules *calendars = job->rules != NULL ? calendars_of(s, job->rules) : NULL;
+    const struct calendar_rules *calendars = job->rules != NULL ? job_calendars(s, job->rules) : NULL;
     *ret_until_ms = INT64_MAX;
     return calendars != NULL && calendars->exclude_count + calendars->only_count > 0 &&
            calendar_rules_refuse(calendars, schedule_zone(job->schedule), at_ms, ret_until_ms) >= 0;
@@ -186,7 +200,7 @@ bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms)
     if (at_ms < given->start_ms || (given->end_ms > 0 && at_ms >= given->end_ms))
         return true;
     return given->exclude.size + given->only.size > 0 &&
-           calendar_rules_refuse(calendars_of(s, job->rules), schedule_zone(job->schedule), at_ms, &ignored) >= 0;
+           calendar_rules_refuse(job_calendars(s, job->rules), schedule_zone(job->schedule), at_ms, &ignored) >= 0;
 }
 
 void job_aim(struct scheduler *s, struct job *job)
@@ -195,7 +209,7 @@ void job_aim(struct scheduler *s, struct job *job)
     struct rules *rules = job->rules;
     if (job_counts_from_end(job)) {
         schedule_count_from(job->schedule, job->mark_ms, rules != NULL ? rules->given.start_ms : 0,
-                            rules != NULL ? calendars_of(s, rules) : &none);
+                            rules != NULL ? job_calendars(s, rules) : &none);
         if (rules != NULL)
             rules->searched = (struct long_search){.from_ms = INT64_MAX};
     }
@@ -205,7 +219,7 @@ void job_aim(struct scheduler *s, struct job *job)
 
 static bool skip_calendars(struct scheduler *s, struct job *job, struct schedule_cursor *cursor, int64_t *due_time_ms)
 {
-    const struct calendar_rules *calendars = job->rules != NULL ? calendars_of(s, job->rules) : NULL;
+    const struct calendar_rules *calendars = job->rules != NULL ? job_calendars(s, job->rules) : NULL;
     return calendars == NULL || calendars->exclude_count + calendars->only_count == 0 ||
            rules_skip_refused(job->rules, cursor, due_time_ms);
 }
@@ -276,14 +290,15 @@ static void remove_resource(struct scheduler *s, enum resource_kind kind, const 
         lock->capacity = 1;
 }
 
-/* The due time of @after waits for the calendars. */
+/* The due time of @after waits for the calendars, and `on_excluded` moves due times by them. */
 static void follow_calendar(struct scheduler *s, const char *name)
 {
     struct job *job;
     for (uint32_t cursor = 0; (job = job_table_next(&s->jobs, &cursor)) != NULL;) {
-        if (job->rules == NULL || !job_counts_from_end(job) ||
+        if (job->rules == NULL || !(job_counts_from_end(job) || job_moves_due_times(job)) ||
             (!texts_have(job->rules->given.exclude, name) && !texts_have(job->rules->given.only, name)))
             continue;
+        job_follow_moves(s, job);
         job_aim(s, job);
         scheduler_queue_job(s, job);
     }

@@ -207,6 +207,7 @@ enum status ruled_follow(struct scheduler *s, struct run *run, const struct open
         return STATUS_NO_MEMORY;
     warning_watch(s, ruled);
     awaited_follow(s, ruled, row);
+    hours_follow_row(s, ruled, row);
     return locks_follow(s, run, row->extras.locks);
 }
 
@@ -218,6 +219,7 @@ void ruled_forget(struct scheduler *s, struct run *run)
     locks_free(s, run);
     awaited_follow(s, ruled, NULL);
     heap_remove(&s->warnings, &ruled->warning);
+    heap_remove(&s->hour_reviews, &ruled->review);
     (void)map_remove(&s->ruled, run->execution.bytes, sizeof run->execution.bytes); /* it is freed here */
     free(ruled);
     run->is_ruled = false;

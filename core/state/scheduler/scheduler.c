@@ -90,8 +90,10 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_due_time
     s->again = false;
     buffer_clear(&s->arena);
     *ret_commands = s->commands;
-    if (now_ms < s->wall_ms)
+    if (now_ms < s->wall_ms) {
         timers_follow_clock(s, s->wall_ms - now_ms);
+        hours_watch_all(s);
+    }
     const int64_t passed_ms = now_ms - s->wall_ms;
     s->wall_ms = now_ms;
     if (!s->leading)
@@ -103,6 +105,8 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_due_time
     if (s->must_extend)
         extensions_propose(s);
     restore_hold_locks(s, now_ms);
+    if (s->hour_reviews.count > 0)
+        hours_propose(s);
     runs_propose(s, now_ms);
     fleet_propose(s, now_ms);
     events_propose(s, now_ms);
@@ -155,6 +159,8 @@ static int64_t next_of_rules(const struct scheduler *s)
         next = deadlines_next_ms(s);
     if (!s->roll.is_awaited && s->call_turns.count > 0 && heap_peek(&s->call_turns)->key < next)
         next = heap_peek(&s->call_turns)->key;
+    if (s->hour_reviews.count > 0 && heap_peek(&s->hour_reviews)->key < next)
+        next = heap_peek(&s->hour_reviews)->key;
     if (warning != NULL && warning->key < next)
         next = warning->key;
     return silence != NULL && silence->key - s->now.stamp_ahead_ms < next ? silence->key - s->now.stamp_ahead_ms : next;

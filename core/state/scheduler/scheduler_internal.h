@@ -616,10 +616,17 @@ struct lock {
 /* The job's calendars as they are now; borrowed until one of them changes. */
 const struct calendar_rules *job_calendars(const struct scheduler *s, struct rules *rules);
 
+/* Gives a schedule that was compiled from `spec` the moves of `on_excluded`. It then borrows the calendars, until one
+ * of them changes. False: out of memory. */
+must_use bool spec_add_moves(const struct scheduler *s, const struct job_spec *spec, struct schedule **schedule);
+/* expiry.c: returns when the run's catchup_window ends. */
+int64_t run_expires_ms(struct scheduler *s, const struct run *run, int64_t now_ms);
+
 /* calendars/moves.c: `on_excluded` */
 static inline bool job_moves_due_times(const struct job *job)
 {
-    return job->rules != NULL && job->rules->given.on_excluded != ON_EXCLUDED_SKIP && job->schedule != NULL;
+    return job->rules != NULL && job->rules->given.on_excluded != ON_EXCLUDED_SKIP && job->schedule != NULL &&
+           schedule_has_moves(job->schedule);
 }
 /* Gives the job's schedule the present calendars and move marks. Call job_aim afterwards. */
 void job_follow_moves(struct scheduler *s, struct job *job);

@@ -1,5 +1,6 @@
 /* Events that only the leader's clock detects: a run that takes too long, a job without a success. */
 #include <stddef.h>
+#include <string.h>
 
 #include "lib/base/time_order.h"
 #include "state/policy/policy.h"
@@ -60,8 +61,10 @@ void timers_of_job_changed(struct scheduler *s, const struct job *job)
     for (struct run *run = job->runs; run != NULL; run = run->job_next) {
         struct ruled_run *ruled =
             job->rules != NULL || job_counts_from_end(job) ? ruled_need(s, run) : ruled_of(s, run);
-        if (ruled != NULL)
+        if (ruled != NULL) {
             warning_watch(s, ruled);
+            hours_watch(s, ruled);
+        }
         if (ruled != NULL && run->phase == PHASE_READY && run->retry.position != 0)
             run_classify(s, run); /* its start may have another delay */
     }
@@ -133,6 +136,12 @@ enum status tally_changed(struct scheduler *s, uint64_t serial, struct bytes row
     job->rules->since_ms = tally.since_ms;
     job->rules->is_silent = tally.is_silent != 0;
     job->rules->turn_round = tally.turn_round;
+    if (memcmp(&job->rules->moves, &tally.moves, sizeof tally.moves) != 0) {
+        job->rules->moves = tally.moves;
+        job_follow_moves(s, job);
+        job_aim(s, job);
+        scheduler_queue_job(s, job);
+    }
     silence_watch(s, job->rules);
     return STATUS_OK;
 }

@@ -114,6 +114,7 @@ def draw_parents(random, keys):
 @feature("observe_guards", 0, True)
 @feature("approval", 0)
 @feature("hook", 0)
+@feature("on_excluded", 0)
 @feature("failover_after", 0, "0s", "2h", "2h", "never", "never")
 @feature("preflight", 0, False)
 @feature("accepted_warnings", 0, ["traceback"])

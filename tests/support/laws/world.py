@@ -194,6 +194,9 @@ class World(Stage):
             fields |= dict.fromkeys(SHELL_OPTIONS)
         if any(map(fields.get, ("depends_on", "ping", "autonomous"))):
             fields["one_round_at_a_time"] = None
+        # Each day of the calendars is like the next one, so no due time may move.
+        has_moves = fields.get("schedule") in ("0 * * * *", ONCE) and any(map(fields.get, ("exclude", "only")))
+        fields["on_excluded"] = has_moves and (None, "next", "previous")[ord(job.key[0]) % 3]
         job.fields = fields = {name: value for name, value in fields.items() if value}
         document = {"name": job.name, **fields}
         if fields.get("placement") == LAST_NODE:

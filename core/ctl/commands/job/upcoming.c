@@ -29,6 +29,34 @@ static int get_upcoming(struct invocation *invocation, const char *job, int64_t 
     return code;
 }
 
+static void append_time_of(struct invocation *invocation, const cJSON *answer, const cJSON *item, const char *member)
+{
+    if (invocation->for_people)
+        append_job_time(invocation, item, member, json_get_string(answer, "timezone"), &invocation->out);
+    else
+        append_exact_time(invocation, json_get_string(item, member), &invocation->out);
+}
+
+/* Times that `on_excluded` has moved. */
+static void append_moved(struct invocation *invocation, const cJSON *answer)
+{
+    const cJSON *list = json_get(answer, "moved"), *item;
+    if (cJSON_GetArraySize(list) > 0)
+        buffer_append_string(&invocation->out, "moved:\n");
+    cJSON_ArrayForEach(item, list) {
+        const char *calendar = json_get_string(item, "calendar");
+        buffer_append_string(&invocation->out, "  ");
+        append_time_of(invocation, answer, item, "time");
+        buffer_append_string(&invocation->out, "  from ");
+        append_time_of(invocation, answer, item, "from");
+        if (calendar != NULL) {
+            buffer_append_string(&invocation->out, "  calendar ");
+            text_append_safe(&invocation->out, calendar, strlen(calendar), TEXT_ONE_LINE);
+        }
+        buffer_append_char(&invocation->out, '\n');
+    }
+}
+
 /* Times that a calendar or a pause leaves out. */
 static void append_excluded(struct invocation *invocation, const cJSON *answer)
 {
@@ -36,12 +64,9 @@ static void append_excluded(struct invocation *invocation, const cJSON *answer)
     if (cJSON_GetArraySize(list) > 0)
         buffer_append_string(&invocation->out, "left out:\n");
     cJSON_ArrayForEach(item, list) {
-        const char *time = json_get_string(item, "time"), *calendar = json_get_string(item, "calendar");
+        const char *calendar = json_get_string(item, "calendar");
         buffer_append_string(&invocation->out, "  ");
-        if (invocation->for_people)
-            append_job_time(invocation, item, "time", json_get_string(answer, "timezone"), &invocation->out);
-        else
-            append_exact_time(invocation, time, &invocation->out);
+        append_time_of(invocation, answer, item, "time");
         buffer_append_string(&invocation->out, calendar != NULL ? "  calendar " : "  paused");
         if (calendar != NULL)
             text_append_safe(&invocation->out, calendar, strlen(calendar), TEXT_ONE_LINE);
@@ -70,6 +95,7 @@ int append_upcoming(struct invocation *invocation, const char *reference)
     buffer_append_string(&invocation->out, has_lines ? "upcoming:\n" : "upcoming:          -\n");
     append_instants(invocation, answer, "upcoming");
     append_after_run(invocation, answer);
+    append_moved(invocation, answer);
     append_excluded(invocation, answer);
     cJSON_Delete(answer);
     return EXIT_CODE_OK;
@@ -99,6 +125,7 @@ static int run_job_upcoming(struct invocation *invocation)
             say_line(invocation, "Next scheduled times:");
         append_instants(invocation, answer, "upcoming");
         append_after_run(invocation, answer);
+        append_moved(invocation, answer);
         append_excluded(invocation, answer);
     }
     cJSON_Delete(answer);

@@ -34,6 +34,7 @@
 enum {
     COUNTED_MAX = 1000000,                              /* due times that a refusal counts */
     BACKFILL_ROW_MAX = 1024 + 6 * RUN_PARAMS_BYTES_MAX, /* as JSON, with escapes */
+    BACKFILL_MOVED_TIMES_MAX = 5000,                    /* the row has them all, and is written for each run */
     FAILED_ROUNDS_SHOWN = 50,
     CLIENT_AHEAD_MAX_MS = 5000, /* a `to` within it is the "now" of a client whose clock is ahead */
 };
@@ -75,6 +76,7 @@ struct filling {
     struct buffer left_out, text; /* text: the answer to a preview */
     bool is_join;
     struct buffer joined; /* then: as in struct backfill_row */
+    struct buffer times;  /* as in struct backfill_row */
     struct warnings warnings;
 };
 
@@ -90,6 +92,7 @@ static void filling_deinit(struct change *change)
     buffer_deinit(&filling->left_out);
     buffer_deinit(&filling->text);
     buffer_deinit(&filling->joined);
+    buffer_deinit(&filling->times);
     warnings_deinit(&filling->warnings);
 }
 
@@ -128,6 +131,7 @@ static enum status read_range(struct change *change, const struct http_request *
     buffer_init(&filling->left_out, BACKFILL_ROW_MAX);
     buffer_init(&filling->text, API_ANSWER_MAX);
     buffer_init(&filling->joined, JOINED_BYTES_MAX);
+    buffer_init(&filling->times, (BACKFILL_MOVED_TIMES_MAX + 1) * sizeof(int64_t));
     warnings_init(&filling->warnings);
     filling->zones = scheduler_zone_loader(change->api->config.scheduler);
     filling->body = change_take_body(change);
@@ -442,6 +446,18 @@ static enum status find_forgotten_sets(struct filling *filling, const struct era
     return STATUS_OK;
 }
 
+static enum status keep_moved_time(struct filling *filling, int64_t due_time_ms, struct error *err)
+{
+    if (filling->total > BACKFILL_MOVED_TIMES_MAX)
+        return error_set_field(
+            err, STATUS_INVALID, "/to",
+            "a backfill of a job with on_excluded takes at most %d due times; choose a shorter range",
+            BACKFILL_MOVED_TIMES_MAX);
+
+    put_i64(&filling->times, due_time_ms);
+    return filling->times.failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
+}
+
 /* `list` NULL: only counts. */
 /* Notes a due time that gets a run. They come in ascending order. */
 static void note_due_time(struct filling *filling, int64_t due_ms, struct json_writer *list)
@@ -464,6 +480,8 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
         int64_t position = filling->total++;
         if (position >= BACKFILL_DUE_TIMES_MAX)
             continue;
+        if (schedule_has_moves(era->schedule))
+            TRY(keep_moved_time(filling, at_ms, err));
         bool is_left_out = era_calendars_refuse(calendars, at_ms) != NULL ||
                            (filling->sets.count > 0 ? !backfill_sets_take_time(&filling->sets, at_ms)
                                                     : !filling->with_done && done_due_times_have(done, at_ms));
@@ -696,6 +714,7 @@ static struct backfill_row row_of(const struct filling *filling)
                                  .set_runs = filling->sets.runs,
                                  .done_sets = buffer_bytes(&filling->sets.partial),
                                  .left_out = buffer_bytes(&filling->left_out),
+                                 .times = buffer_bytes(&filling->times),
                                  .joined = buffer_bytes(&filling->joined)};
 }
 

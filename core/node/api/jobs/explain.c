@@ -160,7 +160,8 @@ static void say_of_hosts(struct explaining *e, const struct found_run *run, stru
     struct error ignored; /* a run on nodes has no rollout */
     if (state_get_rollout(e->context.timetable.view, &run->execution, &rollout, &ignored) != STATUS_OK)
         return;
-    if (rollout.is_held && !rollout.has_ended && (e->context.host == NULL || verdict->result == EXPLAIN_WAITING))
+    const bool is_paused = rollout.is_held && reason_parse(verdict->reason) != REASON_EXCLUDED_HOURS;
+    if (is_paused && !rollout.has_ended && (e->context.host == NULL || verdict->result == EXPLAIN_WAITING))
         verdict_say(verdict, "A pause of the job holds the further hosts until it ends.");
     if (reason_parse(verdict->reason) == REASON_NO_HOST && rollout.is_all &&
         e->context.timetable.spec.rules.hosts_for.size > 0)

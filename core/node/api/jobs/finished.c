@@ -9,7 +9,7 @@
  * already. NULL: out of memory. */
 static cJSON *with_times_of(const cJSON *input, const cJSON *stored)
 {
-    static const char *const keys[] = {"schedule", "timezone", "start_at", "end_at", "exclude", "only"};
+    static const char *const keys[] = {"schedule", "timezone", "start_at", "end_at", "exclude", "only", "on_excluded"};
     cJSON *job = stored != NULL ? cJSON_Duplicate(stored, true) : cJSON_CreateObject();
     bool done = job != NULL;
     for (size_t i = 0; done && i < sizeof keys / sizeof *keys; i++) {

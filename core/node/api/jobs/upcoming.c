@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/schedule/moves.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/operation.h"
@@ -29,6 +30,7 @@ struct upcoming {
     uint64_t steps;
     uint32_t wanted, count, excluded_count;
     int64_t due_times[UPCOMING_COUNT_MAX];
+    int64_t moved_from[UPCOMING_COUNT_MAX]; /* of each; 0: it has not moved */
     /* of this slice: */
     struct scheduler *scheduler;
     const struct job_spec *spec;
@@ -63,12 +65,14 @@ static bool take_due_time(struct upcoming *u, struct schedule_cursor *cursor)
     if (u->limit_ms == 0)
         u->limit_ms = u->at_ms + SEARCH_MS;
     cursor->steps += u->calendars.exclude_count + u->calendars.only_count;
-    if (judge(u, u->at_ms, &until_ms))
+    if (judge(u, u->at_ms, &until_ms)) {
+        u->moved_from[u->count] = schedule_moved_from(u->schedule, u->at_ms);
         u->due_times[u->count++] = u->at_ms;
-    else if (until_ms >= u->limit_ms)
+    } else if (until_ms >= u->limit_ms) {
         return false;
-    else if (u->excluded_count == u->wanted && until_ms - 1 > u->at_ms) /* until then, each time is listed */
+    } else if (u->excluded_count == u->wanted && until_ms - 1 > u->at_ms) { /* until then, each time is listed */
         u->at_ms = until_ms - 1;
+    }
     return u->count < u->wanted && u->steps + cursor->steps < UPCOMING_STEPS_MAX;
 }
 
@@ -92,6 +96,26 @@ static bool find_next(struct upcoming *u)
     return true;
 }
 
+static void write_moved(struct json_writer *w, const struct upcoming *u)
+{
+    json_key(w, "moved");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < u->count; i++) {
+        if (u->moved_from[i] == 0)
+            continue;
+
+        int64_t ignored;
+        const char *calendar = rules_refuse(&u->calendars, schedule_zone(u->schedule), u->moved_from[i], &ignored);
+        json_object_begin(w);
+        json_member_time(w, "time", u->due_times[i]);
+        json_member_time(w, "from", u->moved_from[i]);
+        if (calendar != NULL)
+            json_member_string(w, "calendar", calendar);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
 static void write_upcoming(struct json_writer *w, const struct upcoming *u)
 {
     char text[ID_TEXT_SIZE];
@@ -106,6 +130,8 @@ static void write_upcoming(struct json_writer *w, const struct upcoming *u)
         json_member_bool(w, "at_boot", true);
     if (schedule_after_ms(u->schedule) > 0)
         json_member_duration(w, "after_run", schedule_after_ms(u->schedule));
+    if (schedule_has_moves(u->schedule))
+        write_moved(w, u);
     if (u->excluded_count > 0) { /* clients of version 0.1 do not know it */
         json_key(w, "excluded");
         json_array_begin(w);

@@ -40,6 +40,14 @@ static enum status describe(struct retry_planner *p, const struct open_run *run,
     return STATUS_OK;
 }
 
+static struct retry_action *find_action(const struct retry_planner *p, const struct id *execution)
+{
+    for (uint32_t i = 0; i < p->plan->count; i++)
+        if (id_compare(&p->plan->actions[i].execution, execution) == 0)
+            return &p->plan->actions[i];
+    return NULL;
+}
+
 /* A run has one action, even if some hosts wait for an attempt and others have failed for good. */
 static enum status add_attempt(struct retry_planner *p, const struct open_run *run, enum waiting_retry retry,
                                bool with_failed_hosts)
@@ -47,10 +55,7 @@ static enum status add_attempt(struct retry_planner *p, const struct open_run *r
     struct job_spec spec;
     TRY(state_get_spec(p->view, run->serial, &spec, p->err));
 
-    struct retry_action *action = NULL;
-    for (uint32_t i = 0; i < p->plan->count; i++)
-        if (id_compare(&p->plan->actions[i].execution, &run->execution) == 0)
-            action = &p->plan->actions[i];
+    struct retry_action *action = find_action(p, &run->execution);
     if (action == NULL)
         action = plan_add_action(p->plan);
     if (action == NULL)
@@ -138,6 +143,8 @@ enum status plan_failed_hosts(struct retry_planner *p, const struct id *executio
     const bool applies = can_start && p->request->starts_attempts && p->request->params == NULL;
     if (applies)
         TRY(name_failed_hosts(p, execution, &hosts));
+    if (hosts.count == 0 && find_action(p, execution) != NULL)
+        return STATUS_OK; /* excluded hours hold its next attempt, which the plan starts already */
     if (hosts.count == 0) {
         char id[ID_TEXT_SIZE];
         id_format(EXECUTION_ID_PREFIX, execution, id);

@@ -166,6 +166,9 @@ must_use enum status rollout_create(struct apply *a, const struct job_spec *spec
 must_use enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new);
 /* No further host starts; with `cancels` the running ones are cancelled. Steps do the work and end the run. */
 must_use enum status rollout_halt(struct apply *a, const struct id *execution, enum reason reason, bool cancels);
+/* Ends the host runs of a held rollout that have no attempt under way. It takes a step at once, so that the next entry
+ * finds a small run ended. */
+must_use enum status rollout_stop_held(struct apply *a, const struct id *execution, enum reason reason);
 /* After an edit of `concurrency` or `max_concurrent`: the open runs of the job follow it on their hosts. */
 must_use enum status rollouts_follow_concurrency(struct apply *a, const struct job_spec *spec);
 must_use enum status rollout_follow_end(struct apply *a, const struct id *execution, enum reason reason);

@@ -110,6 +110,15 @@ static enum status step_rollout(struct apply *a, const struct rollout_step *step
     return status ? status : rollout_close(&r);
 }
 
+enum status rollout_stop_held(struct apply *a, const struct id *execution, enum reason reason)
+{
+    TRY(rollout_halt(a, execution, reason, false));
+
+    const int64_t share = STEP_BUDGET / (a->item_count > 0 ? a->item_count : 1);
+    const struct rollout_step step = {.execution = *execution, .is_held = true};
+    return step_rollout(a, &step, share > COST_CHANGE ? share : COST_CHANGE);
+}
+
 /* --- hosts that have changed, and lanes in which a run may go on --- */
 
 struct visiting {

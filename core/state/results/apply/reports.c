@@ -250,6 +250,8 @@ static enum status report_to_round(struct reporting *p)
     p->is_live = !r->row.has_ended && !r->row.is_late && r->row.reopened_from == RUN_PENDING;
     status = write_reported_run(r, exists ? &before : NULL, &run);
     p->is_round_open = true;
+    if (!status && p->item.kind == DUE_RETRIES && job_rules_have_calendars(&r->plan.rules))
+        status = excluded_hours_follow_retry(p->a, &r->id);
     return status || (has_rule(p->a, RULE_REPORTS_SHARE_ROUND) && rollout_may_stay_open(r)) ? status : close_round(p);
 }
 

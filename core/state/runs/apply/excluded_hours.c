@@ -29,10 +29,11 @@ struct failure {
 static bool find_failed_host(void *arg, const struct host_run *run)
 {
     struct failure *failure = arg;
-    if (run->phase == HOST_ENDED || run->phase == HOST_RUNNING || !run_status_is_failure(run->outcome))
+    const bool waits = run->phase != HOST_ENDED && run->phase != HOST_RUNNING && run_status_is_failure(run->outcome);
+    if (!waits && run->reason != REASON_RETRY)
         return true;
 
-    failure->status = run->outcome;
+    failure->status = run->outcome == RUN_TIMEOUT ? RUN_TIMEOUT : RUN_FAILED;
     (void)snprintf(failure->error, sizeof failure->error, "%s", run->error);
     memcpy(failure->host, run->name, sizeof failure->host);
     return false;
@@ -89,12 +90,21 @@ static enum status report_failure(struct apply *a, struct open_run *run)
     return problems_count_early_failure(a, run->serial, &result);
 }
 
+enum status excluded_hours_follow_retry(struct apply *a, const struct id *execution)
+{
+    struct open_run run;
+    const enum status status = load_open(a, execution, &run);
+    if (status)
+        return or_absent(status);
+    return run.extras.hours.until_ms > a->wall_ms ? report_failure(a, &run) : STATUS_OK;
+}
+
 /* --- the items --- */
 
 static enum status note_hold(struct apply *a, struct open_run *run, const struct held_run *item)
 {
     struct run_hours *hours = &run->extras.hours;
-    const bool is_news = item->until_ms != 0 && item->waits > hours->waits;
+    const bool is_news = item->until_ms != 0 && (item->waits > hours->waits || hours->waits == 0);
     hours->waits = item->until_ms != 0 ? item->waits : 0;
     if (item->until_ms != 0)
         hours->until_ms = item->until_ms;
@@ -102,11 +112,11 @@ static enum status note_hold(struct apply *a, struct open_run *run, const struct
     return is_news ? report_failure(a, run) : STATUS_OK;
 }
 
-/* Hosts that have begun finish their attempts. The step that takes the stop to the others ends the run. */
+/* Hosts that have begun finish their attempts. */
 static enum status end_run(struct apply *a, struct open_run *run, enum reason reason)
 {
     if (is_under_way(run))
-        return rollout_halt(a, &run->execution, reason, false);
+        return rollout_stop_held(a, &run->execution, reason);
 
     const struct run_result result = policy_give_up(run_last_outcome(run), reason);
     struct run_end end = plain_end(a, result.status, result.reason);
@@ -126,8 +136,8 @@ static enum status follow_item(struct apply *a, const struct held_run *item)
     const enum status status = load_open(a, &item->execution, &run);
     TRY(or_absent(status));
 
-    const bool is_release = item->until_ms == 0 && item->end == REASON_NONE;
-    const bool fits = !status && run.attempt == item->attempt && (is_release || run_pending_starts(&run) > 0);
+    const bool needs_start = item->waits > 0 || item->end != REASON_NONE;
+    const bool fits = !status && run.attempt == item->attempt && (!needs_start || run_pending_starts(&run) > 0);
     if (!fits) {
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;

@@ -32,6 +32,8 @@ void scheduler_queue_job(struct scheduler *s, struct job *job)
     bool may_decide = job->enabled && !job->deleted && job->schedule != NULL && !job->in_flight &&
                       !job->awaits_handover && !job_awaits_end(job);
     int64_t due_ms = job->next_ms != INT64_MAX || !may_decide || !job_has_ended(job) ? job->next_ms : job->mark_ms;
+    if (job_moves_due_times(job) && job->rules->moves.at_ms != job->mark_ms)
+        due_ms = job->mark_ms; /* see calendars/moves.c */
     if (job->is_in_line && may_decide && due_ms <= s->wall_ms)
         return; /* it keeps its place */
     if (job->is_in_line)
@@ -113,7 +115,13 @@ enum status spec_compile(struct zone_table *zones, const struct job_spec *spec, 
 enum status scheduler_compile(const struct scheduler *s, const struct job_spec *spec, struct schedule **ret,
                               struct error *err)
 {
-    return spec_compile(s->zones, spec, ret, err);
+    TRY(spec_compile(s->zones, spec, ret, err));
+    if (spec->rules.on_excluded == ON_EXCLUDED_SKIP || spec_add_moves(s, spec, ret))
+        return STATUS_OK;
+
+    schedule_free(*ret);
+    *ret = NULL;
+    return error_no_memory(err);
 }
 
 /* A schedule that is valid on another node may be invalid here, because tzdata differs. The job is kept and held. */
@@ -222,6 +230,8 @@ void index_remove_job(struct scheduler *s, struct job *job)
     scheduler_dequeue_job(s, job);
     for (struct run *run = job->runs, *next; run != NULL; run = next) {
         next = run->job_next;
+        if (run->is_in_excluded_hours)
+            hours_watch(s, ruled_of(s, run));
         run->job = NULL;
         run->job_next = run->job_previous = NULL;
     }

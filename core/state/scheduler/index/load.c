@@ -59,6 +59,7 @@ void index_deinit(struct scheduler *s)
     heap_deinit(&s->expiries);
     heap_deinit(&s->warnings);
     heap_deinit(&s->silences);
+    heap_deinit(&s->hour_reviews);
     ruled_clear(s);
     watched_clear(s);
     for (cursor = 0; (run = map_next(&s->runs, &cursor)) != NULL;)
@@ -103,6 +104,7 @@ void index_init(struct scheduler *s)
     heap_init(&s->expiries);
     heap_init(&s->warnings);
     heap_init(&s->silences);
+    heap_init(&s->hour_reviews);
     heap_init(&s->looks);
     map_init(&s->watched);
     s->holds = (struct holds){.next_ms = INT64_MAX};

@@ -1,0 +1,56 @@
+/* The checks and the advice for `on_excluded`. */
+#include "model/calendar_moves.h"
+
+#include "lib/base/clock.h"
+#include "lib/base/time_order.h"
+#include "model/fields.h"
+#include "state/level.h"
+
+#define YEAR_MS (INT64_C(366) * 24 * 3600 * 1000)
+
+static void advise(const struct job_defaults *defaults, const struct calendar_rules *calendars,
+                   const struct schedule *schedule, struct job_document *job)
+{
+    const struct job_rules *rules = &job->spec.rules;
+    const int64_t from_ms = later(defaults->now_ms, rules->start_ms - 1), year_end_ms = defaults->now_ms + YEAR_MS;
+    const int64_t until_ms = rules->end_ms != 0 ? earlier(rules->end_ms, year_end_ms) : year_end_ms;
+    struct lost_month lost;
+    if (!schedule_find_lost_month(schedule, calendars, from_ms, until_ms, &lost))
+        return;
+
+    char day[TIME_TEXT_SIZE];
+    time_format_local(lost.due_time_ms, zone_offset(schedule_zone(schedule), lost.due_time_ms / 1000), day);
+    const char *direction = job_field_word("on_excluded", lost.direction);
+    const struct warning advice = {
+        .code = MONTH_WITHOUT_RUN,
+        .field = "/on_excluded",
+        .fix = lost.direction == ON_EXCLUDED_NEXT ? "on_excluded: next" : "on_excluded: previous",
+        .is_advice = true,
+        .has_no_prefix = true};
+    warnings_put(&job->warnings, &advice,
+                 "a calendar excludes %.10s, so the job has no run in that month; to run it on the %s allowed day, "
+                 "set `%s` [%s]",
+                 day, direction, advice.fix, advice.code);
+}
+
+void calendar_moves_check(const struct fields *document, const struct job_defaults *defaults,
+                          const struct calendar_rules *calendars, struct schedule **schedule, struct job_document *job)
+{
+    const struct job_rules *rules = &job->spec.rules;
+    const bool has_fixed_times = schedule_after_ms(*schedule) == 0 && rules->ping_every_ms == 0;
+    if (rules->on_excluded == ON_EXCLUDED_SKIP) {
+        const bool has_calendars = calendars->exclude_count + calendars->only_count > 0;
+        if (has_calendars && has_fixed_times && defaults->feature_level >= LEVEL_ALERTS)
+            advise(defaults, calendars, *schedule, job);
+        return;
+    }
+
+    if (!has_fixed_times)
+        field_refuse(document, "on_excluded", "needs fixed due times, which %s does not have; remove it",
+                     rules->ping_every_ms > 0 ? "ping.every" : "@after");
+    else if (!schedule_can_move(*schedule))
+        field_refuse(document, "on_excluded", "needs a schedule with at most %d due times in a day; remove it",
+                     MOVED_TIMES_PER_DAY_MAX);
+    else if (!schedule_set_moves(schedule, (enum on_excluded)rules->on_excluded, calendars))
+        field_refuse(document, "on_excluded", "cannot be checked, because the node is out of memory");
+}

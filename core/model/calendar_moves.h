@@ -1,0 +1,16 @@
+/* The checks and the advice for `on_excluded`. */
+#ifndef CHRONOS_MODEL_CALENDAR_MOVES_H
+#define CHRONOS_MODEL_CALENDAR_MOVES_H
+
+#include "lib/schedule/moves.h"
+#include "model/document.h"
+#include "model/read_member.h"
+
+#define MONTH_WITHOUT_RUN "month_without_run" /* the code of the advice */
+
+/* Refuses `on_excluded` for a schedule that cannot move. Otherwise gives *schedule its moves, which borrow the
+ * calendars. A job without the field gets advice if it would lose a month. */
+void calendar_moves_check(const struct fields *document, const struct job_defaults *defaults,
+                          const struct calendar_rules *calendars, struct schedule **schedule, struct job_document *job);
+
+#endif

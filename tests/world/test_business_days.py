@@ -1,0 +1,164 @@
+# ctest: tier=main
+"""`on_excluded` moves a due time to the next or the previous allowed day. 1 January 2035 is a Monday."""
+import datetime
+import random
+import unittest
+
+from support.world import CtlCase
+
+from support.harness import instant
+from support.world_cases.calendars import PLACES, CalendarCase
+
+WEEKEND = [{"days": "SAT,SUN", "from": "00:00", "to": "24:00"}]
+DAY_S = 86400
+BOTH = ("node", "autonomous")
+
+
+def at(day, time="07:00"):
+    return f"2035-{day}T{time}:00.000Z"
+
+
+class BusinessDays(CalendarCase):
+    def holidays(self, *days):
+        self.api("PUT", "/calendars/closed", {"days": list(days), "weekly": WEEKEND})
+        self.node.clock.step(2)
+
+    def jobs(self, schedule, direction, names=BOTH, **fields):
+        for name in names:
+            self.job(name, schedule=schedule, exclude=["closed"], on_excluded=direction, **fields, **PLACES[name])
+        self.node.clock.step(2)
+
+    def go_to(self, moment):
+        self.node.clock.set(instant(moment) - 2)
+        self.node.clock.step(12)
+
+    def assert_starts(self, *days, names=BOTH):
+        self.assertEqual({name: self.starts(name) for name in names}, {name: [at(day) for day in days] for name in names})
+
+    def test_each_view_has_the_moved_time(self):
+        self.holidays("01-01")
+        self.jobs("0 7 1 * *", "next", PLACES)
+        upcoming = self.api("GET", "/jobs/node/upcoming?count=4")
+        self.assertEqual(upcoming["upcoming"], [at("01-02"), at("02-01"), at("03-01"), at("04-02")])
+        self.assertEqual(upcoming["moved"], [{"time": at(to), "from": at(day), "calendar": "closed"} for day, to in (("01-01", "01-02"), ("04-01", "04-02"))])
+        self.assertEqual(self.api("GET", "/jobs/node")["next_run"], at("01-02"))
+        self.assertRegex(self.explain("node", at("01-01"))["detail"], 'calendar "closed" excludes this due time, so it has moved to .*01-02')
+        self.assertRegex(self.explain("node", at("01-02"))["detail"], "has moved here from .*01-01")
+        forecast = self.api("GET", f"/forecast?job=node&until={at('01-05')}")
+        self.assertEqual([run["due"] for run in forecast["runs"]], [at("01-02")])
+
+        self.go_to(at("01-01"))
+        self.go_to(at("01-02"))
+        self.assert_starts("01-02", names=PLACES)
+        for name in PLACES:
+            self.assertEqual([(run["scheduled_time"], run.get("moved_from")) for run in self.node.executions(name)], [(at("01-02"), at("01-01"))], name)
+        self.assertRegex(self.explain("node", at("01-02"))["detail"], "has moved here from .*01-01")
+        self.assertEqual((self.api("GET", "/jobs/node/missed")["missed"], self.problems()), ([], []))
+
+    def test_times_that_meet_give_one_run_and_one_without_a_day_is_skipped(self):
+        self.holidays("2035-03-01/2035-04-05")
+        self.job("daily", schedule="0 7 * * *", exclude=["closed"], on_excluded="previous")
+        self.assertEqual(self.api("GET", f"/jobs/daily/upcoming?count=2&from={at('01-04')}")["upcoming"], [at("01-05"), at("01-08")])
+        self.job("monthly", schedule="0 7 1 * *", exclude=["closed"], on_excluded="next")
+        upcoming = self.api("GET", f"/jobs/monthly/upcoming?count=1&from={at('02-15')}")
+        self.assertEqual((upcoming["upcoming"], [one["time"] for one in upcoming["excluded"]]), ([at("04-06")], [at("03-01")]))
+
+    def test_an_edit_repeats_no_time(self):
+        self.holidays("01-31")
+        self.jobs("0 7 L * *", "previous")
+        self.go_to(at("01-30"))
+        self.holidays()
+        self.stop_all()
+        self.start_all()
+        self.assertEqual(self.api("GET", "/jobs/node")["next_run"], at("02-28"))
+        self.assertIn("already decided", self.explain("node", at("01-31"))["detail"])
+        self.go_to(at("01-31"))
+        self.assert_starts("01-30")
+        self.assertEqual(self.problems(), [])
+
+    def test_an_edit_drops_no_time(self):
+        """The new day is before the creation of the job."""
+        self.holidays()
+        self.go_to(at("01-30", "12:00"))
+        self.jobs("0 7 L * *", "previous")
+        self.holidays("01-31")
+        self.go_to(at("01-31"))
+        self.go_to(at("02-01"))
+        self.assert_starts("02-01")
+
+    def test_a_time_that_an_edit_moves_into_the_past_is_missed_as_after_an_outage(self):
+        self.holidays("01-01/01-10")
+        self.jobs("0 7 1 * *", "next", catchup_window="24h")
+        self.go_to(at("01-08"))
+        self.holidays()
+        self.node.clock.step(10)
+        self.assertEqual([self.events(name) for name in BOTH], [["missed"]] * 2)
+
+    def test_backfills_deadlines_and_pings_follow(self):
+        self.holidays("01-01")
+        self.node.create(name="pinged", schedule="0 7 1 * *", exclude=["closed"], on_excluded="next", ping={"grace": "5s"})
+        self.job("timed", schedule="0 7 1 * *", exclude=["closed"], on_excluded="next", deadline="08:00")
+        self.go_to(at("01-01", "09:00"))
+        self.assertEqual(self.problems(), [])
+        self.go_to(at("01-02"))
+        self.assertEqual([(one["job_name"], one["scheduled_time"]) for one in self.problems()], [("pinged", at("01-02"))])
+        self.assertEqual(self.node.execution(self.node.executions("timed")[0]["id"])["deadline"]["at"], at("01-02", "08:00"))
+
+        self.job("filled", "sleep 10", schedule="0 7 1 * *", exclude=["closed"], on_excluded="next")
+        self.api("POST", "/jobs/filled/backfill", {"from": "2034-10-01T00:00:00Z", "to": at("01-02")})
+        self.holidays("2034-10-02/2034-11-01")
+        self.node.clock.step(60)
+        self.assertEqual([time[:10] for time in self.starts("filled")], ["2034-10-02", "2034-11-01", "2034-12-01", "2035-01-02"])
+
+    def test_refusals(self):
+        self.holidays()
+        for fields, words in (({"schedule": "@after 1h"}, "fixed due times"), ({"schedule": "*/5 * * * *"}, "at most 24")):
+            answer = self.node.post("/api/v1/jobs", {"name": "a", "command": "true", "exclude": ["closed"], "on_excluded": "next", **fields})
+            self.assertEqual(answer.status, 422, answer)
+            self.assertIn(words, answer.body.decode())
+
+    def test_a_year_with_outages_and_edits_has_twelve_runs(self):
+        """Around each first of a month, the holidays change each day, and the node or all machines may be down."""
+        numbers = random.Random(1)
+        self.holidays("01-01")
+        for name in BOTH:
+            self.job(name, schedule="0 7 1 * *", timezone="Europe/Berlin", exclude=["closed"], on_excluded="next", **PLACES[name])
+        self.node.clock.step(2)
+        for month in range(1, 13):
+            first = datetime.datetime(2035, month, 1, 5, tzinfo=datetime.UTC).timestamp()
+            for day in range(7):
+                outage = numbers.choice((None, None, None, (self.node.stop, self.node.start), (self.stop_all, self.start_all)))
+                if outage:
+                    outage[0]()
+                for hour in 0, 1, 7:  # 07:00 in summer and in winter, and the afternoon
+                    self.node.clock.set(first + day * DAY_S + hour * 3600 - 1)
+                    self.node.clock.step(3)
+                if outage:
+                    outage[1]()
+                    self.fleet.agents["db-1"].await_link()
+                self.holidays(*(f"{month:02}-{number:02}" for number in range(1, 5) if numbers.random() < 0.6))
+        for name in BOTH:
+            self.assertEqual([time[5:7] for time in self.starts(name)], [f"{month:02}" for month in range(1, 13)], name)
+
+
+class Advice(CtlCase):
+    def test_the_advice_keeps_the_month(self):
+        self.node.put("/api/v1/calendars/closed", {"days": ["08-01/08-31"], "weekly": WEEKEND})
+
+        def advice(**fields):
+            answer = self.node.post("/api/v1/jobs?dry_run=true", {"name": "a", "command": "true", "exclude": ["closed"], **fields}).json
+            return [one["fix"] for one in answer.get("warning_details", ()) if one["code"] == "month_without_run"]
+
+        for schedule, fix in (("0 7 1 * *", "on_excluded: next"), ("0 7 L * *", "on_excluded: previous")):
+            self.assertEqual(advice(schedule=schedule), [fix])
+            self.assertEqual(advice(schedule=schedule, **dict([fix.split(": ")])), [])
+            self.assertEqual(advice(schedule=schedule, ignore_advice=["month_without_run"]), [])
+        for schedule in "0 7 * * *", "0 7 1,15 * *", "0 7 * * MON#1":  # the last one lacks only August, on purpose
+            self.assertEqual(advice(schedule=schedule), [])
+
+        self.ctl("job", "create", "payroll", "--schedule", "0 7 L * *", "--exclude", "closed", "--on-excluded", "previous", "--command", "true")
+        self.assertRegex(self.out("job", "upcoming", "payroll", "--count", "3"), r"moved:\n  2035-03-30.*  from 2035-03-31.*  calendar closed\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
