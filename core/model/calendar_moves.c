@@ -22,7 +22,7 @@ static void advise(const struct job_defaults *defaults, const struct calendar_ru
     time_format_local(lost.due_time_ms, zone_offset(schedule_zone(schedule), lost.due_time_ms / 1000), day);
     const char *direction = job_field_word("on_excluded", lost.direction);
     const struct warning advice = {
-        .code = MONTH_WITHOUT_RUN,
+        .code = "month_without_run",
         .field = "/on_excluded",
         .fix = lost.direction == ON_EXCLUDED_NEXT ? "on_excluded: next" : "on_excluded: previous",
         .is_advice = true,

@@ -6,8 +6,6 @@
 #include "model/document.h"
 #include "model/read_member.h"
 
-#define MONTH_WITHOUT_RUN "month_without_run" /* the code of the advice */
-
 /* Refuses `on_excluded` for a schedule that cannot move. Otherwise gives *schedule its moves, which borrow the
  * calendars. A job without the field gets advice if it would lose a month. */
 void calendar_moves_check(const struct fields *document, const struct job_defaults *defaults,

@@ -1,6 +1,7 @@
 # ctest: tier=main
 """`on_excluded` moves a due time to the next or the previous allowed day. 1 January 2035 is a Monday."""
 import datetime
+import json
 import random
 import unittest
 
@@ -158,6 +159,12 @@ class Advice(CtlCase):
 
         self.ctl("job", "create", "payroll", "--schedule", "0 7 L * *", "--exclude", "closed", "--on-excluded", "previous", "--command", "true")
         self.assertRegex(self.out("job", "upcoming", "payroll", "--count", "3"), r"moved:\n  2035-03-30.*  from 2035-03-31.*  calendar closed\n")
+
+    def test_a_file_with_the_job_and_its_calendar_gets_no_warning(self):
+        job = {"name": "payroll", "schedule": "0 7 L * *", "exclude": ["closed"], "on_excluded": "previous", "command": "true"}
+        path = self.file("jobs.json", json.dumps({"calendars": [{"name": "closed", "weekly": WEEKEND}], "jobs": [job]}))
+        for words in (("validate",), ("job", "check", "-f"), ("job", "try", "-f"), ("job", "apply", "-f")):
+            self.assertNotIn("no effect", "".join(self.ctl(*words, path)), words)
 
 
 if __name__ == "__main__":

@@ -32,6 +32,7 @@ class ExcludedHours(CalendarCase):
         self.outage(200)
         self.assert_each(self.results, [("pending", "excluded_hours")])
         self.assert_each(lambda name: instant(self.node.executions(name)[0]["next_attempt_at"]) - START, 600)
+        self.assert_each(lambda name: self.api("GET", f"/jobs/{name}?fields=open_runs")["open_runs"]["reason"], "excluded_hours")
         answer = self.explain("node", rfc3339(START + 20))
         self.assertEqual((answer["result"], answer["reason"]), ("waiting", "excluded_hours"))
         self.assertIn("The excluded hours end at", answer["detail"])
@@ -146,6 +147,27 @@ class ExcludedHours(CalendarCase):
         self.step_to(4210)
         self.assert_each(self.seconds, [20])
         self.assert_each(self.events, [])
+
+    def test_a_host_that_returns_and_the_rest_of_a_rollout_wait(self):
+        self.hours((40, 200))
+        self.job("absent", schedule=AT_20, exclude=["office"], placement={"hosts": ["db-2"]})
+        self.fleet.add("db-10")
+        self.job("rollout", "sleep 30", schedule=AT_20, exclude=["office"], placement={"hosts": ["db-1*"], "all": True}, rollout={"at_once": 1})
+        self.fleet.agents["db-2"].stop()
+        self.step_to(60)
+        self.fleet.agents["db-2"].start()
+        self.step_to(199)
+        self.assertEqual((self.seconds("absent"), self.seconds("rollout")), ([], [20]))
+        self.assertEqual([self.results(name)[0][1] for name in ("absent", "rollout")], ["excluded_hours"] * 2)
+        self.step_to(240)
+        self.assertEqual([self.results(name) for name in ("absent", "rollout")], [[("success", None)]] * 2)
+
+    def test_a_held_step_gives_way_to_a_newer_one(self):
+        self.hours((45, 100))
+        self.job("first", "sleep 30", schedule="20,30 35 0 * * *", concurrency="allow")
+        self.job("step", depends_on=["first"], exclude=["office"])
+        self.step_to(110)
+        self.assertEqual((self.seconds("step"), self.problems()), ([30], []))
 
     def test_steps_and_queued_runs_wait_but_no_cleanup(self):
         self.hours((40, 100))

@@ -60,7 +60,8 @@ static int get(struct invocation *invocation, const char *path, cJSON **ret, cha
 /* These reasons are no delay: the job asks for them, or the run has had its turn. */
 bool overview_is_late(const cJSON *run, int64_t now_ms)
 {
-    static const char *const planned[] = {"retry", "paused", "jitter", "ping", "not_reported", "approval", NULL};
+    static const char *const planned[] = {"retry",        "paused",   "jitter",         "ping",
+                                          "not_reported", "approval", "excluded_hours", NULL};
     const char *reason = json_get_string(run, "reason");
     int64_t scheduled_ms;
     for (size_t i = 0; reason != NULL && planned[i] != NULL; i++)

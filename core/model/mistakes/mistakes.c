@@ -4,7 +4,6 @@
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
-#include "model/calendar_moves.h"
 #include "model/mistakes/checks.h"
 
 enum { SUBJECT_BYTES_MAX = 128, FIX_BYTES_MAX = 240 };
@@ -197,7 +196,7 @@ static bool is_code(const char *text)
     if (strcmp(text, "use_repeating_interval") == 0 || strcmp(text, "zone_sign_reversed") == 0) /* lib/schedule */
         return true;
 
-    if (strcmp(text, MONTH_WITHOUT_RUN) == 0)
+    if (strcmp(text, "month_without_run") == 0) /* model/calendar_moves.c */
         return true;
 
     /* model/effects/values.c gives this advice, because it knows the values and the other jobs. */

@@ -12,7 +12,7 @@ static void count(struct run_counts *counts, const struct run *run, uint32_t ste
         return;
     }
     counts->waiting += step;
-    counts->reasons[run->reason] += step;
+    counts->reasons[run->shows_excluded_hours ? REASON_EXCLUDED_HOURS : run->reason] += step;
 }
 
 void run_count(struct scheduler *s, const struct run *run, int sign)

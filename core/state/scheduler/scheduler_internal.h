@@ -255,6 +255,7 @@ struct run {
     bool is_bound : 1;             /* state/runs/binding.h */
     bool on_full_disk : 1;         /* nodes/full_disk.h */
     bool is_in_excluded_hours : 1; /* calendars/hours.c holds it */
+    bool shows_excluded_hours : 1; /* that is its run_shown_reason */
     bool is_guest : 1;             /* a job outside of its team has, so it uses no share */
     /* nodes/waits.c */
     bool takes_turns : 1; /* as in struct run_wait */

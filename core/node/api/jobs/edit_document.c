@@ -412,7 +412,7 @@ static bool moves_due_times(const struct job_spec *before, const struct job_spec
 {
     const struct job_rules *old = &before->rules, *new = &after->rules;
     if (old->start_ms != new->start_ms || old->end_ms != new->end_ms || !texts_equal(old->exclude, new->exclude) ||
-        !texts_equal(old->only, new->only))
+        !texts_equal(old->only, new->only) || old->on_excluded != new->on_excluded)
         return true;
     return strcmp(before->timezone, after->timezone) != 0 || before->dst_gap != after->dst_gap ||
            before->dst_overlap != after->dst_overlap || before->day_match != after->day_match ||

@@ -5,6 +5,7 @@
 #include "state/policy/policy.h"
 #include "state/rounds/rows.h"
 #include "state/rounds/shared.h"
+#include "state/runs/excluded_hours.h"
 #include "state/scheduler/index/index_internal.h"
 #include "state/scheduler/messages/senders.h"
 #include "state/scheduler/nodes/connection_waits.h"
@@ -85,6 +86,7 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     if (run->reason == REASON_BOOTING || open.reason == REASON_BOOTING)
         s->booting_ms = s->wall_ms;
     run->reason = (uint8_t)open.reason;
+    run->shows_excluded_hours = run_shown_reason(&open) == REASON_EXCLUDED_HOURS;
     detached_follow(s, run, &open);
     sender_follow_run(s, run, &open);
     connection_wait_follow(s, run);
