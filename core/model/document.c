@@ -786,7 +786,7 @@ static void parse(struct parsing *p)
     expect_read(&p->fields, &target);
     json_object_end(&p->out);
     if (p->fields.errors->count == 0)
-        rules_check_due_times(&p->fields, p->stored, p->defaults, p->schedule, &p->job->spec);
+        rules_check_due_times(&p->fields, p->stored, p->defaults, &p->schedule, p->job);
     if (p->fields.errors->count == 0) {
         unused_warn(p->input, p->stored, p->defaults->settings, p->schedule, p->job);
         deadline_warn(&p->fields, p->defaults, p->schedule, p->job);

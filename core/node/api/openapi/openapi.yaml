@@ -1743,6 +1743,11 @@ types:
     at_boot?: boolean - the schedule has @reboot
     after_run?: duration - the delay of an @after schedule. `upcoming` then has at most one time, and is empty while the job is disabled or has an open run
     excluded?: list of Excluded - the first `count` due times that a calendar or a pause excludes. If the exclusion has no end, only its first due time is listed
+    moved?: list of Moved - the times in `upcoming` that `on_excluded` has moved
+  Moved:
+    time: time - the due time
+    from: time - the time that the schedule has
+    calendar?: text - the calendar that excludes that time
   Excluded:
     time: time
     reason: calendar|paused
@@ -2013,7 +2018,8 @@ types:
     started_at: time or null
     completed_at: time or null
     duration_ms: integer or null
-    next_attempt_at?: time or null - while the run waits for its next attempt
+    next_attempt_at?: time or null - while the run waits for its next attempt, or for the end of excluded hours
+    moved_from?: time - the time from which `on_excluded` has moved the due time
     detached?: boolean - true while no node watches the attempt
     awaited_node?: text - the node that is down, drained or removed, and for which the run waits
     waits_until?: time or null - with awaited_node, when the run moves or is left out; null if no other node can take it
