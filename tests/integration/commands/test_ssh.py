@@ -16,7 +16,7 @@ from support.ctl import CtlCase
 from support.harness import wait_for
 from support.members import free_port
 
-GUIDE = Path(__file__).resolve().parents[3] / "docs/guides/commands-and-webhooks.md"
+GUIDE = Path(__file__).resolve().parents[3] / "docs/guides/placement.md"
 SSHD = "/usr/sbin/sshd"
 BACKUP = "#!/bin/sh\necho $$ >>started\nexec flock -s gate true\n"  # it runs until the test opens the gate
 
