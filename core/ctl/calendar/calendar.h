@@ -8,7 +8,7 @@
 
 /* --- icalendar.c --- */
 
-/* Turns the events of an iCalendar file into entries of a calendar. docs/guides/schedules.md, "Holidays from a
+/* Turns the events of an iCalendar file into entries of a calendar. docs/guides/calendars.md, "Holidays from a
  * file".
  */
 

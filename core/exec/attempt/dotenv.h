@@ -1,4 +1,4 @@
-/* Parses a dotenv file; docs/guides/commands-and-webhooks.md has the syntax. Pure; any thread. */
+/* Parses a dotenv file; docs/reference/jobs.md has the syntax. Pure; any thread. */
 #ifndef CHRONOS_EXEC_ATTEMPT_DOTENV_H
 #define CHRONOS_EXEC_ATTEMPT_DOTENV_H
 
