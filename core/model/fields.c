@@ -258,7 +258,7 @@ const struct job_field job_fields[] = {
     {.name = "on_excluded", CHOICE(WORDS("skip", "next", "previous")), .level = 9, AT(rules.on_excluded), .standard = "skip",
      FLAG(WHEN, "on-excluded", "POLICY", "if a calendar excludes a due time: skip (default), or move it to the next or previous allowed day"),
      .label = "If a calendar excludes a due time",
-     .help = "`next` and `previous` [move an excluded due time](../guides/schedules.md#business-days) to the next or "
+     .help = "`next` and `previous` [move an excluded due time](../guides/calendars.md#business-days) to the next or "
              "previous allowed day, at the same time of day. `skip` drops it."},
     {.name = "depends_on", OWN(list, "list of names"), .level = 2,
      FLAG(PIPELINE, "depends-on", "JOB[:ON]", "run after this job; ON: success (default), failed, any, always, not_failed; repeatable"),
