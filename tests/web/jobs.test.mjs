@@ -68,8 +68,13 @@ test("a clone has the settings and nothing of the state", () => {
   assert.equal(cloned({name: "n".repeat(128)}, fields).name.length, 128);
 });
 
-test("failures come first, and the steps of a pipeline together, parents first", () => {
-  const step = (name, ...parents) => job(name, "ok", {pipeline: {name: "dump"}, depends_on: parents});
-  const groups = attentionFirst([job("a", "ok"), step("announce", {job: "load", on: "any"}), job("b", "ok"), step("dump"), job("e", "failing"), step("load", "dump", "hidden")]);
-  assert.deepEqual(groups.map(({name, jobs}) => [name, jobs.map((one) => one.name).join()]), [["Need attention", "e"], ["dump", "dump,load,announce"], ["Other jobs", "a,b"]]);
+test("failures come first, and a pipeline is one entry with its worst step", () => {
+  const step = (name, state, ...parents) => job(name, state, {pipeline: {name: "dump"}, depends_on: parents});
+  const shown = (state) => {
+    const groups = attentionFirst([job("a", "ok"), step("announce", "ok", {job: "load", on: "any"}), job("b", "ok"), step("dump", "ok"), job("e", "failing"), step("load", state, "dump", "hidden")]);
+    return groups.map(({name, entries}) => `${name}: ${entries.map(({jobs, worst}) => `${jobs.map((one) => one.name)} (${worst.name})`).join(" ")}`);
+  };
+  assert.deepEqual(shown("ok"), ["Need attention: e (e)", "Pipelines: dump,load,announce (dump)", "Other jobs: a (a) b (b)"]);
+  assert.equal(shown("disabled")[1], "Pipelines: dump,load,announce (load)");
+  assert.deepEqual(shown("failing"), ["Need attention: dump,load,announce (load) e (e)", "Other jobs: a (a) b (b)"]);
 });

@@ -11,7 +11,7 @@ set(files "")
 if(CHRONOS_ESBUILD AND CHRONOS_WEB_ICONS AND CHRONOS_WEB_MARKED
    AND EXISTS ${CHRONOS_WEB_MODULES}/react/package.json AND EXISTS ${CHRONOS_WEB_MODULES}/react-dom/client.js
    AND EXISTS ${CHRONOS_WEB_MODULES}/dagre/package.json AND EXISTS ${CHRONOS_WEB_MODULES}/lodash/package.json)
-  set(files index.html app.js later.js style.css icon.svg manual.txt moved.txt)
+  set(files index.html app.js later.js style.css later.css icon.svg manual.txt moved.txt)
 endif()
 if(NOT CHRONOS_WEB STREQUAL "AUTO" AND NOT CHRONOS_WEB)
   set(files "")
@@ -33,7 +33,7 @@ if(files)
     list(APPEND shared "--external:*/${name}.js")
   endforeach()
   set(commands
-    COMMAND ${environment} ${CHRONOS_ESBUILD} ${page}/app.js ${page}/style.css --bundle --minify
+    COMMAND ${environment} ${CHRONOS_ESBUILD} ${page}/app.js ${page}/style.css ${page}/later.css --bundle --minify
       --alias:bootstrap-icons=${CHRONOS_WEB_ICONS} --loader:.svg=dataurl
       --format=iife --target=es2020 "--define:process.env.NODE_ENV=\"production\"" --charset=utf8 --outdir=${built} --log-level=warning
     COMMAND ${environment} ${CHRONOS_ESBUILD} ${page}/later.js --bundle --minify ${shared} --alias:marked=${CHRONOS_WEB_MARKED} --format=cjs --target=es2020 --charset=utf8

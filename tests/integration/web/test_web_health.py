@@ -21,11 +21,12 @@ class Health(PageCase):
             return found["state"] == state and found
         reason = re.escape(wait_for(health, f"{name} to be {state}")["reason"].removeprefix("failed").removeprefix(": "))
         page = self.show(node)
-        page.sees(rf"(?s)1 is {state}.*\n{name}\b.*{reason}")
-        self.go("jobs?state=attention")
-        page.sees(rf"{name}( pipeline \S+)?\s+{state}\s.*{reason}")
-        page.press(name)
-        page.sees(rf"{name}\s+{state.capitalize()}(\. [^]*\nProblems\s+.*\s+)?.*{reason}")
+        in_problem = f".{reason[1:]}"  # it can begin a sentence there
+        page.sees(rf"(?s)1 is {state}.*\n{name}\b.*{in_problem}")
+        self.go(f"jobs?state=attention&q={name}")
+        page.sees(rf"\n{name}\s+{state}\s.*{reason}")
+        page.press(name, "tr:not(.pipeline) a")
+        page.sees(rf"{name}\s+{state.capitalize()}(\. [^]*\nProblems\s[^]*)?.*{in_problem}")
         return page
 
     def test_after_a_restore(self):
@@ -111,6 +112,7 @@ class Health(PageCase):
             node.create(name="load", schedule="@manually", command="true")
             node.create(name="report", depends_on=["load"], command="true")
             page = self.show(node, "jobs")
+            page.press("2 steps of load")
             page.sees(r"(?s)load.*only when triggered.*report.*after load")
             page.press("report")
             page.sees(r"(?s)Runs after load\..*Next run\s+After load\.")
@@ -128,10 +130,12 @@ class Health(PageCase):
             page = self.agree(node, "transform", "failing")
             self.go("")
             page.sees("1 problem needs attention\n+3 jobs need attention: 1 is failing, 2 are blocked. 1 other job is healthy")
-            page.sees(r"(?s)\nno table\n.*Skipped because of it: load, publish")
+            page.sees(r"(?s)transform no table\n.*Skipped because of it: load, publish")
             self.assertEqual(page.script("return document.querySelectorAll('.trouble').length"), 1)
             self.go("jobs?state=attention")
-            page.sees(r"(?s)Need attention\s+3.*load\s*pipeline transform\s+blocked.*publish\s*pipeline transform\s+blocked")
+            page.sees(r"(?s)Need attention\s+3.*1 pipeline.*transform: the process exited with code 3.*no table")
+            page.press("3 steps of transform")
+            page.sees(r"(?s)load\s+blocked.*publish\s+blocked")
             page.press("load")
             page.sees(r"(?s)Blocked.*See transform")
             page.press("skipped: its parent transform failed")
@@ -217,7 +221,7 @@ class Health(PageCase):
             node.trigger("a")
             wait_for(lambda: state() == "failing", "a message that fails")  # no event tells the page
             page = self.show(node)
-            page.sees(r"(?s)2 problems need attention.*notifier ops\s+failed")
+            page.sees(r"(?s)2 problems need attention.*notifier ops \S")
             page.press("See the messages of notifier ops")
             page.sees(r"(?s)ops\s+failing.*Newest messages")
             page.press("Notifiers")

@@ -122,7 +122,7 @@ class Output(PageCase):
         self.node.get(self.node.get("/api/v1/jobs/nas").json["ping_url"] + "/2")
         page = self.show(self.node, f"runs/{self.node.executions('nas')[0]['id']}")
         page.sees(r"Reported by a ping\s+today")
-        self.assertNotRegex(page.text(), "by hand|Duration|Run again|Replay")
+        self.assertNotRegex(page.text(), "by hand|Duration|Run now|Replay")
 
     def test_a_run_with_changes_says_so(self):
         self.node.create(name="changed", schedule="@manually", command="echo usual")

@@ -133,7 +133,7 @@ class Pipelines(PageCase):
         page.sees("The pause of the pipeline ledger has ended")
         page.press("Backfill: ledger")
         page.sees("Backfill past times")
-        self.visit("jobs?q=e").sees(r"(?s)Need attention.*\sfees\s.*Pipeline ledger\s*3 of 5 steps\s+ledger\s.*\scredits\s.*\srefunds\s")
+        self.visit("jobs?q=e").sees(r"(?s)Need attention.*ledger\s+4 of 5 steps.*failing\s+ledger\s.*\sfees\s")
 
     def test_trigger_that_repairs(self):
         self.node.create(name="source", schedule="@manually", command="true", params={"region": {"default": "eu"}})
@@ -176,7 +176,7 @@ class Pipelines(PageCase):
         node.create(name="broken", schedule="@manually", command="exit 1")
         node.ended(node.trigger("broken")["id"])
         page.script("location.hash = '#/'")
-        page.sees(r"broken \(due")
+        page.sees("broken the process exited")
         self.assertEqual(page.script("return document.querySelectorAll('.trouble button').length"), 0)
 
     def test_many_steps(self):
@@ -243,10 +243,10 @@ class Pipelines(PageCase):
         works.touch()
         page = self.visit(f"runs/{failed['id']}")
         page.sees("Retry the call")
-        self.assertNotRegex(page.text(), "Run again|Replay")
+        self.assertNotRegex(page.text(), "Run now|Replay")
         page.press("Retry the call")
         page.sees("The call has since succeeded")
-        self.assertNotRegex(page.text(), "Run again|Retry the call")
+        self.assertNotRegex(page.text(), "Run now|Retry the call")
         self.assertEqual([run["idempotency_key"] for run in node.executions("deliver")], [failed["idempotency_key"]] * 2)
 
     def test_run_of_a_failed_step(self):
@@ -270,13 +270,13 @@ class Pipelines(PageCase):
 
         fixed.touch()
         self.visit(f"runs/{old['id']}").sees("Retry the round")
-        self.assertNotIn("Run again", page.text())
+        self.assertNotIn("Run now", page.text())
         page.press("Retry the round")
         page.sees(r"(?s)The round of .* 2024 .*Runs again\s+bill")
         page.press("Retry it")
         page.sees("This step was repaired today")
         page.sees(r"(?s)Started\s+today.*Ended\s+today.*as they are now\.\s+night\s+succeeded\s+bill\s+succeeded\s+All runs")
-        self.assertNotRegex(page.text(), "Run again|Retry the round|Replay")
+        self.assertNotRegex(page.text(), "Run now|Retry the round|Replay")
         self.assertEqual([node.get(f"/api/v1/rounds/{run['round']}").json["status"] for run in (old, new)], ["success", "failed"])
 
     def test_editor(self):

@@ -20,12 +20,13 @@ class Tasks(PageCase):
             for name in "ab":
                 node.ended(node.trigger(name)["id"])
             page = self.show(node, "jobs")
+            page.press("2 steps of c")
             page.sees(r"(?s)at 00:00, on day 1 .*every 1h.*after c.*only when triggered")
             page.press("Status")
             self.lists(*"bacd")
             page.press("Recent runs")
             self.lists(*"bacd")
-            page.press("Duration")
+            page.press("Usually")
             self.lists(*"abcd")
             page.choose("Group by", "tag team")
             self.lists("team=data", "b", "team=web", "a", "c", "without team", "d")
@@ -53,7 +54,7 @@ class Tasks(PageCase):
             self.lists("job-1000")
             page = self.show(node, "jobs?rows=1&sort=next_run&q=job")
             self.lists("job-1000")
-            page.choose("Sort by", "duration")
+            page.choose("Sort by", "usual duration")
             page.sees("Only the first 1,000 jobs are sorted here")
 
     def test_a_clone_with_rules(self):
@@ -82,7 +83,7 @@ class Tasks(PageCase):
             node.trigger("load")
             wait_for(lambda: node.get("/api/v1/attention").json.get("deadlines"), "the deadline to pass")
             page = self.show(node)
-            page.sees(r"(?s)1 problem needs attention.*load \(due .*missed its deadline")
+            page.sees(r"(?s)1 problem needs attention.*load missed its deadline")
             page.press("See the job of " + node.get("/api/v1/problems").json["problems"][0]["subject"])
             page.sees("Running for .* Missed the deadline of")
 
@@ -139,7 +140,7 @@ class Tasks(PageCase):
             page.press("Pause all jobs")
             page.sees("The pause of all jobs has begun")
             self.assertIsNotNone(node.get("/api/v1/pauses").json["pauses"][0]["until"])
-            self.show(node).sees(r"(?s)1 problem needs attention.*broken \(due .*The job is paused")
+            self.show(node).sees(r"(?s)1 problem needs attention.*broken .*The job is paused")
 
     def test_a_second_tab(self):
         with Guarded() as node:

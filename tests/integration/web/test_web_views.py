@@ -123,7 +123,7 @@ class Views(PageCase):
                 runs[name] = node.ended(node.trigger(name)["id"])["id"]
             self.show(node, "settings")
             for view, text, action in (("", "2 problems", "Retry"), ("jobs/good", r"OK\.", "Run now"), ("jobs/bad", "Failing", "Retry"), ("jobs/off", "Disabled", "Enable"),
-                                       (f"runs/{runs['good']}", "good succeeded", "Run again"), (f"runs/{runs['bad']}", "bad failed", "Retry")):
+                                       (f"runs/{runs['good']}", "good succeeded", "Run now"), (f"runs/{runs['bad']}", "bad failed", "Retry")):
                 self.visit(view, text)
                 self.shows(MAIN, action)
                 self.assertNotIn("Disable", self.browser.script(BUTTONS))
@@ -146,7 +146,7 @@ class Views(PageCase):
             run = node.ended(node.trigger("plain")["id"])["id"]
             self.browser.look(360, 640)
             page = self.show(node, "settings")
-            error = "return scrollY === 0 && document.querySelector('.urgent pre').getBoundingClientRect().bottom <= 640"
+            error = "return scrollY === 0 && document.querySelector('.urgent :is(pre, .cause)').getBoundingClientRect().bottom <= 640"
             for view, text in (("", "disk full"), ("jobs/plain/trends", "as a table"), (f"runs/{run}", r"(?s)disk full.*Command\s+sh -c 'seq"), ("runs?job=plain", "exit code 3"),
                                ("search?job=plain", "Finds plain text"), ("jobs/plain/edit", "Edit as YAML"), ("jobs/plain/backfill", "What will run"), (f"jobs/{job}", "History")):
                 self.assertNotRegex(self.visit(view, text), r"(?i)\b(round|host|call)s?\b|job_0", view)
@@ -178,7 +178,7 @@ class Views(PageCase):
             for path in (f"jobs/{name}/trigger", f"jobs/{name}/disable", f"executions/{run}/replay", f"executions/{run}/cancel"):
                 self.assertEqual(node.post(f"/api/v1/{path}").status, 409, path)
             page = self.show(node, "settings")
-            refused = r"Run now|Run again|Run once|Run it|Run them|Retry|Replay|Pause\b|Disable|Enable|Cancel|Give up|Clone|Delete|Backfill|Calls|More\n"
+            refused = r"Run now|Run once|Run it|Run them|Retry|Replay|Pause\b|Disable|Enable|Cancel|Give up|Clone|Delete|Backfill|Calls|More\n"
             for view, text in ((f"jobs/{name}", "(?s)Edit.*Dismiss.*only watches it"), (f"runs/{run}?host=web-1", "Version of the job"), ("", "Dismiss")):
                 self.assertNotRegex(self.visit(view, text), refused, view)
             self.visit("jobs", "1 job")

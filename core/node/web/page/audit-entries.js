@@ -32,6 +32,7 @@ const ACTIONS = {
   "round.resume": "retried a round of",
   "round.retry": "retried a round of",
   "problem.retry": "retried a problem of",
+  "problem.dismiss": "dismissed a problem of",
   "job.retry": "retried",
   "host.join": "added the host",
   "host_token.create": "created the host token",
@@ -75,6 +76,8 @@ function place({type, id, name, job_id: job, job_name: jobName}) {
       return {name: jobName || "a job", href: `#/runs/${id}`};
     case "round":
       return {name: jobName || "a job", href: `#/rounds/${id}`};
+    case "problem":
+      return jobName ? {name: jobName, href: `#/jobs/${jobName}`} : {name: "the cluster, a host or a notifier"};
     case "backfill":
       return {name: jobName || "a job", href: `#/jobs/${jobName || job}`};
     case "host":

@@ -1,7 +1,46 @@
-// Which problems have the same cause. The groups only arrange the list; each problem stays its own. Pure functions.
-import {plain} from "./words.js";
+// What a problem leads with, and which problems have the same cause. The groups only arrange the list.
+// Pure functions.
+import {plain, told} from "./words.js";
 
 const lastLine = (output) => plain(output.trimEnd().split("\n").at(-1)).trim();
+
+const DISTINCT = 16; // characters; a shorter line can be within an error by chance
+const DUE = /due (\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC(?:, )?/;
+
+/** The parts of a problem's subject: its job, for whom it ran ("customer=acme on web-1"), and its due time. */
+export function subjectOf({subject, job_name: job}) {
+  if (!job || !subject.startsWith(job)) return {name: told(subject), about: "", due: null};
+
+  const [, inside = "", hosts = ""] = /^(?: \((.*)\))?(.*)$/s.exec(subject.slice(job.length));
+  const [due = "", date, time] = (inside.startsWith("due ") && DUE.exec(inside)) || [];
+  return {
+    name: job,
+    about: (inside.slice(due.length) + hosts).trim(),
+    due: due ? Date.parse(`${date}T${time}Z`) : null,
+  };
+}
+
+/** `lead` says best what went wrong, and `rest` is what the cause adds. `isLine`: the lead is the run's `last_error`. */
+export function leadOf({cause, since = null, last_error: lastError = null}) {
+  const sentence = told(cause, since);
+  const line = plain(lastError ?? "").trim();
+  if (!line) return {lead: sentence.replace(/^failed: /, ""), rest: "", isLine: false};
+
+  const [, how = sentence, error = ""] = /^(.*?): (.*)$/s.exec(sentence) ?? [];
+  const isInError = error === line || error.endsWith(`: ${line}`) || (line.length >= DISTINCT && error.includes(line));
+  const isRepeated = error !== "" && (isInError || line.includes(error.replace(/\.\.\.$/, "")));
+  if (!isRepeated) return {lead: line, rest: sentence.replace(/^failed: /, ""), isLine: true};
+  return {lead: isInError ? error : line, rest: how === "failed" ? "" : how, isLine: true};
+}
+
+/** The lines of the output, without the one that the problem leads with. */
+export function furtherOutput(problem) {
+  const {lead, isLine} = leadOf(problem);
+  const lines = problem.output.trimEnd().split("\n");
+  const isLead = (text) => text !== "" && (lead.includes(text.replace(/^[A-Z]+: +(?=.)/, "")) || text.startsWith(lead));
+  const at = isLine ? lines.map((line) => isLead(plain(line).trim())).lastIndexOf(true) : -1;
+  return {text: lines.filter((_, i) => i !== at).join("\n"), isPart: at >= 0};
+}
 
 /** The error and the last line of output, without what differs between two runs of one outage. */
 function causeOf({id, job_name: job, cause, output}) {

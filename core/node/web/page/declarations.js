@@ -61,7 +61,9 @@ function readSet(line) {
   return Object.fromEntries(pairs.map(([, name, value]) => [name, value]));
 }
 
+/** The sets, or the reference to an output that has them. */
 export function readSets(lines) {
-  const sets = lines.map((line) => line.trim()).filter(Boolean).map(readSet);
-  return sets.length > 0 ? sets : undefined;
+  const texts = lines.map((line) => line.trim()).filter(Boolean);
+  if (texts.length === 1 && texts[0].startsWith("${")) return texts[0];
+  return texts.length > 0 ? texts.map(readSet) : undefined;
 }

@@ -90,7 +90,7 @@ export function sorted(jobs, sort) {
   return sort ? [...jobs].sort((a, b) => compare(KEYS[sort](a), KEYS[sort](b)) || compare(a.name, b.name)) : jobs;
 }
 
-/** @returns {{name: string, jobs: any[], pipeline?: any}[]} jobs without the tag come last; without `group`, one that has no name */
+/** @returns {{name: string, jobs: any[], entries?: any[]}[]} jobs without the tag come last; without `group`, one that has no name */
 export function grouped(jobs, group) {
   if (!group) return [{name: "", jobs}];
   const key = group.slice(4);
@@ -114,26 +114,37 @@ function inStepOrder(jobs) {
   return jobs.flatMap((job) => take(job.name));
 }
 
-/** A group for each pipeline of these steps. */
+/** States of steps that need no attention. The first one that a step has stands for its pipeline. */
+const CALM_STATES = ["warning", "unusual", "waiting", "running", "cancelled", "skipping", "paused", "disabled", "ok"];
+
+function severity(job) {
+  const {state, needs_attention: isUrgent} = shownOf(job);
+  if (isUrgent) return STATES.indexOf(stateOf(job));
+  return STATES.length + (CALM_STATES.includes(state) ? CALM_STATES.indexOf(state) : CALM_STATES.length);
+}
+
+/** The steps of each pipeline, parents first. `worst` is the first of its worst steps. */
 function byPipeline(steps) {
-  const groups = new Map(steps.map(({pipeline}) => [pipeline.name, {name: pipeline.name, jobs: [], pipeline}]));
-  for (const job of inStepOrder(steps)) groups.get(job.pipeline.name).jobs.push(job);
-  return [...groups.values()];
+  const entries = new Map(steps.map(({pipeline}) => [pipeline.name, {name: pipeline.name, jobs: [], pipeline}]));
+  for (const job of inStepOrder(steps)) entries.get(job.pipeline.name).jobs.push(job);
+  return [...entries.values()].map((entry) => ({...entry, worst: entry.jobs.reduce((a, b) => (severity(b) < severity(a) ? b : a))}));
 }
 
 /**
- * The groups of the default order: the jobs that need attention, each pipeline with its other steps, and the remaining jobs.
- * @returns {{name: string, jobs: any[], pipeline?: any, isUrgent?: boolean}[]} the remaining jobs have no name if they are all
+ * The groups of the default order: what needs attention, the other pipelines, and the remaining jobs. Each of their `entries` is a job or a whole pipeline.
+ * @returns {{name: string, jobs: any[], entries: any[], isUrgent?: boolean}[]} the remaining jobs have no name if they are all
  */
 export function attentionFirst(jobs) {
-  const urgent = jobs.filter((job) => shownOf(job).needs_attention);
-  const calm = jobs.filter((job) => !shownOf(job).needs_attention);
-  const single = calm.filter((job) => !job.pipeline);
+  const single = jobs.filter((job) => !job.pipeline).map((job) => ({name: job.name, jobs: [job], worst: job}));
+  const pipelines = byPipeline(jobs.filter((job) => job.pipeline));
+  const isCalm = ({worst}) => !shownOf(worst).needs_attention;
+  const urgent = [...single, ...pipelines].filter((entry) => !isCalm(entry));
+  const others = single.filter(isCalm);
   return [
-    {name: "Need attention", jobs: sorted(urgent, "health"), isUrgent: true},
-    ...byPipeline(calm.filter((job) => job.pipeline)),
-    {name: single.length < jobs.length ? "Other jobs" : "", jobs: single},
-  ].filter((group) => group.jobs.length > 0);
+    {name: "Need attention", entries: urgent.sort((a, b) => severity(a.worst) - severity(b.worst) || compare(a.name, b.name)), isUrgent: true},
+    {name: "Pipelines", entries: pipelines.filter(isCalm)},
+    {name: others.length < jobs.length ? "Other jobs" : "", entries: others},
+  ].filter(({entries}) => entries.length > 0).map((group) => ({...group, jobs: group.entries.flatMap((entry) => entry.jobs)}));
 }
 
 /** The names of the jobs that run after a job, from the steps of its pipeline; null for one outside of the caller's scope. */

@@ -1,5 +1,5 @@
 // Folds the successes and the equal failures of frequent jobs, so that they do not hide the other runs. Pure functions.
-import {number, when} from "./words.js";
+import {number, value, when} from "./words.js";
 
 const HOUR = 3600000;
 const LEAST = 3; // runs of a folded row
@@ -9,7 +9,29 @@ export function foldKey(run) {
   if (!run || run.unusual || run.warning || run.placement_note) return "";
   if (run.status === "success") return "success";
   if (!["failed", "timeout", "lost", "skipped"].includes(run.status)) return "";
-  return JSON.stringify([run.status, run.result_description?.text, run.status !== "skipped" && run.error]);
+  return JSON.stringify([run.status, run.result_description?.text, run.status !== "skipped" && run.error, run.params]);
+}
+
+/**
+ * Returns a function that gives the parameters of one of these runs as "customer=acme, mode=full". Those that differ
+ * between the runs of a job come first, so that a narrow column still tells the runs apart.
+ */
+export function paramWords(runs) {
+  const firstValues = new Map();
+  const differing = new Set();
+  for (const {job_name: job, params = {}} of runs) {
+    for (const [name, one] of Object.entries(params)) {
+      const key = `${job} ${name}`;
+      if (!firstValues.has(key)) firstValues.set(key, value(one));
+      if (firstValues.get(key) !== value(one)) differing.add(key);
+    }
+  }
+
+  return ({job_name: job, params = {}}) => {
+    const rank = (pair) => (differing.has(`${job} ${pair[0]}`) ? 0 : 1);
+    const pairs = Object.entries(params).sort((a, b) => rank(a) - rank(b));
+    return pairs.map(([name, one]) => `${name}=${value(one)}`).join(", ");
+  };
 }
 
 /** "12 runs failed since today 04:00: exit code 1" */

@@ -2,7 +2,7 @@
 import {h} from "../h.js";
 import {useApi} from "../api.js";
 import {capital, count, plain} from "../words.js";
-import {Mark} from "../parts/parts.js";
+import {joined, Mark} from "../parts/parts.js";
 import {Tail} from "../parts/problems.js";
 import {nameOf, outcome} from "./steps.js";
 
@@ -22,12 +22,16 @@ function useOutput(id) {
 
 /** `others`: the number of further steps that have failed. */
 export function Failure({step, others, now}) {
-  const {text, where} = useOutput(step.execution_id);
+  const [item, ...otherItems] = step.items?.failed ?? [];
+  const run = item ? item.execution_id : step.execution_id;
+  const {text, where} = useOutput(run);
   return h("section", {className: "failure", "aria-label": "Failed step"},
     h("h2", null, h(Mark, {of: "bad"}), nameOf(step)),
     h("p", {className: "problem clamp"}, capital(plain(outcome(step, now)))),
+    item && h("p", null, h("a", {href: `#/rounds/${item.round}?step=${step.job_id}`}, h("strong", null, item.name)), item.error && `: ${plain(item.error)}`),
     text?.trim() ? h(Tail, {text: endOf(text), lines: LINES, where}) : text !== null && h("p", {className: "quiet"}, "It printed nothing."),
-    step.execution_id && h("p", null, h("a", {href: `#/runs/${step.execution_id}`}, "See the whole output")),
+    run && h("p", null, h("a", {href: `#/runs/${run}`}, "See the whole output")),
+    otherItems.length > 0 && h("p", null, "Also failed: ", joined(otherItems.map((one) => h("a", {href: `#/rounds/${one.round}?step=${step.job_id}`}, one.name)))),
     others > 0 && h("p", {className: "quiet"}, `${count(others, "more step has", "more steps have")} failed. Choose one in the graph.`),
   );
 }

@@ -6,7 +6,7 @@ import {Mark} from "../parts/parts.js";
 import {fold} from "./fold.js";
 import {directionOf, layOut, neighbour, scaleToFit, VIEW_HEIGHT} from "./layout.js";
 import {stack} from "./stack.js";
-import {brief, labelOf, markOf, outcome, stepMark, tally, tallyWords} from "./steps.js";
+import {brief, itemTally, labelOf, markOf, outcome, stepMark, tally, tallyWords} from "./steps.js";
 
 const ARROWS = {ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1]};
 const URGENT = ["failed", "timeout", "lost", "approval", "running"]; // a picture that scrolls begins at such a step
@@ -34,15 +34,16 @@ function Box({box, summary: {step, counts, isCritical}, after, now, ...rest}) {
   const [[state, n]] = counts;
   const size = box.members.length;
   const isCleanup = Object.values(step?.conditions || {}).includes("always");
+  const isPerItem = Boolean(step?.per_item);
   const words = step ? (step.status === "disabled" || !step.status ? brief(step, now) : outcome(step, now)) : `${count(size, "step")}: ${tallyWords(counts)}`;
   // The title is also the description for screen readers.
-  const said = [`${box.label}: ${words}`, after && `after ${after}`, isCleanup && "runs always", isCritical && "on the critical path"].filter(Boolean).join("; ");
-  return h("button", {type: "button", className: `box is-${state}${step ? "" : " many"}`, title: said, ...rest},
+  const said = [`${box.label}: ${words}`, after && `after ${after}`, isPerItem && "runs for each item", step?.gathers && "runs once, after all items", isCleanup && "runs always", isCritical && "on the critical path"].filter(Boolean).join("; ");
+  return h("button", {type: "button", className: `box is-${state}${step && !isPerItem ? "" : " many"}`, title: said, ...rest},
     h(Mark, {of: step ? stepMark(step) : markOf(state)}),
     h("b", null, box.label),
     " ",
     h("small", null, isCleanup && "always: ", step ? brief(step, now) : counts.length === 1 && state === "success" ? count(size, "step") : tallyWords([[state, n]]).replace(" ", n < size ? ` of ${number(size)} ` : " ")),
-    !step && h(Shares, {counts}),
+    step ? step.items && h(Shares, {counts: itemTally(step.items)}) : h(Shares, {counts}),
   );
 }
 
@@ -121,6 +122,7 @@ function Picture({steps, boxes, room, chosen, here = -1, onChoose, now}) {
     h("p", {className: "legend caption quiet"},
       classes.some((one) => one.includes("critical")) && h("span", {className: "key critical"}, "critical path"),
       classes.some((one) => one.includes("conditional")) && h("span", {className: "key conditional"}, "also runs after other ends than a success"),
+      steps.some((step) => step.per_item) && h("span", null, "A stack of boxes runs once for each item"),
       fit < READABLE && h("button", {type: "button", onClick: () => setWhole(!isWhole)}, isWhole ? "Show it in full size" : "Show the whole graph"),
     ),
   );

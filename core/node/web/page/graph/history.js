@@ -1,12 +1,12 @@
 // Earlier rounds as a grid: a column for each round, the newest at the right, and a row for each box of the graph.
 import {Fragment, h, useMemo, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {count, dated, duration} from "../words.js";
+import {count, duration, value} from "../words.js";
 import {useWidth} from "../parts/charts.js";
 import {Button, JobLink, Mark, Waiting} from "../parts/parts.js";
+import {columnsIn, headingsOf} from "./columns.js";
 import {brief, elapsed, keyIn, markOf, roundMark, roundName, roundWords, tally, tallyWords, valueWords} from "./steps.js";
 
-const [NAMES, COLUMN] = [150, 32]; // the least pixels for the names, and those for a round
 const ROUNDS_MAX = 30;
 const ROWS = 40; // before "Show all"
 const MANY_STEPS = 300; // with more, the grid is read when a round begins or ends, not after each run
@@ -31,13 +31,14 @@ function Cell({steps, round, job, isCut, now}) {
   return h("td", null, h("a", {href: `#/rounds/${round.id}?step=${job}`, tabIndex: -1, title: words, "aria-label": words}, h(Mark, {of: markOf(state)})));
 }
 
-function Column({round, longest, isHere, now}) {
+function Column({round, heading, longest, isHere, now}) {
   const ms = elapsed(round, now);
   const words = `${roundWords(round)}${ms === null ? "" : `, ${duration(ms)}`}`;
   return h("th", {scope: "col"},
     h("a", {href: `#/rounds/${round.id}`, title: `The round of ${roundName(round, now)} ${words}`, "aria-current": isHere ? "page" : undefined},
-      h("span", {className: "upright"}, h("span", null, dated(Date.parse(round.scheduled_time), now).replace(/^\S+ /, "")), " ", h("b", null, valueWords(round))),
-      h("span", {className: "hidden"}, ` ${words}`),
+      heading,
+      h("b", {"aria-hidden": true}, Object.values(round.params ?? {}).map(value).join(", ").slice(0, 40)),
+      h("span", {className: "hidden"}, ` ${valueWords(round)} ${words}`),
       h("span", {className: "room"}, h("span", {className: `bar ${roundMark(round)}`, style: {height: `${Math.max(6, (100 * ms) / longest)}%`}})),
     ),
   );
@@ -47,6 +48,7 @@ function Grid({rounds, hasOlder, boxes, steps, here, now}) {
   const [isAll, setAll] = useState(false);
   const cells = useMemo(() => cellsOf(rounds, boxes, steps), [rounds, boxes]);
   const longest = Math.max(1, ...rounds.map((round) => elapsed(round, now)));
+  const headings = headingsOf(rounds.map((round) => round.scheduled_time));
   const isCut = rounds.map((round) => round.steps.length >= 1000);
   const row = ({label, members}, box) =>
     h("tr", {key: box},
@@ -55,7 +57,7 @@ function Grid({rounds, hasOlder, boxes, steps, here, now}) {
     );
   return h(Fragment, null,
     h("table", {className: "history"},
-      h("thead", null, h("tr", null, h("th", {scope: "col"}, `Total time, up to ${duration(longest)}`), rounds.map((round) => h(Column, {key: round.id, round, longest, isHere: round.id === here, now})))),
+      h("thead", null, h("tr", null, h("th", {scope: "col"}, `Total time, up to ${duration(longest)}`), rounds.map((round, i) => h(Column, {key: round.id, round, heading: headings[i], longest, isHere: round.id === here, now})))),
       h("tbody", null, boxes.slice(0, isAll ? undefined : ROWS).map(row)),
     ),
     h("p", {className: "caption quiet"}, `${hasOlder ? "The last " : ""}${count(rounds.length, "round")}, the newest at the right.`, isCut.includes(true) && " The grid has the first 1,000 steps of each."),
@@ -66,7 +68,7 @@ function Grid({rounds, hasOlder, boxes, steps, here, now}) {
 /** The rounds with a step of `job`. `here` is the id of the one that the view shows. */
 export function History({job, boxes, steps, here = "", now}) {
   const [ref, width] = useWidth();
-  const limit = Math.min(ROUNDS_MAX, Math.max(1, Math.floor((width - NAMES) / COLUMN)));
+  const limit = Math.min(ROUNDS_MAX, columnsIn(width));
   const {data, error} = useApi(width ? `rounds?job=${job}&steps=true&limit=${limit}` : null, {topics: steps.length > MANY_STEPS ? ["round"] : ["run", "round"]});
   const rounds = useMemo(() => data && data.rounds.slice(0, limit).reverse(), [data, limit]);
   const name = steps.find((step) => step.job_id === job)?.job_name || job;

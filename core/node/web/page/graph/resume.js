@@ -4,10 +4,10 @@ import {call, may, useApi} from "../api.js";
 import {now} from "../clock.js";
 import {count, exactly, some} from "../words.js";
 import {Field} from "../parts/form.js";
-import {Ask, explain, say, useRested} from "../parts/parts.js";
+import {Ask, Check, explain, say, useRested} from "../parts/parts.js";
 import {nameOf} from "./steps.js";
 
-const ACTIONS = {mark_done: "Marked as done", run: "Runs again", follow: "Follows", keep: "Keeps its result"};
+const ACTIONS = {mark_done: "Marked as done", run: "Runs again", items: "Runs again for items", follow: "Follows", keep: "Keeps its result"};
 const NAMED = 12;
 
 /** Retry and cancel need all steps in the caller's scope. */
@@ -26,9 +26,9 @@ function usePreview(path, body) {
 }
 
 function Preview({steps, warnings = [], isCut}) {
-  const changed = steps.filter((step) => step.changed && ["run", "follow"].includes(step.action));
+  const changed = steps.filter((step) => step.changed && ["run", "items", "follow"].includes(step.action));
   const lacking = steps.filter((step) => step.missing_outputs?.length > 0);
-  const names = (all) => some(all.map(nameOf), NAMED);
+  const names = (all) => some(all.map((step) => nameOf(step) + (step.items ? ` (${count(step.items, "item")})` : "")), NAMED);
   return h(Fragment, null,
     h("dl", null,
       Object.entries(ACTIONS).map(([action, words]) => {
@@ -47,9 +47,10 @@ function Preview({steps, warnings = [], isCut}) {
 export function Resume({round, from = null, done = null, onClose}) {
   const [outputs, setOutputs] = useState({});
   const [comment, setComment] = useState("");
-  const declared = useApi(done && `jobs/${done.job_id}`, {topics: []}).data?.outputs || [];
+  const [isForAll, setForAll] = useState(false);
+  const declared = useApi(done && !done.per_item ? `jobs/${done.job_id}` : null, {topics: []}).data?.outputs || [];
   const given = Object.fromEntries(Object.entries(outputs).filter(([, text]) => text !== ""));
-  const body = {...(from && {from: [from.job_id]}), ...(done && {mark_done: [{job: done.job_id, outputs: given}]})};
+  const body = {...(from && {from: [from.job_id]}), ...(isForAll && {all_items: true}), ...(done && {mark_done: [{job: done.job_id, outputs: given}]})};
   const path = `rounds/${round.id}/resume`;
   const preview = usePreview(path, body);
   const send = async () => {
@@ -64,6 +65,7 @@ export function Resume({round, from = null, done = null, onClose}) {
         h("textarea", {...common, rows: 1, onChange: (event) => setOutputs({...outputs, [name]: event.target.value})}),
       ),
     ),
+    from?.items && h(Check, {text: "Also repeat the items that have succeeded", checked: isForAll, onChange: setForAll}),
     h("div", {className: "plan", role: "status"}, preview?.error ? h("p", {className: "problem"}, `It cannot be retried: ${explain(preview.error)}`) : preview && h(Preview, preview)),
     h(Field, {label: "Comment for the audit log, if you like", value: comment, onChange: (event) => setComment(event.target.value)}),
   );

@@ -75,11 +75,24 @@ export const tallyWords = (counts) => counts.map(([state, n]) => `${number(n)} $
 /** How long a step or round took, or has taken so far; null if it has not started. */
 export const elapsed = (one, now) => (isOpen(one) && one.started_at ? Math.max(0, now - Date.parse(one.started_at)) : (one.duration_ms ?? null));
 
+/** How many items of a step or a round have each state, as `tally` gives it. @returns {[string, number][]} */
+export function itemTally({counts}) {
+  const known = {...counts};
+  return ORDER.filter((state) => known[state] > 0).map((state) => [state, known[state]]);
+}
+
+/** "10 of 12": the items that have succeeded. */
+const itemShare = ({total, counts}) => (total === 0 ? "no items" : `${number({...counts}.success ?? 0)} of ${number(total)}`);
+
+/** "12 items: 2 failed, 10 succeeded" */
+export const itemWords = (items) => (items.total === 0 ? "no items" : `${count(items.total, "item")}: ${tallyWords(itemTally(items))}`);
+
 /** The few words in a box: "41 s", "failed, 2.0 s", "skipped" */
 export function brief(step, now) {
   const state = stateOf(step);
   const ms = elapsed(step, now);
   if (step.marked_done) return "marked as done";
+  if ("items" in step) return itemShare(step.items);
   if (ms === null || !(hasFailed(step) || ["success", "running"].includes(state))) return STATES[state][1];
   const time = ms < 100 ? `${ms} ms` : duration(ms);
   if (isUnusual(step)) return `unusual, ${time}`;
@@ -89,6 +102,7 @@ export function brief(step, now) {
 /** What became of a step, with the reason. */
 export function outcome(step, now) {
   if (step.marked_done) return "marked as done";
+  if ("items" in step) return itemWords(step.items);
   if (isUnusual(step)) return `unusual: ${step.unusual}`;
   return "result_description" in step ? result(step, now) : stateWord(step);
 }
@@ -117,7 +131,8 @@ export function dueWords({counts, round}) {
 const [VALUES_SHOWN, VALUE_SHOWN] = [4, 32]; // in a title; characters of each
 
 /** "region=us, rows=9" on one line; empty without parameters */
-export function valueWords({params = {}}) {
+export function valueWords({params = {}, item = null}) {
+  if (item) return item.name;
   const cut = (text) => (text.length > VALUE_SHOWN ? `${text.slice(0, VALUE_SHOWN - 1)}…` : text);
   const all = Object.entries(params).map(([name, one]) => `${cut(name)}=${cut(value(one).replace(/\s+/g, " "))}`);
   return [...all.slice(0, VALUES_SHOWN), ...(all.length > VALUES_SHOWN ? ["…"] : [])].join(", ");

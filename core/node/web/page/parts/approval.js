@@ -3,7 +3,8 @@ import {Fragment, h, useState} from "../h.js";
 import {may, server, useApi} from "../api.js";
 import {capital, distance, when} from "../words.js";
 import {Later} from "./later.js";
-import {Action} from "./parts.js";
+import {Action, Mark} from "./parts.js";
+import {Who} from "./who.js";
 
 const LISTED = 10; // in the overview
 
@@ -23,9 +24,10 @@ export function Approval({run, isNamed = false, isMain = true, now}) {
   const button = (one, more) => h(Action, {needs: approval.role, "aria-label": `${capital(one)} ${name}`, onClick: () => setVerb(one), ...more}, capital(one));
   return h("div", {className: "notice title"},
     h("p", null,
+      h(Mark, {of: "slow"}),
       h("strong", null, isNamed ? h("a", {href: `#/runs/${run.id}`}, name) : "This run", " waits for approval. "),
       isNamed && values.length > 0 && `With ${values.join(", ")}. `,
-      approval.triggered_by ? `Started by ${approval.triggered_by}. ` : `Due ${when(Date.parse(run.scheduled_time), now)}. `,
+      approval.triggered_by ? h(Fragment, null, "Started by ", h(Who, {principal: approval.triggered_by}), ". ") : `Due ${when(Date.parse(run.scheduled_time), now)}. `,
       approval.expires_at && `Without a decision it is refused ${distance(Date.parse(approval.expires_at), now)}. `,
       approval.inputs?.some((input) => input.kind === "config") && "Its trigger has replaced options of the job. ",
       obstacle(approval),

@@ -9,6 +9,7 @@ import {Lines} from "./form.js";
 import {ManyProblems, problemsOf} from "./many-problems.js";
 import {MuteDialog} from "./mutes.js";
 import {Action, Ask, Button, Confirm, explain, REFUSAL, say, sayDisabled} from "./parts.js";
+import {RETRY_OR_RUN} from "./problems.js";
 import {PauseDialog} from "./pauses.js";
 
 const namesOf = (jobs) => jobs.map((job) => job.name);
@@ -95,6 +96,7 @@ export function Bulk({jobs: chosen, hidden, more, onClear}) {
     h(Action, {disabled, onClick: run(enableAll)}, "Enable"),
     h(Action, {disabled, needs: "editor", onClick: ask("delete")}, "Delete"),
     h(Button, {onClick: onClear}, "Choose none"),
+    mayHaveProblems && h("p", {className: "quiet caption"}, RETRY_OR_RUN),
     hidden > 0 && h("p", {className: "quiet"}, `${count(hidden, "job")} that you chose ${hidden === 1 ? "is" : "are"} not in this list, and ${hidden === 1 ? "is" : "are"} left out.`),
     watched > 0 && h("p", {className: "quiet"}, `${count(watched, "watched job is", "watched jobs are")} left out, except for Dismiss, Mute and Edit tags. Change the crontab instead.`),
     more && h("p", {className: "quiet"}, more),

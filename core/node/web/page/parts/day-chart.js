@@ -1,7 +1,8 @@
 // A chart with one place for each day (UTC), its two axes, and the edits of the job.
 import {h} from "../h.js";
 import {ceiling, ticks} from "../scale.js";
-import {Beyond, Diamond, GUTTER, Scale, useWidth} from "./charts.js";
+import {useWidth} from "./charts.js";
+import {Beyond, Diamond, GUTTER, Scale} from "./durations.js";
 
 export const DAY = 864e5;
 const TOP = 22;

@@ -6,7 +6,7 @@ import {Folded} from "./controls.js";
 import {Button, Check} from "./parts.js";
 import {setLine} from "./values.js";
 
-export const PIPELINE_FIELDS = ["params", "each", "outputs", "skip_exit_codes", "approval", "calls"];
+export const PIPELINE_FIELDS = ["params", "each", "gather", "outputs", "skip_exit_codes", "approval", "calls"];
 const TYPES = ["text", "number", "boolean", "date", "json"];
 const ROLES = ["operator", "editor", "administrator"].map((role) => [role, role]);
 
@@ -92,12 +92,24 @@ function readCodes([line = "", ...more]) {
   return codes.length > 0 ? codes.map(Number) : undefined;
 }
 
+/** `each` is a list of sets, or the reference to an output. */
+const setLines = (each) => (Array.isArray(each) ? each.map((one) => setLine(one ?? {})) : [].concat(each ?? []));
+
+function Gather({job, set, errorOf}) {
+  return h("div", {className: "field"},
+    h(Check, {text: "Run once, after all items", checked: Boolean(job.gather), onChange: (isOn) => set("gather", isOn || undefined)}),
+    h("p", {className: errorOf("gather") ? "problem" : "quiet"}, errorOf("gather") || "Otherwise a step below a step with sets also runs once for each item."),
+  );
+}
+
 export function PipelineFields({job, set, errorOf}) {
+  const isStep = job.depends_on?.length > 0;
   const own = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
   const help = {shell: "The command writes name=value lines to the file $CHRONOS_OUTPUTS.", kubernetes: "The container writes name=value lines to the file $CHRONOS_OUTPUTS.", http: "A name and a JSON pointer into the answer, such as id /data/id."}[job.executor] || "";
   return h(Folded, {title: "Parameters, outputs, approval, rate limits", isNeeded: PIPELINE_FIELDS.some((name) => job[name] || errorOf(name))},
     h(Declarations, {params: job.params, errorOf, onChange: (next) => set("params", next)}),
-    h(Parsed, {label: "Sets of values, one per line", help: "Such as region=eu. Each due time starts one round for each set.", value: job.each, toLines: (sets) => (Array.isArray(sets) ? sets.map((one) => setLine(one ?? {})) : []), fromLines: readSets, ...own("each")}),
+    h(Parsed, {label: "Sets of values, one per line", help: `Such as region=eu. ${isStep ? "Or one line with the output of an earlier step, such as ${output:customers.list}. This step and the following ones run once for each item." : "Each due time starts one round for each set."}`, value: job.each, toLines: setLines, fromLines: readSets, ...own("each")}),
+    (isStep || job.gather) && h(Gather, {job, set, errorOf}),
     h(Parsed, {label: "Outputs, one per line", help: `${help} Write name? for an optional one. Jobs below use \${output:${job.name || "job"}.name}, or .name:-default.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),
     (["shell", "kubernetes"].includes(job.executor) || job.skip_exit_codes) &&
       h(Parsed, {label: "Exit codes that skip the steps below", help: "The run counts as a success.", value: job.skip_exit_codes, toLines: (codes) => [[].concat(codes || []).join(", ")], fromLines: readCodes, ...own("skip_exit_codes")}),

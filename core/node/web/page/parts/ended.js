@@ -1,6 +1,6 @@
 // What can be done after a run has ended. A plain trigger neither retries a call nor repairs the round of the run, so these have their own buttons.
 import {Fragment, h, useState} from "../h.js";
-import {useApi} from "../api.js";
+import {may, useApi} from "../api.js";
 import {exactly, when} from "../words.js";
 import {mayChange, Resume} from "../graph/resume.js";
 import {isOpen} from "../graph/steps.js";
@@ -37,7 +37,15 @@ function Replay({run, plan, now, onClose}) {
   );
 }
 
-function Main({run, cause, onResume, onRetry}) {
+/** How the main action differs from the replay beside it. */
+const DIFFERENCES = {
+  run: "Run now starts a new run of the job as it is now.",
+  retry: "Retry does the missing work with the job as it is now.",
+};
+
+function Main({run, cause, hasReplay, onResume, onRetry}) {
+  const explained = (verb, button) =>
+    h(Fragment, null, button, hasReplay && may("operator") && h("p", {className: "difference"}, DIFFERENCES[verb], h("br"), "Replay repeats this run with its version of the job."));
   const primary = !run.hosts || run.status === "success"; // else RolloutActions has the main action
   const problems = useApi(run.status === "success" || run.hosts ? null : `problems?job=${run.job_id}&limit=100`, {topics: ["run", "job"]});
   if (run.idempotency_key) {
@@ -47,14 +55,14 @@ function Main({run, cause, onResume, onRetry}) {
   const round = cause.data;
   if (cause.path && !round && cause.error?.status !== 404) return null; // not known yet
   const {isRepaired, isResumed} = since(run, round);
-  const isStep = round ? round.steps.length > 1 : !cause.path && run.round && run.parents?.length > 0;
+  const isStep = round ? round.steps.length > 1 || Boolean(round.item) : !cause.path && run.round && run.parents?.length > 0;
   if (!isStep && !isRepaired && !isResumed) {
     if (problems.path && !problems.data && !problems.error) return null;
     const problem = problems.data?.problems.find((one) => one.can_retry && [one.execution, one.first_execution].includes(run.id));
-    if (problem) return h(Action, {primary, onClick: () => onRetry(problem)}, "Retry");
-    return h(Action, {primary: primary && run.reason !== "parent", onClick: () => runNow(run.job_name, run.id, Boolean(run.only_hosts))}, run.reason === "parent" ? "Run it anyway" : "Run again");
+    if (problem) return explained("retry", h(Action, {primary, onClick: () => onRetry(problem)}, "Retry"));
+    return explained("run", h(Action, {primary: primary && run.reason !== "parent", onClick: () => runNow(run.job_name, run.id, Boolean(run.only_hosts))}, "Run now"));
   }
-  if (round?.can_resume && mayChange(round) && !isRepaired && !isResumed) return h(Action, {primary, onClick: onResume}, "Retry the round");
+  if (round?.can_resume && mayChange(round) && !isRepaired && !isResumed) return explained("retry", h(Action, {primary, onClick: onResume}, "Retry the round"));
   return h("a", {className: "button", href: `#/rounds/${run.round}?step=${run.job_id}`}, "See the round");
 }
 
@@ -63,9 +71,10 @@ export function Ended({run, cause, now}) {
   const [asked, setAsked] = useState(null); // {plan} of a replay, {problem} to retry, or {isResume}
   const onClose = () => setAsked(null);
   const isRefused = run.call ? hasFailedCall(run, cause.data) : since(run, cause.data).isResumed;
+  const hasReplay = !isRefused && (run.attempts.length > 0 || run.hosts?.total > 0);
   return h(Fragment, null,
-    h(Main, {run, cause, onResume: () => setAsked({isResume: true}), onRetry: (problem) => setAsked({problem})}),
-    !isRefused && (run.attempts.length > 0 || run.hosts?.total > 0) &&
+    h(Main, {run, cause, hasReplay, onResume: () => setAsked({isResume: true}), onRetry: (problem) => setAsked({problem})}),
+    hasReplay &&
       h(Action, {onClick: () => act("POST", `executions/${run.id}/replay?dry_run=true`, undefined, (plan) => setAsked({plan}))}, "Replay"),
     asked?.plan && h(Replay, {run, plan: asked.plan, now, onClose}),
     asked?.problem && h(Retry, {problem: asked.problem, onClose}),

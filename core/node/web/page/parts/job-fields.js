@@ -14,7 +14,19 @@ const ELSEWHERE = [
   ...RETRIES,
   ...PIPELINE_FIELDS,
   ...["name", "description", "schedule", "timezone", "executor", "config", "timeout", "concurrency", "notify", "tags"],
-  ...["placement", "rollout", "autonomous", "exclude", "only", "locks", "depends_on", "deadline", "expect", "ping"],
+  ...[
+    "placement",
+    "rollout",
+    "autonomous",
+    "exclude",
+    "only",
+    "on_excluded",
+    "locks",
+    "depends_on",
+    "deadline",
+    "expect",
+    "ping",
+  ],
   ...["hook", "watched", "cron_entry", "changing", "previous_name"],
 ];
 

@@ -23,12 +23,14 @@ const links = (list, all) => joined(all.map((one) => h("a", {href: `#/settings/$
 
 const SETS_SHOWN = 20;
 
-function pipelineSettings({params, each, outputs, skip_exit_codes: codes, approval, calls}) {
+function pipelineSettings({params, each, gather, outputs, skip_exit_codes: codes, approval, calls}) {
   const param = ([name, one]) => h("div", {key: name}, h("code", null, name + (one.default === undefined ? "" : `=${valueText(one.default)}`)), h("span", {className: "quiet"}, ` ${one.description || one.type}`));
   const list = (...parts) => parts.filter(Boolean).join(", ");
   return [
     params && ["/params", Object.entries(params).map(param)],
-    each && ["/each", [...each.slice(0, SETS_SHOWN).map((set, i) => h("div", {key: i}, h("code", null, setLine(set)))), each.length > SETS_SHOWN && `and ${each.length - SETS_SHOWN} more`]],
+    Array.isArray(each) && ["/each", [...each.slice(0, SETS_SHOWN).map((set, i) => h("div", {key: i}, h("code", null, setLine(set)))), each.length > SETS_SHOWN && `and ${each.length - SETS_SHOWN} more`]],
+    typeof each === "string" && ["/each", code(each)],
+    gather && ["/gather", "Yes"],
     outputs && ["/outputs", list(...(Array.isArray(outputs) ? outputs : Object.keys(outputs)))],
     codes && ["/skip_exit_codes", list(...codes)],
     approval && ["/approval", list(`By the role ${approval.role}`, approval.others_only && "not by who started it", approval.timeout && `refused after ${approval.timeout}`)],
@@ -50,7 +52,7 @@ function expectations({min_duration: least = "", output_contains: wanted = [], o
 const TagLink = ([key, text]) => h("a", {href: `#/jobs?${new URLSearchParams({[`tag.${key}`]: text})}`}, `${key}=${text}`);
 
 /** `settings` or another part of the job's view has its own words for these. */
-const WORDED = ["name", "description", "schedule", "timezone", "enabled", "executor", "cron_entry", "watched", "deadline", "autonomous", "depends_match", "placement", "timeout", "concurrency"];
+const WORDED = ["name", "description", "schedule", "timezone", "enabled", "executor", "cron_entry", "watched", "deadline", "autonomous", "depends_match", "placement", "timeout", "concurrency", "each", "gather"];
 
 /** The fields that a person looks for, then all others that have a single value, each with its JSON pointer. */
 function settings(job, {timezone, home, placement_description: place}) {

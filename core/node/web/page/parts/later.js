@@ -15,10 +15,17 @@ let views = null;
 let loading = null;
 let tries = 0; // browsers keep a failure for an address, so each try has another one
 
+function loadStyle() {
+  const link = Object.assign(document.createElement("link"), {rel: "stylesheet", href: api.urlOf("web/later.css")});
+  const loaded = new Promise((resolve, reject) => Object.assign(link, {onload: resolve, onerror: reject}));
+  document.head.append(link);
+  return loaded;
+}
+
 function load() {
   if (!loading) {
     const address = api.urlOf(`web/later.js#${++tries}`);
-    loading = import(address).then((script) => (views = script.default(find, {exports: {}})));
+    loading = Promise.all([import(address), loadStyle()]).then(([script]) => (views = script.default(find, {exports: {}})));
     loading.catch(() => (loading = null));
   }
   return loading;
@@ -32,7 +39,7 @@ export function Later({part, ...props}) {
   }, [state]);
   if (state === "ready") return h(views[part], props);
   if (state === "loading") return null;
-  return h("p", {className: "problem", role: "alert"}, "This part of the page could not be loaded. ", h("button", {type: "button", onClick: () => setState("loading")}, "Retry"));
+  return h("p", {className: "problem", role: "alert"}, "This part of the page could not be loaded. ", h("button", {type: "button", onClick: () => setState("loading")}, "Load it again"));
 }
 
 /** The view with this name in later.js. */

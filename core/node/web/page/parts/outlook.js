@@ -1,7 +1,7 @@
 // What the overview shows beside the problems: deadlines, warnings and unusual runs.
 import {h} from "../h.js";
 import {joinPlaces} from "../causes.js";
-import {about, plain, some, when} from "../words.js";
+import {about, count, plain, some, when} from "../words.js";
 import {act, Action, Mark} from "./parts.js";
 
 export const LateWork = ({deadlines, now}) =>
@@ -18,18 +18,41 @@ export const LateWork = ({deadlines, now}) =>
     ),
   );
 
-/** If a failure puts a deadline at risk, the list of problems has only the failure. */
-export const Risks = ({deadlines, problems, now}) =>
-  deadlines
-    .filter(({state, job_id: job}) => state === "at_risk" && !problems.some((one) => one.kind === "deadline" && one.job_id === job))
-    .map(({job_name: name, round = "", at, cause}) =>
-      h("p", {key: `${name} ${round} ${at}`, className: "notice urgent"},
-        h(Mark, {of: "slow"}),
-        h("strong", null, `The deadline of ${name}, ${when(Date.parse(at), now)}, is at risk`),
-        cause ? `: ${cause}. ` : ". ",
-        round && h("a", {href: `#/rounds/${round}`}, "Open its round"),
-      ),
-    );
+/** If a failure puts a deadline at risk, the list of problems has only the failure. The rounds of many sets share a row. */
+export function Risks({deadlines, problems, now}) {
+  const groups = new Map();
+  for (const one of deadlines.filter(({state, job_id: job}) => state === "at_risk" && !problems.some((other) => other.kind === "deadline" && other.job_id === job))) {
+    const key = JSON.stringify([one.job_name, one.at, one.cause]);
+    groups.set(key, [...(groups.get(key) ?? []), one]);
+  }
+
+  return [...groups].map(([key, [{job_name: name, round = "", at, cause}, ...others]]) =>
+    h("p", {key, className: "notice"},
+      h(Mark, {of: "slow"}),
+      h("strong", null, `The deadline of ${name}, ${when(Date.parse(at), now)}, is at risk`),
+      cause ? `: ${cause}. ` : ". ",
+      others.length > 0 ? h("a", {href: `#/pipelines/${name}`}, "See its rounds") : round && h("a", {href: `#/rounds/${round}`}, "Open its round"),
+    ),
+  );
+}
+
+export const PausedRollouts = ({rollouts}) =>
+  rollouts.map((one) =>
+    h("p", {key: one.execution, className: "notice"},
+      h(Mark, {of: "off"}),
+      h("strong", null, `A rollout of ${one.job_name} is paused,`),
+      ` and ${count(one.pending, "host waits", "hosts wait")}. `,
+      h("a", {href: `#/runs/${one.execution}`}, "See the rollout"),
+    ),
+  );
+
+export const LaggingCopies = ({copies}) =>
+  h("p", {className: "notice"},
+    h(Mark, {of: "slow"}),
+    h("strong", null, `${count(copies.lagging, "copy of an autonomous job lacks", "copies of autonomous jobs lack")} the newest change. `),
+    copies.handovers > 0 && `${count(copies.handovers, "job waits", "jobs wait")} for a handover. `,
+    h("a", {href: "#/host-jobs?lagging=true"}, "See which"),
+  );
 
 export const EarlyWarnings = ({warnings, now}) =>
   h("section", {className: "within"},

@@ -1,7 +1,8 @@
 // The list of problems. The daemon decides what is in it, and writes subject and cause; no view has a rule of its own.
 import {Fragment, h, useState} from "../h.js";
-import {useApi} from "../api.js";
-import {canTrigger, healthMark, number, plain, told, when} from "../words.js";
+import {may, useApi} from "../api.js";
+import {canTrigger, capital, healthMark, number, plain, told, when} from "../words.js";
+import {furtherOutput, leadOf, subjectOf} from "../causes.js";
 import {Later} from "./later.js";
 import {Action, Button, enable, JobLink, joined, Mark, runNow} from "./parts.js";
 
@@ -10,7 +11,6 @@ const DIFFERENCES = ["order", "clock", "clone", "cron_lines", "agent_settings", 
 export const CLUSTER_KINDS = ["node_down", "node_behind", "node_disk", "node_clock", "node_drained", "node_clone", "node_flapping", "node_returned", "certificate", "secrets_key", "backup", "upgrade", "agent_failover"];
 const FIRST = 10; // rows before "Show more"
 const MOST = 1000; // of one request
-const LINES = 3; // of output in a list
 const BLOCKS = 8; // names in a list
 
 /** The first page of the list, and the button for a longer one. `job`: only its problems. */
@@ -44,28 +44,58 @@ function placesOf({kind, job_name: job, notifier, execution, round, blocks, host
 }
 
 /** The last lines of an output. `where`: "on web-1". */
-export function Tail({text, lines, where = ""}) {
+export function Tail({text, lines, where = "", caption = "Last lines of output"}) {
   const shown = text.trimEnd().split("\n").slice(-lines).map(plain).join("\n");
-  return shown && h("figure", {className: "tail"}, h("figcaption", null, `Last lines of output ${where}`.trim()), h("pre", null, shown));
+  return shown && h("figure", {className: "tail"}, h("figcaption", null, `${caption} ${where}`.trim()), h("pre", null, shown));
 }
 
-/** What follows the subject and the cause. `isWhole`: nothing is cut. `leftOut`: the nouns that need no link. */
+/** What went wrong. */
+export function Cause({problem}) {
+  const {lead, isLine} = leadOf(problem);
+  return h(isLine ? "code" : "span", {className: "cause"}, lead);
+}
+
+function FurtherOutput({problem}) {
+  const {text, isPart} = furtherOutput(problem);
+  return h(Tail, {text, lines: Infinity, caption: isPart ? "More of its output" : undefined});
+}
+
+function times(problem, now) {
+  const {due} = subjectOf(problem);
+  const [dueWords, sinceWords] = [due, problem.since && Date.parse(problem.since)].map((t) => t && when(t, now));
+  if (!dueWords) return sinceWords && `Since ${sinceWords}. `;
+  return sinceWords && problem.count > 1 && sinceWords !== dueWords ? `Since ${sinceWords}, last due ${dueWords}. ` : `Due ${dueWords}. `;
+}
+
+/** What follows the subject and the cause. `isWhole`: with the output, and nothing is cut. `leftOut`: the nouns that need no link. */
 export function ProblemFacts({problem, now, isWhole = false, leftOut = []}) {
-  const {since, job_state: state, blocks, subject} = problem;
+  const {job_state: state, blocks, subject} = problem;
+  const {rest} = leadOf(problem);
   const named = isWhole ? blocks : blocks.slice(0, BLOCKS);
   const places = placesOf(problem).filter(([noun]) => !leftOut.includes(noun));
   return h(Fragment, null,
-    problem.kind !== "deadline" && h(Tail, {text: problem.output, lines: isWhole ? Infinity : LINES}), // the first run of a late round has often succeeded
-    blocks.length > 0 && h("p", {className: "skipped"}, h(Mark, {of: "miss"}), "Skipped because of it: ", joined(named.map((name) => h(JobLink, {name}))), named.length < blocks.length && " and more"),
+    isWhole && problem.kind !== "deadline" && h(FurtherOutput, {problem}), // the first run of a late round has often succeeded
     h("p", {className: "more"},
-      since && `Since ${when(Date.parse(since), now)}. `,
+      rest && `${capital(rest)}. `,
+      times(problem, now),
       problem.muted_until && `Muted until ${when(Date.parse(problem.muted_until), now)}. `,
       state && `The job is ${state}. `,
       problem.alert && problem.alert.state !== "muted" && `Alert: ${problem.alert.summary}. `,
-      joined(places.map(([noun, href]) => h("a", {href, "aria-label": `See the ${noun} of ${told(subject)}`}, `See the ${noun}`)), " · "),
+      blocks.length > 0 && h(Fragment, null, "Skipped because of it: ", joined(named.map((name) => h(JobLink, {name}))), named.length < blocks.length && " and more", ". "),
+      h("span", {className: "word"}, joined(places.map(([noun, href]) => h("a", {href, "aria-label": `See the ${noun} of ${told(subject)}`}, capital(noun))), " · ")),
     ),
   );
 }
+
+/** The job, and for whom it ran. */
+function Subject({problem}) {
+  const {name, about} = subjectOf(problem);
+  return h("a", {href: problem.link}, name, about && h(Fragment, null, " ", h("span", {className: "whom"}, about)));
+}
+
+/** The first line of a row. The view of the problem has all of a long cause. */
+const FirstLine = ({problem, isWhole = false, children}) =>
+  h("div", {className: isWhole ? "first-line" : "first-line clamp"}, h("h3", null, h(Mark, {of: problemMark(problem)}), children), " ", h(Cause, {problem}));
 
 /** The first problem that a button can solve. That button is the main action of its view. */
 export const solvable = (problems) => problems.find(({can_retry: canRetry, kind}) => canRetry || kind === "stopped" || kind === "silent");
@@ -75,6 +105,12 @@ function RunNow({name, ...rest}) {
   const {data: job} = useApi(`jobs/${name}`, {topics: ["job"]});
   return job && canTrigger(job) ? h(Action, {...rest, onClick: () => runNow(name)}, "Run now") : null;
 }
+
+export const RETRY_OR_RUN = "Retry does the work that is missing. Run now starts a new run.";
+
+/** The heading of the problems in a view that has the button "Run now" too. */
+export const ProblemsTitle = ({problems}) =>
+  h("div", {className: "title"}, h("h2", null, "Problems"), may("operator") && problems.some((one) => one.can_retry) && h("p", {className: "quiet caption"}, RETRY_OR_RUN));
 
 /** A viewer sees none of them. */
 export function ProblemActions({problem, isMain = true}) {
@@ -95,8 +131,7 @@ export function ProblemActions({problem, isMain = true}) {
 export const ProblemRow = ({problem, now, isMain, isWhole = false, leftOut = [], children = null}) =>
   h("li", {className: "trouble"},
     h("div", null,
-      h("h3", null, h(Mark, {of: problemMark(problem)}), h("a", {href: problem.link}, told(problem.subject))),
-      h("p", {className: "why"}, told(problem.cause, problem.since)),
+      h(FirstLine, {problem, isWhole}, h(Subject, {problem})),
       h(ProblemFacts, {problem, now, isWhole, leftOut}),
       children,
     ),
@@ -119,14 +154,10 @@ export function ManyActions({problems, which, isMain = false}) {
 /** One row for problems with the same cause. */
 export function ProblemGroup({problems, isMain, now}) {
   const [isOpen, setOpen] = useState(false);
-  const [{cause, output, since}] = problems;
-  const jobs = [...new Set(problems.map((one) => one.job_name))];
   return h("li", {className: "trouble"},
     h("div", null,
-      h("h3", null, h(Mark, {of: problemMark(problems[0])}), `${number(problems.length)} problems with the same error`),
-      h("p", {className: "why"}, told(cause, since)),
-      h(Tail, {text: output, lines: 1}),
-      h("p", {className: "more"}, joined(jobs.slice(0, BLOCKS).map((name) => h(JobLink, {name}))), jobs.length > BLOCKS && ` and ${jobs.length - BLOCKS} more`, " · ",
+      h(FirstLine, {problem: problems[0]}, `${number(problems.length)} problems with the same error`),
+      h("p", {className: "more"}, joined(problems.slice(0, BLOCKS).map((problem) => h(Subject, {problem}))), problems.length > BLOCKS && ` and ${problems.length - BLOCKS} more`, " · ",
         h("button", {type: "button", "aria-expanded": isOpen, onClick: () => setOpen(!isOpen)}, isOpen ? "Hide them" : "Show each")),
     ),
     h(ManyActions, {problems, which: `these ${problems.length}`, isMain}),

@@ -1,10 +1,12 @@
 // The filters that the list of runs and the search in their output share.
 import {Fragment, h} from "../h.js";
 import {useApi} from "../api.js";
+import {value as valueWords} from "../words.js";
 import {Fold, joined} from "./parts.js";
 import {TimeInput} from "./times.js";
 
 const OFFERED = 1000; // jobs whose names and tags the fields offer
+const OFFERED_LENGTH = 100; // characters of a parameter that its field offers
 const SINCE = ["1 hour ago", "24 hours ago", "7 days ago", "30 days ago"];
 const RESULTS = [["", "any"], ["failed,timeout,lost", "any failure"], ...["failed", "timeout", "lost", "skipped", "cancelled", "success", "running", "pending"].map((status) => [status, status])];
 
@@ -17,8 +19,13 @@ export function toParameters(all) {
   return {...filter, ...(key && {[`tag.${key}`]: value})};
 }
 
-/** `names`: which fields. `results`: further choices of the result. */
-export function RunFilters({names, filter, setFilter, jobs, results = [], now}) {
+function offeredParams(runs) {
+  const pairs = runs.flatMap((run) => Object.entries(run.params ?? {}).map(([name, one]) => `${name}=${valueWords(one)}`));
+  return [...new Set(pairs.filter((pair) => pair.length <= OFFERED_LENGTH))].slice(0, OFFERED).sort();
+}
+
+/** `names`: which fields. `results`: further choices of the result. `runs`: their parameters are offered. */
+export function RunFilters({names, filter, setFilter, jobs, runs = [], results = [], now}) {
   const common = (name) => ({value: filter[name], onChange: ({target}) => setFilter({...filter, [name]: target.value})});
   const text = (name, placeholder, offers = [], control = /** @type {any} */ ("input"), more = {}) =>
     h(Fragment, null,
@@ -33,6 +40,7 @@ export function RunFilters({names, filter, setFilter, jobs, results = [], now}) 
     job: () => ["Job", text("job", "any", jobs.map((job) => job.name))],
     tag: () => ["Tag", choice("tag", [["", "any"], ...tags.map((tag) => [tag, tag])])],
     status: () => ["Result", choice("status", [...RESULTS, ...results])],
+    param: () => ["Parameter", text("param", "name=value", offeredParams(runs))],
     node: () => ["Node", text("node", "any")],
     host: () => ["Host", text("host", "any")],
     since: () => ["Since", time("since", "any time", SINCE)],

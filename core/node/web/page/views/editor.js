@@ -6,6 +6,7 @@ import {Action, Button, copy, explain, Help, NextTimes, noted, sayChanged, Title
 import {PipelineFields} from "../parts/declarations.js";
 import {deletedJobs} from "../parts/deletion.js";
 import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
+import {UndoneByApply} from "../parts/drift.js";
 import {Choice, errorAt, Field, isAt, Names, Parsed, Texts} from "../parts/form.js";
 import {leavesOut, useAllPauses} from "../parts/pauses.js";
 import {Placement} from "../parts/placement.js";
@@ -78,7 +79,7 @@ function useMeaning(job, name) {
   return isNarrowed && meaning?.next ? {...meaning, isNarrowed: true} : meaning;
 }
 
-const NOT_WITH_PINGS = ["retry_policy", "placement", "autonomous", "rollout", "locks", "params", "each", "outputs", "skip_exit_codes", "approval", "calls", "expect"];
+const NOT_WITH_PINGS = ["retry_policy", "placement", "autonomous", "rollout", "locks", "params", "each", "gather", "outputs", "skip_exit_codes", "approval", "calls", "expect"];
 
 /** The job with another executor, or with pings in place of one. `shelf` keeps what a choice removes, for the way back. */
 function withWork({executor, config, ping, ...job}, next, canBeStrict, oldShelf = /** @type {any} */ ({})) {
@@ -241,10 +242,11 @@ function withParents(job, parents, isSuggested) {
   return {...job, depends_on: parents, ...(isSuggested && hasTurned && job.schedule === from && {schedule: to})};
 }
 
-const MORE = ["tags", "placement", "autonomous", "rollout", "exclude", "only", "locks", "depends_on"];
+const MORE = ["tags", "placement", "autonomous", "rollout", "exclude", "only", "on_excluded", "locks", "depends_on"];
 
 /** What most jobs leave as it is. */
-function More({job, isFresh, set, setJob, errorOf}) {
+function More({form, isFresh, set}) {
+  const {job, setJob, errorOf} = form;
   const calendars = (useApi("calendars?limit=1000", {topics: []}).data?.calendars || []).map((one) => one.name);
   const lists = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
   const tags = h(Parsed, {label: "Tags, one per line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readLabels, ...lists("tags")});
@@ -254,6 +256,7 @@ function More({job, isFresh, set, setJob, errorOf}) {
     !job.ping && h(Placement, {job, setJob, errorOf}),
     h(Some, {legend: "Excluded calendars", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
     h(Some, {legend: "Allowed calendars", known: calendars, chosen: job.only, onChange: (next) => set("only", next)}),
+    (job.exclude?.length > 0 || job.only?.length > 0 || job.on_excluded) && h(JobFields, {paths: ["on_excluded"], form}),
     !job.ping && h(Names, {label: "Locks, one per line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, ...lists("locks")}),
     h(Parsed, {label: "Runs after these jobs, one per line", help: "After their success. Add a word for another end, as in \"report failed\": failed, any, always (a cleanup), or not_failed (also if it had nothing to do).", value: job.depends_on, toLines: parentLines, fromLines: readParents, error: errorOf("depends_on"), onChange: (next) => setJob(withParents(job, next, isFresh))}),
   );
@@ -458,6 +461,7 @@ function JobForm({name, query, described, canBeStrict, now}) {
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), name && h(Fragment, null, " / ", h("a", {href: `#/jobs/${name}`}, name))),
     h(Title, {lead: original ? cloneNotes(job) : !name && h(Fragment, null, "Or take jobs ", h("a", {href: "#/import"}, "from files"), ".")}, name ? `Edit ${name}` : deleted ? `Create ${deleted.name} again` : original ? `Clone ${original}` : "New job"),
     isAdding && h(NewNotifier, {onMade: addNotifier, onClose: () => setAdding(false)}),
+    name && stored?.managed_by && h(UndoneByApply, {of: stored.managed_by}),
     isOld && h(OldDraft, {onDrop: () => setEdit(null)}),
     conflict && h(Conflict, {conflict, mine: mergePatch(base, job), onBoth: saveBoth, onTheirs: showTheirs}),
     h("div", {className: "sides editor"},
@@ -485,7 +489,7 @@ function JobForm({name, query, described, canBeStrict, now}) {
           h(Expectations, {key: base.version, job, set, errorOf}),
         ),
         h(Card, {title: "Other settings", page: "index"},
-          h(More, {key: base.version, isFresh: !name && !original, job, set, setJob, errorOf}),
+          h(More, {key: base.version, isFresh: !name && !original, form, set}),
           !job.ping && !job.watched && h(Fragment, null, h(PipelineFields, {key: base.version, job, set, errorOf}), h(HookFields, {form})),
           !job.watched && h(OtherFields, {form}),
         ),

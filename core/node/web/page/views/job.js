@@ -3,9 +3,10 @@ import {Fragment, h, useEffect, useState} from "../h.js";
 import {may, useApi} from "../api.js";
 import {after, asSentence, canTrigger, capital, count, duration, editable, endsInCommand, exactly, field, hasSchedule, kind, notedResult, number, openRuns, place, result, standingOf, value, when, workOf, zoneName} from "../words.js";
 import {childrenOf} from "../job-list.js";
-import {foldKey, foldWords} from "../run-list.js";
+import {foldKey, foldWords, paramWords} from "../run-list.js";
+import {SetNights, setsOf} from "../graph/nights.js";
 import {returnsTo} from "../versions.js";
-import {Durations} from "../parts/charts.js";
+import {Durations} from "../parts/durations.js";
 import {Change} from "../parts/table.js";
 import {act, Action, Button, CancelRun, Confirm, disable, enable, JobLink, joined, Linked, Mark, More, NextTimes, runNow, say, Tabs, Title, Waiting} from "../parts/parts.js";
 import {Approval} from "../parts/approval.js";
@@ -13,7 +14,7 @@ import {Backfills} from "../parts/backfills.js";
 import {code, JobSettings, Parents, Terms} from "../parts/job-settings.js";
 import {deadlineWords} from "../parts/notes.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
-import {ProblemRow, solvable, useProblems} from "../parts/problems.js";
+import {ProblemRow, ProblemsTitle, solvable, useProblems} from "../parts/problems.js";
 import {useTitle} from "../parts/tab.js";
 import {usePastTime} from "../parts/times.js";
 import {DeleteJob} from "../parts/deletion.js";
@@ -57,7 +58,7 @@ function story(runs, versions, missed) {
   return entries.flatMap((entry) => (entry.alike && entry.alike.length < 3 ? entry.alike.map((run) => ({run})) : [entry]));
 }
 
-function RunRow({run, isProblem = false, now}) {
+function RunRow({run, params, isProblem = false, now}) {
   const facts = [
     run.duration_ms !== null && duration(run.duration_ms),
     run.attempts.length > 1 && `${run.attempts.length} attempts`,
@@ -67,7 +68,10 @@ function RunRow({run, isProblem = false, now}) {
   return h("li", null,
     h(Mark, {of: run.unusual || run.warning ? "unusual" : kind(run)}),
     h("span", {className: "at"}, (run.trigger === "schedule" ? exactly : when)(Date.parse(run.scheduled_time), now)),
-    h("a", {href: `#/runs/${run.id}`}, isProblem && run.status === "failed" && !run.placement_note ? "failed" : notedResult(run, now)),
+    h("span", null,
+      h("a", {href: `#/runs/${run.id}`}, isProblem && run.status === "failed" && !run.placement_note ? "failed" : notedResult(run, now)),
+      params && h("span", {className: "params quiet"}, params),
+    ),
     h("span", {className: "quiet"}, facts.filter(Boolean).join(", ")),
   );
 }
@@ -106,12 +110,13 @@ function Story({job, runsElsewhere, schedule, skips, runs, problems, versions, m
   const [open, setOpen] = useState(new Set());
   const [all, setAll] = useState(false);
   const entries = story(runs, versions, missed);
+  const paramsOf = paramWords(runs);
   const row = ({run, gap, change, alike}) => {
-    if (run) return h(RunRow, {key: run.id, run, isProblem: problems.length === 1 && isShownAsProblem(run, problems), now});
+    if (run) return h(RunRow, {key: run.id, run, params: paramsOf(run), isProblem: problems.length === 1 && isShownAsProblem(run, problems), now});
     if (gap) return h(GapRow, {key: gap.last + gap.reason, job, gap, now, mayBackfill});
     if (change) return h(ChangeRow, {key: change.version, change, now});
     const oldest = alike.at(-1).id;
-    if (open.has(oldest)) return alike.map((one) => h(RunRow, {key: one.id, run: one, now}));
+    if (open.has(oldest)) return alike.map((one) => h(RunRow, {key: one.id, run: one, params: paramsOf(one), now}));
     return h(FoldedRow, {key: oldest, runs: alike, now, onOpen: () => setOpen(new Set([...open, oldest]))});
   };
   return h("section", null,
@@ -290,7 +295,7 @@ const Culprit = ({health: {parent}}) => parent ? h("p", {className: "evidence"},
 
 const Problems = ({problems, main, hasRounds, more, now}) =>
   problems.length > 0 && h("section", {className: "urgent"},
-    h("h2", null, "Problems"),
+    h(ProblemsTitle, {problems}),
     h("ul", {className: "troubles"}, problems.map((problem) => h(ProblemRow, {key: problem.id, problem, isMain: problem === main, isWhole: problems.length === 1, now, leftOut: hasRounds ? ["job"] : ["job", "round"]}))),
     more,
   );
@@ -413,6 +418,7 @@ export function Job({name: key, tab, query, now}) {
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, isMain: needsApproval, isWatched: job.watched, now})),
     job.join && h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
+    setsOf(job) && h(SetNights, {job: name, sets: setsOf(job), now}),
     !job.ping && h(NewestOutput, {runs, problems, now}),
     runs.length > 2 && (!job.ping || runs.some((run) => run.duration_ms)) && h(Durations, {runs, typical: job.typical_ms}),
     h("div", {className: "sides cards"},

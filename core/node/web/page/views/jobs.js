@@ -6,7 +6,7 @@ import {address, ALL, attentionFirst, BY_HEALTH, countRequest, countStates, DELE
 import {Strip} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
 import {Action, Button, Confirm, explain, Fold, frozen, Icon, Mark, REFUSAL, runNow, say, useRested, Waiting} from "../parts/parts.js";
-import {PauseDialog, PauseNotices, usePauses} from "../parts/pauses.js";
+import {PauseNotices, usePauses} from "../parts/pauses.js";
 
 const STATES = [
   ["all", "All"],
@@ -28,7 +28,7 @@ const COLUMNS = [
   ["job", "Job", "name", "name"],
   ["result", "Status", "health", "status"],
   ["recent", "Recent runs", "last_run", "last run"],
-  ["usual", "Duration", "duration", "duration"],
+  ["usual", "Usually", "duration", "usual duration"],
   ["schedule", "Schedule", "schedule", "schedule"],
   ["next", "Next run", "next_run", "next run"],
 ];
@@ -83,10 +83,12 @@ function newestDetail(job, word, now) {
   return ["running", "cancelled"].includes(word) ? `a later run: ${newest(job, now)}` : newest(job, now);
 }
 
-function Standing({job, now}) {
+/** `step`: the name of the job, if the row is that of its pipeline. `isBrief`: without the reason. */
+function Standing({job, step = "", isBrief = false, now}) {
   const {mark, word, reason} = standingOf(job);
   const isAlsoRunning = shownOf(job).activity === "running" && word !== "running";
-  const detail = word === "disabled" ? "" : reason || newestDetail(job, word, now);
+  const own = word === "disabled" ? "" : reason || newestDetail(job, word, now);
+  const detail = isBrief ? "" : [!["ok", "no runs"].includes(word) && step, own].filter(Boolean).join(": ");
   return h("td", {className: detail.length > SHORT_DETAIL ? "result explained" : "result"},
     h(Mark, {of: mark}),
     h("b", null, isAlsoRunning && h("span", {role: "img", title: "running", "aria-label": "running"}, h(Mark, {of: "run"})), word),
@@ -95,8 +97,9 @@ function Standing({job, now}) {
   );
 }
 
-/** The last line of a failure's output, unless the reason has it already. */
+/** The last line of a failure's output, unless the reason has it already. The output of a timeout or a loss ends at an arbitrary line. */
 function lastLine({attention, health}) {
+  if (["timeout", "lost"].includes(attention?.execution?.status)) return null;
   const line = plain(attention?.last_error ?? "").trim();
   return line && !health.reason?.endsWith(line) && h("code", null, line);
 }
@@ -118,8 +121,9 @@ const gathersSteps = (view) => !view.sort && !view.group;
 
 function Row({job, view, now, chosen, onChoose, onTag, onRun}) {
   const {health} = job;
-  const namesPipeline = job.pipeline && (!gathersSteps(view) || shownOf(job).needs_attention);
-  return h("tr", {className: ["disabled", "paused"].includes(health.state) ? "resting" : undefined},
+  const namesPipeline = job.pipeline && !gathersSteps(view);
+  const classes = [["disabled", "paused"].includes(health.state) && "resting", job.pipeline && gathersSteps(view) && "of-pipeline"];
+  return h("tr", {className: classes.filter(Boolean).join(" ") || undefined},
     may("operator") &&
       h("td", {className: "pick"}, h("input", {type: "checkbox", checked: chosen, onChange: onChoose, "aria-label": `Choose ${job.name}`})),
     h("th", {scope: "row"},
@@ -140,7 +144,7 @@ function Row({job, view, now, chosen, onChoose, onTag, onRun}) {
   );
 }
 
-function Filters({view, change, counts, tags, search}) {
+function Filters({view, change, counts, tags, search, onEnter}) {
   const set = (name) => (event) => change({[name]: event.target.value});
   const select = (name, label, options) =>
     h("label", null, `${label} `, h("select", {value: view[name], onChange: set(name)}, options.map(([value, text]) => h("option", {key: value, value}, text))));
@@ -149,7 +153,7 @@ function Filters({view, change, counts, tags, search}) {
   return h("form", {className: "filters of-jobs", role: "search", onSubmit: (event) => event.preventDefault()},
     h("label", {className: "search"},
       h("span", {className: "hidden"}, "Find a job"),
-      h("input", {ref: search, type: "search", placeholder: "Name, description or command", value: view.q, onChange: set("q")}),
+      h("input", {ref: search, type: "search", placeholder: "Name, description or command", value: view.q, onChange: set("q"), onKeyDown: ({key}) => key === "Enter" && onEnter()}),
     ),
     h(Fold, {values: [view.state !== "all", view.tag, view.last_status]}),
     h("fieldset", {className: "choice"},
@@ -179,28 +183,52 @@ const ChooseAll = ({jobs, chosen, choose, label, isHead = false}) =>
   );
 
 /** `isCut`: more jobs match than the page has loaded. */
-function GroupHead({name, jobs, isByHealth, isUrgent, isCut, ...choice}) {
+function GroupHead({name, jobs, entries = [], isByHealth, isUrgent, isCut, ...choice}) {
+  const pipelines = entries.filter((entry) => entry.pipeline).length;
+  const single = pipelines > 0 ? entries.length - pipelines : jobs.length;
+  const sizes = [single > 0 && count(single, "job"), pipelines > 0 && count(pipelines, "pipeline")].filter(Boolean).join(", ");
   const attention = isByHealth || isUrgent ? 0 : countStates(jobs).attention;
   return h("tr", {className: "heading"},
     h(ChooseAll, {jobs, ...choice, label: `Choose the group ${name}`}),
     h("th", {scope: "rowgroup", colSpan: COLUMNS.length + UNSORTED.length},
       isByHealth ? capital(name) : name,
-      h("span", {className: "tag"}, count(jobs.length, "job"), isCut && " shown", attention > 0 && `, ${count(attention, "needs", "need")} attention`),
+      h("span", {className: "tag"}, sizes, isCut && " shown", attention > 0 && `, ${count(attention, "needs", "need")} attention`),
     ),
   );
 }
 
-const PipelineHead = ({pipeline: {name, step_count: all}, jobs, ...choice}) =>
-  h("tr", {className: "heading"},
+/** A whole pipeline, with its worst step. Once it is unfolded, the row of that step has the error. */
+function PipelineRow({entry: {pipeline: {name, step_count: all}, jobs, worst}, isOpen, onTurn, onRun, now, ...choice}) {
+  const first = jobs.find((job) => job.name === name);
+  const steps = `${jobs.length < all ? `${number(jobs.length)} of ` : ""}${count(all, "step")}`;
+  return h("tr", {className: "pipeline"},
     h(ChooseAll, {jobs, ...choice, label: `Choose the steps of ${name}`}),
-    h("th", {scope: "rowgroup", colSpan: COLUMNS.length + UNSORTED.length},
-      h("a", {href: `#/pipelines/${name}`}, `Pipeline ${name}`),
-      h("span", {className: "tag"}, jobs.length < all && `${number(jobs.length)} of `, count(all, "step")),
+    h("th", {scope: "row"},
+      h("a", {href: `#/pipelines/${name}`}, name),
+      " ",
+      h("button", {type: "button", className: "unfold", "aria-expanded": isOpen, "aria-label": `${steps} of ${name}`, onClick: onTurn}, steps),
     ),
+    h(Standing, {job: worst, step: worst.name, isBrief: isOpen, now}),
+    h("td", {className: "recent"}), // the last runs of one step can be green while a set has failed
+    h("td", {className: "usual"}),
+    h("td", {className: "schedule"}, first && !isOpen && h(Schedule, {job: first})),
+    h("td", {className: "next"}, first && !isOpen && nextRun(first, now)),
+    h("td", {className: "last-line"}, !isOpen && lastLine(worst)),
+    first && !isOpen ? h(RowActions, {job: first, onRun}) : h("td", {className: "do"}),
   );
+}
 
 function Table({data, jobs, view, change, chosen, choose, onRun, now}) {
   const row = (job) => h(Row, {key: job.id, job, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag}), onRun});
+  const [turned, setTurned] = useState(new Map()); // whether a pipeline is unfolded, once the person has chosen
+  const isSearch = view.q !== "";
+  useEffect(() => setTurned((old) => (old.size > 0 ? new Map() : old)), [view.q]); // no folded pipeline may hide a match
+  const rowsOf = (entry) => {
+    if (!entry.pipeline) return entry.jobs.map(row);
+    const isOpen = turned.get(entry.name) ?? isSearch;
+    const onTurn = () => setTurned(new Map([...turned, [entry.name, !isOpen]]));
+    return [h(PipelineRow, {key: entry.name, entry, isOpen, onTurn, chosen, choose, onRun, now}), ...(isOpen ? entry.jobs.map(row) : [])];
+  };
   const column = ([name, title, sort, words]) => {
     const turn = [sort, `-${sort}`].indexOf(view.sort);
     const directions = ["last_run", "duration"].includes(sort) ? ["descending", "ascending"] : ["ascending", "descending"];
@@ -212,13 +240,13 @@ function Table({data, jobs, view, change, chosen, choose, onRun, now}) {
     h("thead", null, h("tr", null, h(ChooseAll, {jobs, chosen, choose, label: "Choose all that are shown", isHead: true}), COLUMNS.map(column), UNSORTED.map((text) => h("th", {key: text, scope: "col", className: "hidden"}, text)))),
     (gathersSteps(view) ? attentionFirst(jobs) : grouped(jobs, view.group)).map((group) =>
       h("tbody", {key: group.name || "Other jobs"},
-        group.name && h(group.pipeline ? PipelineHead : GroupHead, {...group, isByHealth: view.group === BY_HEALTH, isCut: Boolean(data.next_cursor), chosen, choose}),
-        group.jobs.map(row),
+        group.name && h(GroupHead, {...group, isByHealth: view.group === BY_HEALTH, isCut: Boolean(data.next_cursor), chosen, choose}),
+        group.entries ? group.entries.flatMap(rowsOf) : group.jobs.map(row),
       ),
     ),
   );
   // Hundreds of rows are not drawn for each second, or for each key in the search.
-  return useMemo(draw, [data, view.sort, view.group, view.tag, chosen, Math.floor(now / 10000), zone(), server.caller, frozen()]);
+  return useMemo(draw, [data, view.sort, view.group, view.tag, isSearch, turned, chosen, Math.floor(now / 10000), zone(), server.caller, frozen()]);
 }
 
 /** The rows of a view, and the numbers of its jobs by state: null if they are too many to count. */
@@ -269,6 +297,10 @@ export function Jobs({query, now}) {
     change({rows: MOST});
     call("GET", pathOfAll).then((all) => choose(all.jobs, true), (problem) => say(`Not chosen: ${explain(problem)}`, null, REFUSAL));
   };
+  const openOnlyMatch = async () => {
+    const found = await call("GET", request({...view, rows: 2}, false).path).catch(() => null); // the list can be behind the last key
+    if (view.q && found?.jobs.length === 1 && !found.next_cursor) location.hash = `#/jobs/${found.jobs[0].name}`;
+  };
   const more = isCut && shown.length === jobs.length &&
     h(Fragment, null, `More jobs match than these ${shown.length}. `, limit < MOST && h("button", {type: "button", onClick: chooseMore}, "Show and choose them, too"));
   return h(Fragment, null,
@@ -279,10 +311,10 @@ export function Jobs({query, now}) {
         may("editor") && h("a", {className: "button primary", href: "#/new"}, "New job"),
       ),
     ),
-    isPausing && h(PauseDialog, {which: view.tag ? {tags: Object.fromEntries([readTag(view.tag)])} : {}, onClose: () => setPausing(false)}),
+    isPausing && h(Later, {part: "PauseDialog", which: view.tag ? {tags: Object.fromEntries([readTag(view.tag)])} : {}, onClose: () => setPausing(false)}),
     toRun && h(RunDialog, {job: toRun, onClose: () => setToRun(null)}),
     h(PauseNotices, {pauses, now}),
-    data.counts?.all !== 0 && h(Filters, {view, change, counts, tags: data.tags || [], search}),
+    data.counts?.all !== 0 && h(Filters, {view, change, counts, tags: data.tags || [], search, onEnter: openOnlyMatch}),
     isCut && (view.group || !isOrdered) &&
       h("p", {className: "notice"}, `Only the first ${count(jobs.length, "job")} are ${view.group ? "grouped" : "sorted"} here. Choose a tag or enter a name to see the others.`),
     chosen.size > 0 && h(Later, {part: "Bulk", jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),

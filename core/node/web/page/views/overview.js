@@ -1,12 +1,11 @@
 // Is anything wrong, what, and what can I do about it?
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {isLost, useApi, useServer} from "../api.js";
-import {about, clock, coming, count, day, isAway, isOfJob, kind, number, openRuns, reserve, result, told} from "../words.js";
+import {about, clock, coming, count, day, isAway, isOfJob, number, openRuns, reserve, result, told} from "../words.js";
 import {byCause} from "../causes.js";
 import {PROBLEMS} from "../job-list.js";
 import {Timeline} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
-import {EarlyWarnings, LateWork, Risks, Unusual} from "../parts/outlook.js";
 import {Button, joined, Mark, Waiting} from "../parts/parts.js";
 import {isForAll, PauseNotices, usePauses} from "../parts/pauses.js";
 import {ManyActions, PROBLEM_TOPICS, ProblemGroup, ProblemRow, solvable, useProblems} from "../parts/problems.js";
@@ -46,7 +45,7 @@ function headline(total, counts, gone, strays, {approvals = [], run_warnings: wa
   return `All jobs are ${["paused", "disabled"].filter((state) => counts[state]).join(" or ")}`;
 }
 
-function summary(total, counts, gone, lost, {unusual = [], run_warnings: warned = []}, isLate) {
+function summary(total, counts, gone, lost, {unusual = [], run_warnings: warned = [], approvals = []}, isLate) {
   const unhealthy = [
     ...PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)),
     counts.cannotStart > 0 && `${number(counts.cannotStart)} cannot start`,
@@ -58,6 +57,7 @@ function summary(total, counts, gone, lost, {unusual = [], run_warnings: warned 
   const sentences = [
     unhealthy && h(Fragment, null, h("a", {href: "#/jobs?state=attention"}, `${count(needy, "job needs", "jobs need")} attention`), `: ${unhealthy}`),
     total > 0 && gone.length > 0 && down(gone),
+    total > 0 && approvals.length > 0 && (approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval"),
     lost > 0 && h("a", {href: "#/hosts?status=lost"}, `${count(lost, "host is", "hosts are")} lost`),
     unusual.length > 0 && (unusual.length === 1 ? `A run of ${unusual[0].job_name} was unusual` : "Some runs were unusual"),
     ok > 0 && warned.length === 0 && `${count(ok, unhealthy ? "other job" : "job")} ${total > 0 || isLate ? `${ok === 1 ? "is" : "are"} healthy` : `${ok === 1 ? "runs" : "run"} as planned`}`,
@@ -113,34 +113,6 @@ function Troubles({problems, main, more, items, gone, nodes, strays, now}) {
       groups.slice(0, isCut ? FIRST : undefined).map(row),
     ),
     isCut ? h("p", {className: "further"}, h(Button, {onClick: () => setWhole(true)}, `Show ${groups.length - FIRST} more`)) : more,
-  );
-}
-
-const SELECTIONS = ["status=failed", "status=timeout", "status=lost", "status=skipped", "status=running", "status=pending", "status=success"];
-const ORDER = ["bad", "miss", "run", "off", "good"];
-
-/** The runs behind a bar of the timeline: failed ones are asked for by themselves, because others can be thousands. */
-function Within({start, step, now}) {
-  const from = Date.parse(start);
-  const [limit, setLimit] = useState(FIRST);
-  const range = `since=${start}&until=${new Date(from + step).toISOString()}&limit=${limit}`;
-  const answers = SELECTIONS.map((selection) => useApi(`executions?overview=true&${selection}&${range}`).data?.executions);
-  if (!answers.every(Boolean)) return null;
-  const runs = answers.flat().filter(isOfJob).sort((a, b) => ORDER.indexOf(kind(a)) - ORDER.indexOf(kind(b)));
-  return h("section", {className: "within"},
-    h("h2", null, `${day(from)} ${clock(from)} to ${clock(from + step)}`),
-    runs.length === 0 && from + step <= now && h("p", {className: "quiet"}, "Nothing ran."),
-    h("ul", {className: "lines"},
-      runs.slice(0, limit).map((run) =>
-        h("li", {key: run.id},
-          h(Mark, {of: kind(run)}),
-          h("a", {href: `#/runs/${run.id}`}, run.job_name),
-          h("span", {className: "quiet"}, `${clock(Date.parse(run.scheduled_time))} ${result(run, now)}`),
-        ),
-      ),
-    ),
-    runs.length > limit && limit < 1000 && h("p", {className: "further"}, h(Button, {onClick: () => setLimit(Math.min(1000, limit * 5))}, "Show more")),
-    from + step > now && h(Later, {part: "Coming", from, until: from + step, now}),
   );
 }
 
@@ -235,34 +207,25 @@ export function Overview({now}) {
     ),
     disks.map(({message}) => h("p", {key: message, className: "notice"}, told(message))),
     h(PauseNotices, {pauses: pauses.filter(isForAll), now}),
-    refused.length > 0 && h(Later, {part: "RefusedNotifiers", notifiers: refused}),
-    h(Risks, {deadlines, problems, now}),
-    drift?.count > 0 && h(Later, {part: "Drift", ...drift, now}),
-    approvals.length > 0 && h(Later, {part: "Approvals", isMain: !solvable(problems), now}),
-    rollouts.map((one) =>
-      h("p", {key: one.execution, className: "notice"},
-        h("strong", null, `A rollout of ${one.job_name} is paused,`),
-        ` and ${count(one.pending, "host waits", "hosts wait")}. `,
-        h("a", {href: `#/runs/${one.execution}`}, "See the rollout"),
-      ),
-    ),
-    copies?.lagging > 0 &&
-      h("p", {className: "notice"},
-        h("strong", null, `${count(copies.lagging, "copy of an autonomous job lacks", "copies of autonomous jobs lack")} the newest change. `),
-        copies.handovers > 0 && `${count(copies.handovers, "job waits", "jobs wait")} for a handover. `,
-        h("a", {href: "#/host-jobs?lagging=true"}, "See which"),
-      ),
-    h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
-    chosen && h(Within, {key: chosen.start, ...chosen, now}),
     total + gone.length + strays.length > 0 && h(Troubles, {problems, main: solvable(problems), more: list.more, items, gone, nodes, strays, now}),
-    late.length > 0 && h(LateWork, {deadlines: late, now}),
-    data.early_warnings && h(EarlyWarnings, {warnings: data.early_warnings, now}),
+    h("div", {className: "heads-up"},
+      approvals.length > 0 && h(Later, {part: "Approvals", isMain: !solvable(problems), now}),
+      deadlines.length > late.length && h(Later, {part: "Risks", deadlines, problems, now}),
+      refused.length > 0 && h(Later, {part: "RefusedNotifiers", notifiers: refused}),
+      rollouts.length > 0 && h(Later, {part: "PausedRollouts", rollouts}),
+      copies?.lagging > 0 && h(Later, {part: "LaggingCopies", copies}),
+      drift?.count > 0 && h(Later, {part: "Drift", ...drift, now}),
+      h(PauseNotices, {pauses: pauses.filter((pause) => !isForAll(pause)), now}),
+    ),
+    late.length > 0 && h(Later, {part: "LateWork", deadlines: late, now}),
+    data.early_warnings && h(Later, {part: "EarlyWarnings", warnings: data.early_warnings, now}),
     data.run_warnings && h(Later, {part: "RunWarnings", warnings: data.run_warnings, now}),
-    h(PauseNotices, {pauses: pauses.filter((pause) => !isForAll(pause)), now}),
     data.left_out && h(Later, {part: "LeftOut", jobs: data.left_out, now}),
     data.notices && h(Later, {part: "Notices", notices: data.notices, now}),
     data.overlaps && h(Later, {part: "Overlaps", overlaps: data.overlaps, now}),
-    unusual.length > 0 && h(Unusual, {runs: unusual, now}),
+    unusual.length > 0 && h(Later, {part: "Unusual", runs: unusual, now}),
+    h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
+    chosen && h(Later, {part: "Within", key: chosen.start, ...chosen, now}),
     h("div", {className: "two"}, h(Running, {problems, open: data.counts.open_runs, now}), h(Next, {now})),
     data.counts.alerts_nobody > 0 && h(AlertsNobody, {total: data.counts.alerts_nobody}),
   );

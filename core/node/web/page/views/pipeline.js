@@ -2,15 +2,17 @@
 import {Fragment, h, useEffect, useMemo, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {coming, count, duration, exactly, number, when} from "../words.js";
+import {fanOuts} from "../nights.js";
 import {Graph, useBoxes} from "../graph/graph.js";
 import {History} from "../graph/history.js";
+import {ItemNights, SetNights, useSetsOf} from "../graph/nights.js";
 import {StepList} from "../graph/list.js";
 import {brief, dueWords, elapsed, keyIn, nameOf, roundMark, roundName, roundResult, roundWords, toApprove, valueWords} from "../graph/steps.js";
 import {ApprovalOf} from "../parts/approval.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Facts, JobLink, joined, Mark, Title, Waiting} from "../parts/parts.js";
 import {PIPELINE_TOPICS, PipelineActions, pipelineMark, Recent, stateWords} from "../parts/pipeline.js";
-import {ProblemRow, solvable} from "../parts/problems.js";
+import {ProblemRow, ProblemsTitle, solvable} from "../parts/problems.js";
 import {Table} from "../parts/table.js";
 import {Chosen} from "./round.js";
 
@@ -31,7 +33,7 @@ function facts(pipeline, now) {
 
 function Problems({pipeline: {problems, problem_count: total}, main, now}) {
   return problems.length > 0 && h("section", {className: "urgent"},
-    h("h2", null, "Problems"),
+    h(ProblemsTitle, {problems}),
     h("ul", {className: "troubles"}, problems.slice(0, PROBLEMS).map((problem) => h(ProblemRow, {key: problem.id, problem, isMain: problem === main, now}))),
     total > PROBLEMS && h("p", {className: "further"}, h("a", {href: "#/"}, `The overview has ${number(total - PROBLEMS)} more`)),
   );
@@ -59,12 +61,17 @@ function Whole({name, pipeline, round, now}) {
   const waiting = toApprove(round?.steps || []);
   const main = solvable(pipeline.problems.slice(0, PROBLEMS));
   const isChosenFirst = pipeline.first_jobs.includes(name);
+  const first = isChosenFirst ? name : pipeline.first_jobs.find((one) => one === round?.job_name) ?? pipeline.first_jobs[0];
+  const sets = useSetsOf(first);
+  const lists = fanOuts(pipeline.steps);
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/pipelines"}, "Pipelines")),
     h(Title, {lead: `A pipeline of ${count(pipeline.step_count, "step")}: ${stateWords(pipeline)}.`, actions: h(PipelineActions, {pipeline, isMain: waiting.length === 0 && !main})}, h(Mark, {of: pipelineMark(pipeline)}), pipeline.name),
     h(Facts, {of: facts(pipeline, now)}),
     waiting.map(({execution_id: id}, i) => h(ApprovalOf, {key: id, id, isMain: !main && i === 0, now})),
     h(Problems, {pipeline, main, now}),
+    sets && h(SetNights, {key: first, job: first, sets, now}),
+    lists.map(({job_name: job}) => h(ItemNights, {key: job, job, now})),
     h("section", null,
       h("h2", null, "Steps"),
       round && h(Shown, {round, now}),
@@ -73,7 +80,7 @@ function Whole({name, pipeline, round, now}) {
       h(Graph, {steps, boxes, chosen: box ? chosen : -1, here: name === pipeline.name ? -1 : boxes.findIndex((one) => one.members.some((i) => steps[i] === own)), onChoose: choose, now}),
     ),
     h(Chosen, {box}, box && h(Fragment, null, h("h2", null, box.label), h(StepList, {key: chosen, steps: members, words: brief, now}))),
-    h(History, {job: (!isChosenFirst && round?.job_id) || own?.job_id || name, boxes, steps, now}),
+    sets === null && lists.length === 0 && h(History, {job: (!isChosenFirst && round?.job_id) || own?.job_id || name, boxes, steps, now}),
   );
 }
 

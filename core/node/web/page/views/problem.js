@@ -1,9 +1,9 @@
 // One problem. Messages link here, so people often come after it has closed.
 import {Fragment, h} from "../h.js";
 import {useApi} from "../api.js";
-import {capital, told} from "../words.js";
+import {told} from "../words.js";
 import {Mark, Title, Waiting} from "../parts/parts.js";
-import {PROBLEM_TOPICS, ProblemActions, ProblemFacts, problemMark} from "../parts/problems.js";
+import {Cause, PROBLEM_TOPICS, ProblemActions, ProblemFacts, problemMark} from "../parts/problems.js";
 
 const Closed = () =>
   h(Title, {lead: h(Fragment, null, "It was solved or dismissed, or your token does not cover its job. ", h("a", {href: "#/"}, "See the open problems"))}, "This problem is not open");
@@ -12,7 +12,7 @@ export function Problem({name, now}) {
   const {data: problem, error} = useApi(`problems/${name}`, {topics: PROBLEM_TOPICS});
   if (error?.status === 404) return h(Closed);
   if (!problem) return h(Waiting, {what: "the problem", error});
-  const lead = h(Fragment, null, h(Mark, {of: problemMark(problem)}), capital(told(problem.cause, problem.since)));
+  const lead = h(Fragment, null, h(Mark, {of: problemMark(problem)}), h(Cause, {problem}));
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/"}, "Overview")),
     h(Title, {lead, actions: h(ProblemActions, {problem})}, told(problem.subject)),

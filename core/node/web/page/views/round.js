@@ -2,12 +2,15 @@
 import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {capital, clockSeconds, count, duration, number} from "../words.js";
+import {fanOuts} from "../nights.js";
 import {Failure} from "../graph/failure.js";
 import {Graph, useBoxes} from "../graph/graph.js";
 import {History} from "../graph/history.js";
+import {FailedItems} from "../graph/items.js";
 import {StepLink, StepList} from "../graph/list.js";
+import {ItemNights, SetNights, useSetsOf} from "../graph/nights.js";
 import {mayChange, Resume} from "../graph/resume.js";
-import {elapsed, hasFailed, isOpen, nameOf, outcome, roundMark, roundName, roundWords, stepMark, tally, tallyWords, toApprove} from "../graph/steps.js";
+import {elapsed, hasFailed, isOpen, itemWords, nameOf, outcome, roundMark, roundName, roundWords, stepMark, tally, tallyWords, toApprove} from "../graph/steps.js";
 import {ApprovalOf} from "../parts/approval.js";
 import {Paused} from "../parts/decide.js";
 import {Choice} from "../parts/form.js";
@@ -15,6 +18,7 @@ import {DeadlineNotice, deadlineFacts, deadlineWords} from "../parts/notes.js";
 import {useTitle} from "../parts/tab.js";
 import {act, Action, Confirm, Facts, JobLink, joined, Mark, noted, say, Title, Waiting} from "../parts/parts.js";
 import {setLine, Values} from "../parts/values.js";
+import {Who} from "../parts/who.js";
 
 const NOTICES = 3; // steps that wait for approval
 const UNUSUAL = 50; // steps that are marked so
@@ -23,10 +27,12 @@ const TRIGGERS = {manual: "by hand", backfill: "by a backfill", replay: "as a re
 
 function facts(round, now) {
   const ms = elapsed(round, now);
-  const started = round.triggered_by ? `by ${round.triggered_by}` : TRIGGERS[round.trigger];
+  const started = round.triggered_by ? h(Fragment, null, "by ", h(Who, {principal: round.triggered_by})) : TRIGGERS[round.trigger];
   return [
     started && ["Started", started],
     ms !== null && [isOpen(round) ? "Running for" : "Duration", duration(ms)],
+    round.item && ["Part of", h("a", {href: `#/rounds/${round.item.parent}`}, "the whole round")],
+    round.items && ["Items", itemWords(round.items).replace(/ items?:/, ":")],
     ...deadlineFacts(round, now),
     round.resumes > 0 && ["Retried", count(round.resumes, "time")],
     round.correction && ["Corrected to", `${setLine(round.correction.after)} (${round.correction.comment})`],
@@ -61,6 +67,7 @@ function Step({step, steps, mayResume, onResume, now}) {
         ),
     ),
     h("p", {className: hasFailed(step) ? "problem" : undefined}, capital(outcome(step, now))),
+    step.items && h(FailedItems, {step}),
     h(Facts, {of: stepFacts(step, steps, now)}),
     h(Values, {title: "Outputs", of: step.outputs, level: "h3"}),
   );
@@ -114,7 +121,7 @@ function Head({round, counts, isMain, onAsk, now}) {
     isOpen(round) && h(Action, {onClick: () => onAsk({isCancel: true})}, "Cancel the round"),
   );
   return h(Fragment, null,
-    h("p", {className: "back"}, h("a", {href: "#/rounds"}, "Rounds"), round.job_name && h(Fragment, null, " / ", round.steps.length > 1 && round.job_id ? h("a", {href: `#/pipelines/${round.job_name}`}, round.job_name) : h(JobLink, {name: round.job_name}))),
+    h("p", {className: "back"}, h("a", {href: "#/rounds"}, "Rounds"), round.job_name && h(Fragment, null, " / ", (round.steps.length > 1 || round.item) && round.job_id ? h("a", {href: `#/pipelines/${round.job_name}`}, round.job_name) : h(JobLink, {name: round.job_name}))),
     h(Title, {actions, lead: h("span", {role: "status"}, `${count(round.steps.length, "step")}: ${tallyWords(counts)}.`)}, h(Mark, {of: roundMark(round)}), `The round of ${nameOf(round)} ${roundWords(round)} `, h("small", null, roundName(round, now))),
   );
 }
@@ -126,6 +133,16 @@ function useSteps({id, steps, counts}) {
     const notes = new Map(data?.executions.map((run) => [run.id, run.unusual]));
     return steps.map((step) => (notes.has(step.execution_id) ? {...step, unusual: notes.get(step.execution_id)} : step));
   }, [steps, data]);
+}
+
+/** The rounds before and beside this one. */
+function OtherRounds({round, boxes, steps, now}) {
+  const {id: here, job_name: first} = round;
+  const sets = useSetsOf(first);
+  const lists = round.item ? [first] : fanOuts(steps).map(nameOf);
+  if (lists.length > 0) return lists.map((job) => h(ItemNights, {key: job, job, here, now}));
+  if (sets) return h(SetNights, {job: first, sets, here, now});
+  return sets === null && h(History, {job: round.job_id, boxes, steps, here, now});
 }
 
 function Whole({round, first, now}) {
@@ -163,7 +180,7 @@ function Whole({round, first, now}) {
     ),
     h(Values, {title: "Parameters", of: round.params}),
     h(Times, {steps, span, now}),
-    round.job_id && h(History, {job: round.job_id, boxes, steps, here: round.id, now}),
+    round.job_id && h(OtherRounds, {round, boxes, steps, now}),
     asked?.resume && h(Resume, {round, ...asked.resume, onClose: () => setAsked(null)}),
     asked?.isCancel && h(Cancel, {round, onClose: () => setAsked(null)}),
   );

@@ -1,22 +1,28 @@
 // The runs of all jobs, the newest first.
 import {Fragment, h} from "../h.js";
 import {duration, isOfJob, kind, notedResult, place, when} from "../words.js";
-import {foldRuns, foldWords} from "../run-list.js";
+import {foldRuns, foldWords, paramWords} from "../run-list.js";
 import {useFilter, usePages} from "../parts/pages.js";
 import {Table} from "../parts/table.js";
 import {Button, JobLink, Mark, Title, Waiting} from "../parts/parts.js";
 import {NoSuchJob, RunFilters, toParameters, useJobs} from "../parts/run-filters.js";
 
-const FIELDS = ["job", "tag", "status", "node", "since", "before"];
+const FIELDS = ["job", "tag", "status", "param", "node", "since", "before"];
 const FOLDED = {first: 250, further: 1000}; // runs of a page, if frequent jobs take only a row each
 const PAGE = 50;
-const NONE = {job: "", tag: "", status: "", node: "", since: "", before: "", round: "", unusual: ""};
+const NONE = {job: "", tag: "", status: "", param: "", node: "", since: "", before: "", round: "", unusual: ""};
 
-const toRow = (now, hasJob) => (run) => ({
+const TITLE_MAX = 500; // characters of a tooltip
+
+const Params = ({text}) => h("span", {className: "params", title: text.slice(0, TITLE_MAX)}, text.slice(0, TITLE_MAX));
+
+/** `paramsOf`: see paramWords; null if the table has no such column. */
+const toRow = (now, hasJob, paramsOf) => (run) => ({
   key: run.id,
-  values: {Due: run.scheduled_time, Duration: run.duration_ms},
+  values: {Parameters: paramsOf?.(run), Due: run.scheduled_time, Duration: run.duration_ms},
   cells: [
     ...(hasJob ? [h(JobLink, {name: run.job_name})] : []),
+    ...(paramsOf ? [paramsOf(run) && h(Params, {text: paramsOf(run)})] : []),
     when(Date.parse(run.scheduled_time), now),
     h(Fragment, null, h(Mark, {of: run.unusual || run.warning ? "unusual" : kind(run)}), h("a", {href: `#/runs/${run.id}`}, notedResult(run, now))),
     run.duration_ms === null ? "" : duration(run.duration_ms),
@@ -24,16 +30,19 @@ const toRow = (now, hasJob) => (run) => ({
   ],
 });
 
-function toFoldedRow(runs, {since, before}, now) {
+function toFoldedRow(runs, {param, since, before}, paramsOf, now) {
   const [{job_name: name, scheduled_time: newest, status}] = runs;
-  const each = new URLSearchParams(Object.entries({since, before, status: status === "success" ? "" : status}).filter(([, value]) => value));
+  const each = new URLSearchParams(Object.entries({param, since, before, status: status === "success" ? "" : status}).filter(([, value]) => value));
   const places = new Set(runs.map((run) => place(run)));
   const longest = Math.max(...runs.map((run) => run.duration_ms ?? 0));
+  const sets = [...new Set(paramsOf ? runs.map(paramsOf) : [""])];
+  const params = sets.length > 1 ? h("span", {className: "quiet"}, `${sets.length} different`) : sets[0] && h(Params, {text: sets[0]});
   return {
     key: runs[0].id,
-    values: {Due: newest, Duration: longest},
+    values: {Parameters: sets[0], Due: newest, Duration: longest},
     cells: [
       h(JobLink, {name}),
+      ...(paramsOf ? [params] : []),
       when(Date.parse(newest), now),
       h(Fragment, null, h(Mark, {of: kind(runs[0])}), h("a", {href: `#/jobs/${name}/runs?${each}`}, foldWords(runs, now))),
       status === "skipped" ? "" : `up to ${duration(longest)}`,
@@ -66,7 +75,8 @@ export function Runs({name, query, now}) {
   const asked = {...toParameters(filter), job: name || filter.job, overview: "true", limit: String(folds ? FOLDED.first : PAGE)};
   const {pages, error, older} = usePages("executions", asked, now, ["run"], {furtherLimit});
   const runs = runsOf(pages);
-  const rows = fold(runs).map((alike) => (alike.length > 1 ? toFoldedRow(alike, filter, now) : toRow(now, !name)(alike[0])));
+  const paramsOf = runs.some((run) => Object.keys(run.params ?? {}).length > 0) ? paramWords(runs) : null;
+  const rows = fold(runs).map((alike) => (alike.length > 1 ? toFoldedRow(alike, filter, paramsOf, now) : toRow(now, !name, paramsOf)(alike[0])));
   const completeSince = Date.parse(pages.at(-1)?.complete_since);
   const isCut = completeSince > 0 && (!older || Date.parse(runs.at(-1)?.scheduled_time) < completeSince);
   const shown = filter.unusual ? {...filter, status: "unusual"} : filter;
@@ -74,10 +84,10 @@ export function Runs({name, query, now}) {
   const lead = filter.round && h("button", {type: "button", onClick: () => setFilter({...filter, round: ""})}, "Show all rounds");
   return h(Fragment, null,
     !name && h(Title, {lead, actions: h(ToSearch, {filter})}, filter.round ? "Runs of one round" : "Runs"),
-    h(RunFilters, {names: name ? FIELDS.slice(2) : FIELDS, filter: shown, setFilter: setShown, jobs, results: [["unusual", "unusual"]], now}),
+    h(RunFilters, {names: name ? FIELDS.slice(2) : FIELDS, filter: shown, setFilter: setShown, jobs, runs, results: [["unusual", "unusual"]], now}),
     error?.status === 404 ? h(NoSuchJob, {name: filter.job, jobs, onChoose: (job) => setFilter({...filter, job})}) : pages.length === 0 && h(Waiting, {what: "the runs", error}),
     pages.length > 0 && runs.length === 0 && !older && h("p", {className: "none"}, Object.values(filter).some(Boolean) ? "There is no such run." : "There is no run yet."),
-    runs.length > 0 && h(Table, {isPartial: Boolean(older), isPlain: true, columns: [...(name ? [] : ["Job"]), "Due", "Result", "Duration", "Ran on"], rows}),
+    runs.length > 0 && h(Table, {isPartial: Boolean(older), isPlain: true, kind: "of-runs", columns: [...(name ? [] : ["Job"]), ...(paramsOf ? ["Parameters"] : []), "Due", "Result", "Duration", "Ran on"], rows}),
     isCut && h("p", {className: "quiet"}, `The list is complete only from ${when(completeSince, now)} on. Retention has deleted earlier runs.`),
     older,
   );

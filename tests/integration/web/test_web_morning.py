@@ -1,0 +1,236 @@
+# ctest: tier=ci once release timeout=600
+"""After a bad night, the page says what failed, for whom, and why. CHRONOS_TEST_WRITE_DOCS=1 writes the README's picture."""
+import base64
+import os
+import subprocess
+import unittest
+from pathlib import Path
+
+from support.cases.bad_morning import FIRST_NIGHT, NAMES, Company
+from support.cases.web_views import CHECK
+from support.clock import Clock
+from support.harness import ROOT, Node, wait_for
+from support.web_page import MARKUP, Guarded, PageCase
+
+IN_VIEW = "return [...document.querySelectorAll(arguments[0])].filter((one) => one.getBoundingClientRect().bottom <= innerHeight).length"
+TEXTS = "return [...document.querySelectorAll(arguments[0])].map((one) => one.innerText.trim())"
+TOP = "return document.querySelector(arguments[0]).getBoundingClientRect().top"
+# Each row of the grid as its label, and the last word of each cell.
+GRID = """
+const word = (cell) => (cell.title || cell.firstChild.title).split(" ").at(-1);
+return [...document.querySelectorAll(".nights tbody tr")].map((row) => [row.cells[0].innerText, ...[...row.cells].slice(1).map(word)].join(" "));
+"""
+WRAPPED = """
+const lines = (cell) => {
+  const range = document.createRange();
+  range.selectNodeContents(cell);
+  return range.getBoundingClientRect().height / parseFloat(getComputedStyle(cell).lineHeight);
+};
+return [...document.querySelectorAll("tbody :is(th, td)")].filter((cell) => lines(cell) > 1.5).map((cell) => cell.dataset.name);
+"""
+
+
+class Case(PageCase):
+    def go(self, view, text):
+        self.browser.script("location.hash = arguments[0]", f"#/{view}")
+        self.browser.sees(text)
+
+    def grid_begins(self, *rows):
+        is_equal = f"const rows = (() => {{{GRID}}})(); return arguments[0].every((row, i) => row === rows[i])"
+        self.assertTrue(self.browser.until(is_equal, rows), self.browser.script(GRID))
+
+    def audit(self):
+        """axe-core finds nothing, markup has stayed text, no label is rotated, and a phone has space for the view."""
+        page = self.browser
+        if not page.script("return 'axe' in window"):
+            axe = subprocess.run(["sh", ROOT / "tests/web/install.sh"], capture_output=True, text=True, check=True).stdout.strip()
+            page.script(Path(axe).read_text())
+        for width, is_dark in (390, True), (1366, False):
+            page.look(width, 768, dark=is_dark)
+            self.assertTrue(page.until("return document.documentElement.scrollWidth <= arguments[0]", width), width)
+            self.assertEqual(page.ask("POST", "/execute/async", {"script": CHECK, "args": [None]}), [], width)
+        self.assertFalse(page.script("return document.querySelector('img, [onerror]')"))
+        self.assertTrue(page.script("return [...document.querySelectorAll('th *')].every((one) => getComputedStyle(one).writingMode === 'horizontal-tb')"))
+
+    def setUp(self):
+        super().setUp()
+        self.browser.look(1366, 768)
+        self.browser.devtools("Page.setBypassCSP", enabled=True)  # axe-core makes elements of text. Markup in the page would run, too
+
+
+class Morning(Case):
+    def test_the_overview_and_the_lists(self):
+        with Clock(FIRST_NIGHT - 600) as clock, Node(clock=clock) as node:
+            company = Company(node, clock, NAMES[:4])
+            company.create_pipeline(deadline="09:00")
+            company.create_others()
+            company.night()
+            page = self.show(node)
+            page.sees("(?s)Everything runs as planned.*Succeeded")
+            self.assertEqual(page.script(IN_VIEW, ".timeline"), 1)
+
+            page.open("about:blank")
+            company.bad_night()
+            self.check_overview(self.show(node))
+            self.check_jobs(page)
+            self.check_runs(page)
+
+            self.go("jobs/postgres-backup/edit", "The next apply of infra undoes what you save here")
+            self.go(f"runs/{node.executions('postgres-backup')[0]['id']}", "Retry does the missing work.*\nReplay repeats this run")
+            problem = node.get("/api/v1/problems?job=postgres-backup").json["problems"][0]["id"]
+            node.post(f"/api/v1/problems/{problem}/retry", {})
+            self.go("settings/audit", "retried a problem of postgres-backup")
+            page.script("document.querySelectorAll('details').forEach((one) => (one.open = true))")
+            page.sees(r'depends_on\s+\["etl-extract"\]')
+
+    def check_overview(self, page):
+        page.sees("(?s)7 problems need attention.*Started by the hook of deploy-staging.*is at risk.*send-invoices differs from its source.*Runs per hour")
+        lines = page.script(TEXTS, ".first-line")
+        self.assertIn("etl-transform customer=globex ValueError: could not convert string to float: ''", lines)
+        self.assertEqual(len([line for line in lines if line.startswith("crm-sync timed out after 20s")]), 1, lines)
+        self.assertEqual([page.text().count(text) for text in ("ValueError", "fetching page", "is at risk", "job_0")], [1, 0, 1, 0], page.text())
+        self.assertGreaterEqual(page.script(IN_VIEW, ".trouble"), 5)
+        tops = [page.script(TOP, part) for part in (".troubles", ".heads-up", ".timeline")]
+        self.assertEqual(tops, sorted(tops))
+        if os.environ.get("CHRONOS_TEST_WRITE_DOCS"):
+            (ROOT / "docs/guides/web-page.png").write_bytes(base64.b64decode(page.devtools("Page.captureScreenshot")["data"]))
+        self.audit()
+
+        page.press("Approve deploy-production")
+        page.sees(r"ref \(given by the hook of deploy-staging\)")
+        page.keys("Escape")
+
+    def check_jobs(self, page):
+        self.go("jobs", r"etl-extract 3 steps[^\n]*\s+failing\s+etl-transform: .*customer=\w+[^]*(ValueError|KeyError)")
+        self.assertNotIn("etl-load", page.text())
+        page.press("3 steps of etl-extract")
+        page.sees(r"etl-load\s+blocked")
+        self.assertEqual(page.text().count("KeyError") + page.text().count("ValueError"), 1)
+        self.audit()
+
+        page.write("Name, description or command", "deploy-prod")
+        page.sees(r"(?s)1 of 2 steps.*\ndeploy-production\s+waiting")
+        page.keys("Enter")
+        page.sees("Runs after deploy-staging")
+
+    def check_runs(self, page):
+        self.go("runs", r"etl-transform\s+customer=globex\s+today 02:00\s+failed")
+        page.write("Parameter", "umbrella")
+        page.rows(6)
+        self.assertEqual(set(page.script(TEXTS, ".params")), {"customer=umbrella"})
+        self.audit()
+
+    def test_a_long_error_wraps_alone(self):
+        with Node() as node:
+            node.create(name="daily-sales-report", schedule="@manually", params={"note": MARKUP * 9}, command="true", expect={"output_contains": ["word " * 45]})
+            node.ended(node.trigger("daily-sales-report")["id"])
+            page = self.show(node, "runs")
+            page.sees("word word")
+            self.assertEqual(page.script(WRAPPED), ["Result"])
+            self.audit()
+
+
+class Grid(Case):
+    def test_which_of_50_customers_failed(self):
+        """Retention keeps 60 runs of a job, so it deletes a part of the first night."""
+        customers = [*NAMES, MARKUP, *(f"shop-{i}" for i in range(39))]
+        with Clock(FIRST_NIGHT - 600) as clock, Node("storage: {executions_per_job: 60}\n", clock=clock) as node:
+            company = Company(node, clock, customers)
+            company.create_pipeline()
+            company.night()
+            company.fail("shop-38", "KeyError: 'vat_id'")
+            company.night()
+            wait_for(lambda: len(node.get("/api/v1/rounds?limit=1000").json["rounds"]) < 75, "retention")
+
+            page = self.show(node, "pipelines")
+            page.press("etl-extract")
+            page.sees("(?s)customer=shop-38 KeyError: 'vat_id'.*failed for 1 of 50")
+            self.assertRegex(page.script(GRID)[0], r"^shop-38 \w+ failed$")
+            page.press("Show more")
+            page.rows(50)
+            self.assertIn("acme retention succeeded", page.script(GRID))
+            self.audit()
+
+            clock.step(60)
+            node.trigger("etl-extract", params={"customer": "acme"})
+            page.write("Find customer", "GLOB")
+            self.grid_begins("globex retention succeeded run")
+            page.sees("(?s)did not run.*deleted by retention")
+
+            page.write("Find customer", "shop-38")
+            page.rows(1)
+            page.script("document.querySelector('.nights a:has(.bad)').click()")
+            page.sees("(?s)The round of etl-extract failed.*customer=shop-38.*KeyError")
+            self.assertTrue(page.until("return document.querySelector('.nights [aria-current] .bad')"))
+
+    def test_a_scoped_token_sees_no_private_parameter(self):
+        with Guarded() as node:
+            node.headers = {"Authorization": f"Bearer {node.token}"}
+            node.create(name="theirs", schedule="@manually", params=["customer"], each=[{"customer": name} for name in NAMES[:2]], command="true")
+            node.create(name="ours", depends_on=["theirs"], command="echo broken; false", tags={"team": "a"})
+            node.trigger("theirs")
+            wait_for(lambda: len(node.executions("ours", status="failed")) == 2, "both failures")
+            token = node.post("/api/v1/tokens", {"name": "tom", "role": "viewer", "tags": {"team": "a"}}).json["token"]
+            run = node.executions("ours")[0]
+
+            page = self.show(node)
+            page.write("Token", token)
+            page.press("Sign in")
+            for view, text in (("", "broken"), ("jobs", "broken"), ("runs", "exit code 1"), ("runs?param=acme", "no such run"), ("jobs/ours", "History"),
+                               ("pipelines/ours", "2 rounds"), (f"rounds/{run['round']}", "Last lines")):
+                self.go(view, text)
+                self.assertNotRegex(page.script("return document.querySelector('main').innerHTML").replace('value="acme"', ""), "acme|globex", view)
+            page.script("sessionStorage.clear()")
+
+
+class Items(Case):
+    def test_failed_items_are_found_and_retried(self):
+        with Node() as node:
+            customers, fixed = node.work / "customers", node.work / "fixed"
+            node.create(name="customers", schedule="@manually", outputs=["list"], command=f'(echo "list<<END"; cat {customers}; echo END) >>"$CHRONOS_OUTPUTS"')
+            node.create(name="extract", depends_on=["customers"], params=["customer"], command="true")
+            fails = f'case "$CHRONOS_PARAM_CUSTOMER" in globex | "<"*) test -e {fixed} || {{ echo "no table"; exit 1; }} esac'
+            node.create(name="load", depends_on=["extract"], command=fails)
+            node.create(name="report", depends_on=["load"], command="true")
+            page = self.show(node, "jobs/extract/edit")
+            page.write("Sets of values", "${output:customers.list}")
+            page.press_moving("Save")
+            page.sees(r"(?s)extract is saved")
+            page.sees(r"(?s)Settings.*\$\{output:customers.list\}")
+            self.go("jobs/report/edit", "Other settings")
+            page.press("Parameters, outputs, approval, rate limits")
+            page.press("Run once, after all items")
+            page.press_moving("Save")
+            page.sees("report is saved")
+
+            for names, status in (["acme", "hooli"], "success"), ([*NAMES, MARKUP, "zeta"], "failed"):
+                customers.write_text("\n".join(names) + "\n")
+                parent = node.trigger("customers")["id"]
+                wait_for(lambda parent=parent, status=status: node.get(f"/api/v1/rounds/{parent}").json["status"] == status, "the end of the round")
+
+            self.go("pipelines/customers", "failed for 2 of 12")
+            self.grid_begins(f"{MARKUP} run failed", "globex run failed", "acme succeeded succeeded")
+            self.audit()
+            page.script("document.querySelectorAll('.nights td a:has(.bad)')[1].click()")
+            page.sees("(?s)The round of extract failed.*customer=globex.*no table")
+            page.press("the whole round")
+            page.sees(r"(?s)The round of customers failed.*no table.*extract\s+12 of 12\s+load\s+10 of 12\s+report")
+            page.script("document.querySelector('.box.is-failed').click()")
+            page.sees(r"(?s)Retry from here.*12 items: 2 failed, 10 succeeded\s+customer=globex")
+            self.audit()
+
+            fixed.touch()
+            page.press("Retry from here")
+            page.sees(r"load \(2 items\)")
+            page.press("Also repeat the items that have succeeded")
+            page.sees(r"load \(12 items\)")
+            page.press("Also repeat the items that have succeeded")
+            page.sees(r"load \(2 items\)")
+            page.press("Retry it")
+            page.sees("The round of customers succeeded")
+            self.grid_begins(f"{MARKUP} run succeeded", "acme succeeded succeeded")
+            self.assertEqual([len(node.executions(name, status="success")) for name in ("load", "report")], [14, 2])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
