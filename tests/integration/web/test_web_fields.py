@@ -66,6 +66,23 @@ class Fields(PageCase):
             node.patch("/api/v1/jobs/a", {"timeout": "1h"})
             page.sees(r"Timeout\s+1h")
 
+    def test_a_mail_and_a_moved_due_time(self):
+        with Node() as node:
+            node.put("/api/v1/calendars/holidays", {"days": ["12-25"]})
+            page = self.show(node, "new?name=a&schedule=0+12+25+12+*")
+            page.press("An e-mail")
+            for label, text in ("Server", "127.0.0.1:9"), ("From", "chronos@example.com"), ("Subject", "Invoices"), ("Body", "Done"):
+                page.write(label, text)
+            page.press_moving("Add to To")
+            page.write("To 1", "finance@example.com")
+            page.press("More: tags, placement, calendars, locks, dependencies")
+            page.press("holidays")
+            page.choose("ONEXCL", "NEXT")
+            self.save("a")
+            job = node.get("/api/v1/jobs/a").json
+            self.assertEqual((job["executor"], job["config"]["to"], job["on_excluded"]), ("smtp", ["finance@example.com"], "next"))
+            page.sees(r"26 Dec.*\s+(in .*\s+)?moved from \w+ 25 Dec")
+
     def test_yaml_that_is_wrong_and_then_corrected(self):
         with Node() as node:
             node.create(name="a", schedule="@manually", command="true")

@@ -5,7 +5,7 @@ import shutil
 import unittest
 
 from support.clock import Clock
-from support.harness import Node, Receiver, wait_for
+from support.harness import Node, Receiver, rfc3339, wait_for
 from support.members import QuickCluster
 from support.web_page import PageCase
 
@@ -51,6 +51,16 @@ class Health(PageCase):
             shutil.rmtree(node.data_dir)
             clock.step_until(lambda: node.get("/api/v1/cluster/status").json["warnings"], "the warning", 5)
             self.show(node).sees("(?s)A disk needs attention.*data directory of node node-1 has vanished")
+
+    def test_a_job_without_a_further_due_time(self):
+        with Clock() as clock, Node(clock=clock) as node:
+            node.put("/api/v1/calendars/paydays", {"days": [rfc3339(clock.now() + 2 * 86400)[:10]]})
+            node.create(name="a", schedule="0 9 * * *", command="true", only=["paydays"])
+            node.put("/api/v1/calendars/paydays", {"days": ["2020-01-01"]})
+            clock.step_until(lambda: node.get("/api/v1/attention").json.get("early_warnings", [{}])[0].get("ended"), "the warning", 15)
+            self.show(node).sees(r"(?s)1 job has no due time left.*\na\s+has ended: the calendar paydays")
+            self.go("jobs?state=attention")
+            self.browser.sees(r"\na\s+ended")
 
     def test_paused_and_disabled(self):
         with Node() as node:

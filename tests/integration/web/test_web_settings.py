@@ -383,7 +383,7 @@ jobs:
             page.press("Save")
             page.sees("It differs from its source")
             page = self.show(node, "")
-            page.sees("report was edited .* The next apply of infra undoes that")
+            page.sees("report differs from its source. It was edited .* The next apply of infra undoes that")
             node.create(name="yearly", schedule="@yearly", command="true")
             node.post("/api/v1/pauses", {"jobs": ["yearly"], "from": node.post("/api/v1/schedules/validate", {"schedule": "@yearly"}).json["next"][1]})
             self.show(node, "jobs/yearly/edit").sees("a pause leave out some of these times")

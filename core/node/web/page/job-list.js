@@ -10,7 +10,7 @@ export const BY_HEALTH = "health"; // as a group; the others are "tag.KEY"
 
 /** States that need attention, the worst first. */
 export const PROBLEMS = ["failing", "held", "blocked", "missed", "silent", "slow"];
-const STATES = [...PROBLEMS, "cannot_start", "late", "skipping", "ok", "paused", "disabled"];
+const STATES = [...PROBLEMS, "ended", "cannot_start", "late", "skipping", "ok", "paused", "disabled"];
 
 /** Other shown states last only for a run, and rows must not jump with each run. */
 const stateOf = (job) => (STATES.includes(shownOf(job).state) ? shownOf(job).state : job.health.state);

@@ -11,7 +11,6 @@ const COMMON = {
   http: ["url", "method", "headers", "body"],
   smtp: ["host", "from", "to", "subject", "body"],
   kubernetes: ["image", "command", "namespace", "env"],
-  smtp: ["to", "subject", "body", "from", "host", "user", "password"],
   container: ["image", "exec", "start", "args"],
 };
 const FIRST = 6;

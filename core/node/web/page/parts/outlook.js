@@ -58,8 +58,8 @@ export const EarlyWarnings = ({warnings, now}) =>
   h("section", {className: "within"},
     h("h2", null, "Early warnings"),
     h("ul", {className: "lines"},
-      joinPlaces(warnings).map(({job_name: name, summary, cause, alert, places, scheduled_time: due}) =>
-        h("li", {key: summary}, h(Mark, {of: "unusual"}), h("a", {href: `#/jobs/${name}`}, name), h("span", null, `cannot start${due ? ` ${when(Date.parse(due), now)}` : ""}${places.length > 0 ? ` on ${some(places)}` : ""}: ${plain(cause)}${alert ? `; alert: ${alert.summary}` : ""}`)),
+      joinPlaces(warnings).map(({job_name: name, summary, cause, alert, places, calendar, ended, scheduled_time: due}) =>
+        h("li", {key: summary}, h(Mark, {of: "unusual"}), h("a", {href: `#/jobs/${name}`}, name), h("span", null, ended ? "has ended: " : calendar ? `its calendar ${calendar} runs out: ` : `cannot start${due ? ` ${when(Date.parse(due), now)}` : ""}${places.length > 0 ? ` on ${some(places)}` : ""}: `, `${plain(cause)}${alert ? `; alert: ${alert.summary}` : ""}`)),
       ),
     ),
   );

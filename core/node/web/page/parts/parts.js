@@ -2,7 +2,7 @@
 import {Component, forwardRef, Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, isLost, may, server, useApi} from "../api.js";
 import {now} from "../clock.js";
-import {coming, count, elsewhere, exactly, field, result} from "../words.js";
+import {coming, count, day, elsewhere, exactly, field, result} from "../words.js";
 
 /** A coloured mark. The words beside it say the same. */
 export const Mark = ({of}) => h("span", {className: `mark ${of}`, "aria-hidden": true});
@@ -303,15 +303,17 @@ export function Ask({title, children, action, isReady = true, onConfirm, onClose
 /** Terms with their texts, side by side. Entries that are false are left out. */
 export const Facts = ({of}) => h("dl", {className: "facts"}, of.filter(Boolean).map(([term, text]) => h("div", {key: term}, h("dt", null, term), h("dd", null, text))));
 
-/** The next times of a schedule, also on its own clock. @param {{times: string[], timezone: string, now: number}} props */
-export const NextTimes = ({times, timezone, now}) =>
+/** The next times of a schedule, also on its own clock. @param {{times: string[], timezone: string, moved?: any[], now: number}} props */
+export const NextTimes = ({times, timezone, moved = [], now}) =>
   h("ol", {className: "lines next5"},
     times.map((text, i) => {
       const t = Date.parse(text);
       const there = elsewhere(t, timezone);
+      const from = moved.find((one) => Date.parse(one.time) === t)?.from;
       return h("li", {key: text},
         h("span", null, exactly(t, now)),
         i === 0 && h("span", {className: "quiet"}, coming(t, now)),
+        from && h("span", {className: "quiet"}, `moved from ${day(Date.parse(from))}`),
         there && h("span", {className: "quiet"}, there),
       );
     }),

@@ -247,7 +247,7 @@ function Upcoming({job, now}) {
   return h("section", null,
     h("h2", null, job.enabled ? "Next runs" : "Next times, once it is enabled"),
     data?.upcoming.length === 0 && h("p", {className: "quiet"}, after(job) ? `${capital(after(job))}.` : data.at_boot ? "At each boot of a host." : "No run is scheduled."),
-    data && h(NextTimes, {times: data.upcoming, timezone: job.timezone, now}),
+    data && h(NextTimes, {times: data.upcoming, timezone: job.timezone, moved: data.moved, now}),
     h("p", {className: "quiet"}, `${schedule} in ${job.timezone}`),
   );
 }

@@ -26,10 +26,11 @@ const STRAYS = [
 ];
 const straysOf = (copies) => STRAYS.map(([stages, what, more]) => ({stages, what, more, n: stages.split(",").reduce((sum, stage) => sum + (copies?.stages[stage] || 0), 0)})).filter(({n}) => n > 0);
 
-/** Jobs by health. Those that are ok and still need attention count as `cannotStart` or `behind`. */
+/** Jobs by health. Those that are ok and still need attention count as `cannotStart`, `ended` or `behind`. */
 function countsOf({health, attention, shown = {attention, cannot_start: 0}}) {
   const warned = shown.attention - attention;
-  return {...health, ok: Math.max(0, health.ok - warned), cannotStart: shown.cannot_start, behind: warned - shown.cannot_start};
+  const {cannot_start: cannotStart, ended = 0} = /** @type {any} */ (shown);
+  return {...health, ok: Math.max(0, health.ok - warned), cannotStart, ended, behind: warned - cannotStart - ended};
 }
 
 /** `total`: of problems. `counts`: from countsOf. `hasNotes`: something is no problem, and still not as planned. */
@@ -37,6 +38,7 @@ function headline(total, counts, gone, strays, {approvals = [], run_warnings: wa
   if (total > 0) return `${count(total, "problem needs", "problems need")} attention`;
   if (gone.length > 0) return down(gone);
   if (counts.cannotStart > 0) return `${count(counts.cannotStart, "job")} cannot start`;
+  if (counts.ended > 0) return `${count(counts.ended, "job has", "jobs have")} no due time left`;
   if (counts.behind > 0) return `${count(counts.behind, "job is", "jobs are")} late`;
   if (strays.length > 0) return "Copies on hosts need attention";
   if (approvals.length > 0) return approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval";
@@ -49,9 +51,10 @@ function summary(total, counts, gone, lost, {unusual = [], run_warnings: warned 
   const unhealthy = [
     ...PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)),
     counts.cannotStart > 0 && `${number(counts.cannotStart)} cannot start`,
+    counts.ended > 0 && `${count(counts.ended, "has", "have")} no due time left`,
     counts.behind > 0 && are(counts.behind, "late"),
   ].filter(Boolean).join(", ");
-  const needy = [...PROBLEMS, "cannotStart", "behind"].reduce((sum, state) => sum + (counts[state] ?? 0), 0); // as in the list of jobs
+  const needy = [...PROBLEMS, "cannotStart", "ended", "behind"].reduce((sum, state) => sum + (counts[state] ?? 0), 0); // as in the list of jobs
   const {ok = 0} = counts;
   const resting = ["paused", "disabled"].filter((state) => counts[state]);
   const sentences = [

@@ -47,6 +47,7 @@ function facts(run, job, good, now) {
   return [
     ...(job?.ping ? pingTimes : times)(run, now),
     run.parents?.length > 0 && [run.reason === "parent" ? "Skipped because of" : "Started by", h(RunLinks, {ids: run.parents})],
+    run.moved_from && ["Moved from", when(Date.parse(run.moved_from), now)],
     decision(run, now),
     run.call && ["Call", h("a", {href: `#/jobs/${run.job_name}/calls?key=${encodeURIComponent(run.call.key)}`}, run.call.key)],
     run.call?.group && ["Group", run.call.group],
