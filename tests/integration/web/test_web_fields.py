@@ -71,13 +71,13 @@ class Fields(PageCase):
             node.put("/api/v1/calendars/holidays", {"days": ["12-25"]})
             page = self.show(node, "new?name=a&schedule=0+12+25+12+*")
             page.press("An e-mail")
-            for label, text in ("Server", "127.0.0.1:9"), ("From", "chronos@example.com"), ("Subject", "Invoices"), ("Body", "Done"):
+            for label, text in ("Host", "127.0.0.1:9"), ("From", "chronos@example.com"), ("Subject", "Invoices"), ("Body", "Done"):
                 page.write(label, text)
-            page.press_moving("Add to To")
-            page.write("To 1", "finance@example.com")
+            page.press_moving("Add an item to To")
+            page.write("To, item 1", "finance@example.com")
             page.press("More: tags, placement, calendars, locks, dependencies")
             page.press("holidays")
-            page.choose("ONEXCL", "NEXT")
+            page.choose("If a calendar excludes", "next")
             self.save("a")
             job = node.get("/api/v1/jobs/a").json
             self.assertEqual((job["executor"], job["config"]["to"], job["on_excluded"]), ("smtp", ["finance@example.com"], "next"))

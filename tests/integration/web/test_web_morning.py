@@ -1,4 +1,5 @@
 # ctest: tier=ci once release timeout=600
+# ctest: tier=long part=scale full -- -k Large
 """After a bad night, the page says what failed, for whom, and why. CHRONOS_TEST_WRITE_DOCS=1 writes the README's picture."""
 import base64
 import os
@@ -230,6 +231,24 @@ class Items(Case):
             page.sees("The round of customers succeeded")
             self.grid_begins(f"{MARKUP} run succeeded", "acme succeeded succeeded")
             self.assertEqual([len(node.executions(name, status="success")) for name in ("load", "report")], [14, 2])
+
+
+if os.environ.get("CHRONOS_TEST_SCALE") == "full":
+    class Large(Case):
+        def test_more_rounds_than_one_page(self):
+            each = {"params": ["c"], "each": [{"c": f"c{i}"} for i in range(1000)], "command": 'test "$CHRONOS_PARAM_C" != c987'}
+            with Node("storage: {executions_per_job: 2000}\n") as node:
+                node.create(name="sets", schedule="@manually", **each)
+                node.create(name="first", schedule="@manually", command="true")
+                node.create(name="items", depends_on=["first"], **each)
+                for count, name in enumerate(("sets", "sets", "first"), 1):
+                    node.trigger(name)
+                    wait_for(lambda count=count: len(node.executions(status="failed")) == count and node.metric("chronos_open_runs") == 0, "the runs", 300)
+
+                self.show(node, "jobs/sets").sees("failed for 1 of 1,000")
+                self.grid_begins("c987 failed failed", "c0 succeeded succeeded")
+                self.go("pipelines/first", "(?s)Items of items.*failed for 1 of 1,000.*999 of 1,000")
+                self.grid_begins("c987 failed", "c0 succeeded")
 
 
 if __name__ == "__main__":

@@ -33,7 +33,7 @@ export function nightsOfSets(rounds, {sets, most, isCut, completeSince}) {
 export const nightOfItems = (parent, items, total) => ({
   key: parent.id,
   time: parent.scheduled_time,
-  rounds: items,
+  rounds: items.map(({id, status, name, params}) => ({id, status, name, params})),
   isComplete: items.length >= total,
   parent,
 });

@@ -122,7 +122,7 @@ function Picture({steps, boxes, room, chosen, here = -1, onChoose, now}) {
     h("p", {className: "legend caption quiet"},
       classes.some((one) => one.includes("critical")) && h("span", {className: "key critical"}, "critical path"),
       classes.some((one) => one.includes("conditional")) && h("span", {className: "key conditional"}, "also runs after other ends than a success"),
-      steps.some((step) => step.per_item) && h("span", null, "A stack of boxes runs once for each item"),
+      steps.some((step) => step.items?.total > 0) && h("span", null, "The numbers count the items that have succeeded"),
       fit < READABLE && h("button", {type: "button", onClick: () => setWhole(!isWhole)}, isWhole ? "Show it in full size" : "Show the whole graph"),
     ),
   );

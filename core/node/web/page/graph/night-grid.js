@@ -104,7 +104,7 @@ export function NightGrid({nights, noun, here, note = "", now}) {
         h(
           "tr",
           null,
-          h("th", {scope: "col"}, title || capital(noun)),
+          h("th", {scope: "col"}, nights[0].parent ? "Whole round" : title || capital(noun)),
           nights.map((night, i) => h(Heading, {key: night.key, night, lines: headings[i], here})),
         ),
       ),

@@ -85,7 +85,7 @@ export function itemTally({counts}) {
 const itemShare = ({total, counts}) => (total === 0 ? "no items" : `${number({...counts}.success ?? 0)} of ${number(total)}`);
 
 /** "12 items: 2 failed, 10 succeeded" */
-export const itemWords = (items) => (items.total === 0 ? "no items" : `${count(items.total, "item")}: ${tallyWords(itemTally(items))}`);
+const itemWords = (items) => (items.total === 0 ? "no items" : `${count(items.total, "item")}: ${tallyWords(itemTally(items))}`);
 
 /** The few words in a box: "41 s", "failed, 2.0 s", "skipped" */
 export function brief(step, now) {

@@ -83,12 +83,15 @@ function newestDetail(job, word, now) {
   return ["running", "cancelled"].includes(word) ? `a later run: ${newest(job, now)}` : newest(job, now);
 }
 
+/** "load: no table", "deploy: waiting for approval" */
+const stepWords = (name, word, detail) => [name, /^(for|on) /.test(detail) ? `${word} ${detail}` : detail].filter(Boolean).join(": ");
+
 /** `step`: the name of the job, if the row is that of its pipeline. `isBrief`: without the reason. */
 function Standing({job, step = "", isBrief = false, now}) {
   const {mark, word, reason} = standingOf(job);
   const isAlsoRunning = shownOf(job).activity === "running" && word !== "running";
   const own = word === "disabled" ? "" : reason || newestDetail(job, word, now);
-  const detail = isBrief ? "" : [!["ok", "no runs"].includes(word) && step, own].filter(Boolean).join(": ");
+  const detail = isBrief ? "" : step && !["ok", "no runs"].includes(word) ? stepWords(step, word, own) : own;
   return h("td", {className: detail.length > SHORT_DETAIL ? "result explained" : "result"},
     h(Mark, {of: mark}),
     h("b", null, isAlsoRunning && h("span", {role: "img", title: "running", "aria-label": "running"}, h(Mark, {of: "run"})), word),

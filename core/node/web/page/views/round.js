@@ -10,7 +10,7 @@ import {FailedItems} from "../graph/items.js";
 import {StepLink, StepList} from "../graph/list.js";
 import {ItemNights, SetNights, useSetsOf} from "../graph/nights.js";
 import {mayChange, Resume} from "../graph/resume.js";
-import {elapsed, hasFailed, isOpen, itemWords, nameOf, outcome, roundMark, roundName, roundWords, stepMark, tally, tallyWords, toApprove} from "../graph/steps.js";
+import {elapsed, hasFailed, isOpen, itemTally, nameOf, outcome, roundMark, roundName, roundWords, stepMark, tally, tallyWords, toApprove} from "../graph/steps.js";
 import {ApprovalOf} from "../parts/approval.js";
 import {Paused} from "../parts/decide.js";
 import {Choice} from "../parts/form.js";
@@ -32,7 +32,7 @@ function facts(round, now) {
     started && ["Started", started],
     ms !== null && [isOpen(round) ? "Running for" : "Duration", duration(ms)],
     round.item && ["Part of", h("a", {href: `#/rounds/${round.item.parent}`}, "the whole round")],
-    round.items && ["Items", itemWords(round.items).replace(/ items?:/, ":")],
+    round.items && ["Items", tallyWords(itemTally(round.items)) || "none"],
     ...deadlineFacts(round, now),
     round.resumes > 0 && ["Retried", count(round.resumes, "time")],
     round.correction && ["Corrected to", `${setLine(round.correction.after)} (${round.correction.comment})`],
