@@ -281,6 +281,8 @@ class Everyday(PageCase):
             page.press("Waits for an element of a Redis list, and removes it (redis-pop)")
             page.write("List", "work")
             page.write("Password", "open-sesame")
+            page.press("More options")
+            page.sees("Run.as")
             page.press_moving("Save")
             page.sees("a is saved")
             self.assertEqual(node.get("/api/v1/jobs/a").json["config"], {"list": "work", "password": "********"})

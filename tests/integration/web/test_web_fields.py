@@ -83,6 +83,17 @@ class Fields(PageCase):
             self.assertEqual((job["executor"], job["config"]["to"], job["on_excluded"]), ("smtp", ["finance@example.com"], "next"))
             page.sees(r"26 Dec.*\s+(in .*\s+)?moved from \w+ 25 Dec")
 
+    def test_the_start_of_a_container(self):
+        node = Node()
+        node.config = f"executors: {{container: {{socket: {node.work}/no-engine}}}}\n"
+        with node:
+            node.create(name="a", schedule="@manually", executor="container", config={"image": "alpine"})
+            page = self.show(node, "jobs/a/edit")
+            page.write("Start", "shop/backup")
+            page.write("Image", "")
+            self.save("a")
+            self.assertEqual(node.get("/api/v1/jobs/a").json["config"], {"start": "shop/backup"})
+
     def test_yaml_that_is_wrong_and_then_corrected(self):
         with Node() as node:
             node.create(name="a", schedule="@manually", command="true")

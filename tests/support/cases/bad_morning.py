@@ -83,7 +83,8 @@ class Company:
         self.begin_night()
         self.await_night(running=1)
         wait_for(lambda: b"page 3" in self.node.get(f"/api/v1/executions/{self.node.executions('crm-sync')[0]['id']}/output").body, "the output")
-        self.clock.step_until(lambda: self.node.executions("crm-sync", status="timeout"), "the timeout", 20)
+        self.clock.step(20)  # only once: a further step would pass the time that the executor has to end the command
+        wait_for(lambda: self.node.executions("crm-sync", status="timeout"), "the timeout")
 
         self.clock.set(FIRST_NIGHT + (self.nights - 1) * DAY_S + 5.5 * 3600)
         for name in "exchange-rates", "send-invoices":
