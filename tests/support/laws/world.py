@@ -322,7 +322,7 @@ class World(Stage):
             self.commands.record(job.key, run, "failed" if fails else "success")
             self.clock.move_to(self.clock.now() + PING_REPETITION_S + 1)
             url = self.get(f"/jobs/{job.id}")["ping_url"]
-            answer = self.node.post(url[url.index("/ping/"):] + ("/fail" if fails else ""))
+            answer = self.node.post(url[url.index("/ping/"):] + ("/fail" if fails else ""), f"{job.key} says {'failed' if fails else 'success'}\n", headers={"Content-Type": "text/plain"})
             assert answer.status == 200, answer
         return False
 
