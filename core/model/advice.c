@@ -11,6 +11,14 @@
 #define OPPOSITE_OF_ENABLED                                                                                            \
     "enabled", "write \"enabled\" with the opposite value: \"enabled\": false stops the schedule"
 
+#define FOR_EACH                                                                                                       \
+    "each", "to run once for each item of an earlier job's output, write \"params\": [\"customer\"] and "              \
+            "\"each\": \"${output:JOB.NAME}\"; \"each\" also takes a list"
+#define MAIL_JOB                                                                                                       \
+    "write \"executor\": \"smtp\" and \"config\": {\"host\": \"mail.example.com\", \"from\": \"cron@example.com\", "   \
+    "\"to\": [\"ops@example.com\"], \"subject\": \"Report\"}"
+#define MAIL_OR_ALERT "notify", "for alerts, name a notifier in \"notify\"; for a job that sends a mail, " MAIL_JOB
+
 #define STORE_SECRET "`chronosctl variable set TOKEN --secret`"
 #define SECRET_IN(example) "store a secret with " STORE_SECRET ", and write " example
 
@@ -34,9 +42,14 @@ static const struct {
     {"heartbeat", "ping",
      "for work that runs elsewhere and reports to Chronos, leave out the command, and write \"ping\": {\"grace\": \"10m\"}"},
     {"http", "webhook", "write \"webhook\": {\"url\": \"https://example.com/run\", \"method\": \"POST\"}"},
-    {"smtp", "executor",
-     "write \"executor\": \"smtp\" and \"config\": {\"host\": \"mail.example.com\", \"from\": \"cron@example.com\", "
-     "\"to\": [\"ops@example.com\"], \"subject\": \"Report\"}"},
+    {"smtp", "executor", MAIL_JOB},
+    {"mail", MAIL_OR_ALERT},
+    {"email", MAIL_OR_ALERT},
+    {"for_each", FOR_EACH},
+    {"foreach", FOR_EACH},
+    {"with_items", FOR_EACH},
+    {"fan_out", FOR_EACH},
+    {"fan_in", "gather", "to run once after all items, write \"gather\": true"},
     {"secrets", "env", SECRET_IN("\"env\": {\"TOKEN\": \"${var:TOKEN}\"}")},
     {"secrets", "environment", SECRET_IN("\"environment\": {\"TOKEN\": \"${var:TOKEN}\"}")},
     {"secrets", "headers", SECRET_IN("\"headers\": {\"Authorization\": \"Bearer ${var:TOKEN}\"}")},

@@ -47,6 +47,13 @@ const struct state *draft_over(struct draft *draft, const struct state *base)
     return &draft->state;
 }
 
+struct state_view draft_view_alone(struct draft *draft)
+{
+    draft->state.store = NULL;
+    draft->state.draft = draft;
+    return (struct state_view){.state = &draft->state};
+}
+
 bool draft_has_failed(const struct draft *draft)
 {
     return draft->has_failed;

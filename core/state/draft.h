@@ -12,6 +12,8 @@ struct draft *draft_new(void);        /* NULL: out of memory */
 void draft_free(struct draft *draft); /* accepts NULL */
 /* The state for state_view_begin. Valid for as long as `base`, until the next call. */
 const struct state *draft_over(struct draft *draft, const struct state *base);
+/* Returns a view that has only the rows of the draft, for a program without a store. End it with state_view_end. */
+struct state_view draft_view_alone(struct draft *draft);
 
 /* After a lack of memory these do nothing, and draft_has_failed is true. `row` points to the table's struct. */
 #define draft_put(draft, key, ...) draft_put_sized(draft, key, (__VA_ARGS__), sizeof *(__VA_ARGS__))

@@ -210,6 +210,11 @@ static inline enum status take_row(struct state_view *view, const struct row_key
     return partial->complete(view, key, ret, completed, err) ? key_wrap_error(key, err) : STATUS_OK;
 }
 
+static inline bool has_only_draft(const struct state_view *view)
+{
+    return view->state->draft != NULL && view->state->store == NULL;
+}
+
 static inline enum status get(struct state_view *view, const struct row_key *key, struct bytes *ret, struct error *err)
 {
     struct draft_row drafted;
@@ -220,6 +225,9 @@ static inline enum status get(struct state_view *view, const struct row_key *key
         *ret = drafted.value;
         return STATUS_OK;
     }
+    if (has_only_draft(view))
+        return STATUS_NOT_FOUND;
+
     enum status status = store_get(&view->txn, view->state->tables[key->table->store], key_bytes(key), ret, err);
     if (status == STATUS_OK || status == STATUS_NOT_FOUND)
         return status;
@@ -319,9 +327,10 @@ static enum status move_in_draft(struct rows *rows, bool is_after, struct bytes 
     for (;; is_after = true) {
         if (is_after)
             from.bytes[from.size++] = 0; /* the lowest key above it */
-        const enum status status =
-            store_cursor_move(&rows->cursor, from.size > 0 ? CHRONOS_CURSOR_SEEK_GE : CHRONOS_CURSOR_FIRST,
-                              key_bytes(&from), ret_key, &rows->bytes, rows->err);
+        enum status status = STATUS_NOT_FOUND;
+        if (!has_only_draft(rows->view))
+            status = store_cursor_move(&rows->cursor, from.size > 0 ? CHRONOS_CURSOR_SEEK_GE : CHRONOS_CURSOR_FIRST,
+                                       key_bytes(&from), ret_key, &rows->bytes, rows->err);
         if (or_absent(status) ||
             !draft_seek(rows->view->state->draft, rows->table->store, key_bytes(&from), &drafted) ||
             (status == STATUS_OK && draft_compare_keys(*ret_key, drafted.key) < 0))
@@ -341,7 +350,8 @@ static enum status move_cursor(struct rows *rows, struct bytes *ret_key)
 {
     const int32_t move = rows->move;
     const bool descends = move == CHRONOS_CURSOR_LAST || move == CHRONOS_CURSOR_SEEK_LE || move == CHRONOS_CURSOR_PREV;
-    if (rows->cursor.handle == NULL) {
+    assert(!descends || !has_only_draft(rows->view));
+    if (rows->cursor.handle == NULL && !has_only_draft(rows->view)) {
         struct state_view *view = rows->view;
         enum status status =
             store_cursor_open(&view->txn, view->state->tables[rows->table->store], &rows->cursor, rows->err);

@@ -64,9 +64,10 @@ class Items(RetryCase):
 
     def test_saving_refuses(self):
         self.pipeline()
-        self.node.create(**step("other"))
-        self.node.create(**step("sets", **LITERAL))
-        self.node.create(**step("below-sets", "sets"))
+        others = [step("other"), step("sets", **LITERAL), step("below-sets", "sets")]
+        for job in others:
+            self.node.create(**job)
+        others += self.jobs()
         for words, job in (("cannot be nested", step("new", "load", **LITERAL)), ("cannot be nested", step("new", "below-sets", **LITERAL)),
                            ("cannot have a schedule", step("new", "other", **LITERAL, schedule="@daily")),
                            ("depends_match: any", step("new", "other", "customers", **LITERAL, depends_match="any")),
@@ -75,10 +76,114 @@ class Items(RetryCase):
                            ("its parent other does not", step("new", "other", "load")),
                            ("its parent customers does not", step("new", "customers", "load")),
                            ("lacks the parameter", step("new", "load", gather=True, env={"C": "${param:customer}"})),
+                           ("lacks the parameter", step("new", "report", env={"C": "${param:customer}"})),
                            ("move its schedule", step("new", "below-sets", gather=True))):
             with self.subTest(job=job):
                 self.assert_refused(words, **job)
-        self.node.create(**step("again", "load", "other", gather=True, **LITERAL))
+                self.assertRegex(self.validate(*others, job, code=1), f'error: job "new": .*{words}.*\n.*: 1 error')
+        again = step("again", "load", "other", gather=True, **LITERAL)
+        self.node.create(**again)
+        self.validate(*others, again)
+
+    def validate(self, *jobs, code=0):
+        file = self.folder / "jobs.json"
+        file.write_text(json.dumps(jobs))
+        return self.say("validate", "-f", str(file), code=code)
+
+    def test_validate_knows_sources_and_leaves_unknown_parents_to_the_cluster(self):
+        query = {"name": "customers", "schedule": "@daily", "url": "postgresql://me@localhost/shop", "sql": "select 1"}
+        self.assertIn("only the first row", self.validate({**query, "outputs": ["list"]}, *self.jobs()[1:], code=1))
+        self.validate({**query, "outputs": {"list": "/rows"}}, *self.jobs()[1:])
+        self.validate(*self.jobs(), step("middle", "elsewhere"), step("join", "load", "middle"))
+
+    def test_the_parameter_of_an_item_ends_at_the_gathering_step(self):
+        self.pipeline(params={"day": {"default": "monday"}})
+        self.node.create(**step("after", "report"))
+        for name, params in ("load", ["customer", "day"]), ("report", ["day"]), ("after", ["day"]):
+            self.assertEqual(sorted(self.get(f"jobs/{name}/params")["params"]), params)
+
+        self.node.create(**step("middle", "load"))
+        self.node.create(**step("user", "middle", env={"C": "${param:customer}"}))
+        self.assert_refused("lacks the parameter", "middle", depends_on=["after"])
+        self.node.create(**step("again", "report", **EACH))
+        self.node.patch("/api/v1/jobs/middle", {"depends_on": ["again"]})
+        self.assertEqual(self.get("jobs/user/params")["params"]["customer"]["job"], "again")
+
+    def test_a_trigger_of_a_later_step_needs_an_item(self):
+        self.pipeline()
+        self.assertIn("params/customer: is required", self.say("job", "trigger", "load", code=1))
+        self.assertEqual(self.repeat("job", "trigger", "load", "-p", "customer=x"), ["load-x"])
+
+    def pipeline_of_file(self):
+        file = self.folder / "list"
+        self.pipeline()
+        self.node.patch("/api/v1/jobs/customers", {"command": f'{{ echo "list<<END"; cat {file}; echo; echo END; }} >>"$CHRONOS_OUTPUTS"'})
+        return file
+
+    def test_lists_as_tools_print_them(self):
+        file = self.pipeline_of_file()
+        for text, items in (("\ufeffa\r\n b \r\n", ["a", "b"]), ('\ufeff["a"]', ["a"]), ('{"customer": "a"}\n{"customer": "b"}', ["a", "b"]), ("{1-2}", ["{1-2}"]),
+                            ('{"items": ["a"]}', []), ('{\n  "customer": "a"\n}', []), ("a\nnull", []), ('["a", ""]', [])):
+            with self.subTest(text):
+                file.write_text(text, encoding="utf-8")
+                status = self.get(f"rounds/{self.trigger('customers')}")["status"]
+                done = [word.removeprefix("load-") for word in self.did() if word.startswith("load-")]
+                self.assertEqual((status, done), ("success" if items else "failed", items))
+
+    def test_each_advice_for_an_invalid_list_gets_a_new_one(self):
+        inbox = self.enterContext(Inbox())
+        self.node.request("PUT", "/api/v1/notifiers/pager", inbox.notifier("pager"))
+        file = self.pipeline_of_file()
+
+        def alert():
+            self.node.clock.step(600)
+            return self.say(*inbox.accepted[0].details["command"].split()[1:])
+
+        views = [alert, lambda: self.say("round", "get", "load"), lambda: self.say("job", "get", "extract"),
+                 lambda: self.say("retry", "extract", code=1), lambda: self.say("round", "retry", "customers", code=1)]
+        for number, view in enumerate(views):
+            with self.subTest(number):
+                file.write_text("a\na")
+                self.start()
+                [advice] = set(re.findall(r"chronosctl ((?:round )?retry .*)", view()))
+                file.write_text("a")
+                self.assertEqual((self.repeat(*advice.split()), self.problems()), (["extract-a", "load-a", "report"], []))
+
+    def test_an_edit_can_make_the_stored_list_valid(self):
+        self.pipeline()
+        self.node.patch("/api/v1/jobs/extract", {"params": {"customer": {"pattern": "acme"}}})
+        self.start()
+        self.node.patch("/api/v1/jobs/extract", {"params": {"customer": {"pattern": "[a-z]+"}}})
+        advice = re.search("to go on: chronosctl (.*)", self.say("round", "get", "load"))[1]
+        self.assertEqual((len(self.repeat(*advice.split())), self.problems()), (7, []))
+
+    def test_a_marked_item_needs_the_output_that_is_gathered(self):
+        self.pipeline()
+        self.node.patch("/api/v1/jobs/load", {"outputs": ["n", "note?"], "command": 'test $CHRONOS_PARAM_CUSTOMER != globex && echo n=1 >>"$CHRONOS_OUTPUTS"'})
+        self.node.patch("/api/v1/jobs/report", {"env": {"N": "${output:load.n}", "NOTE": "${output:load.note:-}"}})
+        parent = self.start()
+        item = self.problems()[0]["round"]
+        for target in parent, item:
+            self.assertIn("--with-output load.n=VALUE", self.say("round", "retry", target, "--mark-done", "load", code=1))
+        self.assertEqual(self.repeat("round", "retry", item, "--mark-done", "load", "--with-output", "load.n=0"), ["report"])
+
+    def test_a_round_says_why_its_items_do_not_run(self):
+        self.pipeline()
+        self.say("job", "pause", "load", "--for", "1h")
+        self.start()
+        self.assertIn("3 skipped (paused)", self.say("round", "get", "load"))
+
+        self.say("job", "resume", "load")
+        self.node.patch("/api/v1/jobs/load", {"approval": True})
+        self.node.trigger("customers")
+        self.node.clock.step(5)
+        drawn = self.say("round", "get", "customers")
+        self.assertIn("3 wait for approval", drawn)
+        self.assertEqual(len(self.say(*re.search("approval: chronosctl (.*)", drawn)[1].split(), "-o", "name").split()), 3)
+
+    def test_the_words_of_other_tools_lead_to_the_fields(self):
+        for key, words in ("for_each", '"each": "${output'), ("with_items", '"each"'), ("fan_in", '"gather": true'), ("email", '"executor": "smtp"'):
+            self.assertIn(words, self.validate(step("new", **{key: "x"}), code=1))
 
     def test_an_edit_of_another_job_cannot_create_such_a_shape(self):
         self.pipeline()

@@ -131,8 +131,8 @@ class Lists(ItemsCase):
     def test_each_item_runs_and_one_step_gathers_them_in_order(self):
         self.pipeline("c\n\n a b \r\na")
         self.assertEqual(self.play("slow-extract-c"), ("success", dict.fromkeys(("list", "extract", "load", "report"), "success")))
-        self.assertEqual(self.did(), ["extract- a b ", "extract-a", "extract-c", "list", "load- a b ", "load-a", "load-c", "report"])
-        self.assertEqual(self.gathered(), [("c", "success", "nc"), (" a b ", "success", "n a b "), ("a", "success", "na")])
+        self.assertEqual(self.did(), ["extract-a", "extract-a b", "extract-c", "list", "load-a", "load-a b", "load-c", "report"])
+        self.assertEqual(self.gathered(), [("c", "success", "nc"), ("a b", "success", "na b"), ("a", "success", "na")])
         self.assertEqual((self.folder / "got-load-a").read_text(), "t1")
         self.assertEqual([one["id"] for one in self.api("GET", "/rounds?job=load")["rounds"]], [self.round])
         self.assertEqual((self.problems(), self.alerts()), ([], []))
@@ -261,9 +261,17 @@ class Failures(ItemsCase):
         self.pipeline()
         self.play("bad-load-b")
         self.did()
-        self.resume(mark_done=[{"job": "load"}])
+        self.resume(status=409, mark_done=[{"job": "load"}])
+        self.resume(self.item("b"), mark_done=[{"job": "load", "outputs": {"count": "0"}}])
         self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["report"], []))
-        self.assertEqual(self.gathered()[1], ("b", "success", None))
+        self.assertEqual(self.gathered()[1], ("b", "success", "0"))
+
+    def test_a_mark_on_the_parent_marks_each_item_that_lacks_the_step(self):
+        self.pipeline()
+        self.play("bad-extract-b")
+        self.did()
+        self.resume(mark_done=[{"job": "extract"}])
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["load-b", "report"], []))
 
     def test_a_running_gather_refuses_retries(self):
         self.pipeline(report={"depends_on": on("any", "load")})

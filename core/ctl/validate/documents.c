@@ -6,6 +6,7 @@
 #include "ctl/validate/executors.h"
 #include "ctl/validate/graph.h"
 #include "ctl/validate/local_start.h"
+#include "ctl/validate/shapes.h"
 #include "lib/base/json_get.h"
 #include "lib/base/zoneinfo.h"
 #include "model/fields.h"
@@ -21,6 +22,7 @@
 struct checking {
     struct job_defaults defaults;
     struct graph graph;
+    struct draft *valid_jobs;
     struct findings *findings;
     struct plugin_files *plugins;
     const struct jobs_settings *jobs;
@@ -195,6 +197,8 @@ static void check_parsed(struct checking *c, const struct job_document *job)
     note_start(c, job);
     graph_check_names(&c->graph, job->spec.rules.variables, shorthand_of(c), c->findings);
     c->findings->no_memory |= c->item->kind == KIND_JOB && !graph_keep_job(&c->graph, &job->spec.rules);
+    if (c->item->kind == KIND_JOB)
+        shapes_add(c->valid_jobs, c->graph.manifest, c->item, job);
 }
 
 /* A job that the cluster has may keep times that have passed. False: `errors` have other causes. */
@@ -340,12 +344,18 @@ enum status documents_check(const struct manifest *manifest, const struct plugin
 {
     struct checking c = {
         .defaults = {.registry = registry, .feature_level = FEATURE_LEVEL, .now_ms = now_ms, .files = &c.graph.files},
+        .valid_jobs = draft_new(),
         .findings = findings,
         .plugins = plugins,
         .jobs = jobs};
-    const enum status status = graph_init(&c.graph, manifest) ? open_defaults(&c.defaults, err) : error_no_memory(err);
+    const bool has_memory = graph_init(&c.graph, manifest) && c.valid_jobs != NULL;
+    enum status status = has_memory ? open_defaults(&c.defaults, err) : error_no_memory(err);
     for (size_t i = 0; status == STATUS_OK && i < manifest->count; i++)
         check_item(&c, &manifest->items[i]);
+    if (status == STATUS_OK)
+        status = shapes_check(c.valid_jobs, manifest, findings, err);
+
+    draft_free(c.valid_jobs);
     graph_deinit(&c.graph);
     scheduler_free(c.defaults.scheduler);
     return status;

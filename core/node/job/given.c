@@ -12,7 +12,7 @@
 #include "state/level.h"
 #include "state/rounds/inheritance.h"
 #include "state/rows/members.h"
-#include "state/sets/sets.h"
+#include "state/sets/items.h"
 #include "state/values/outputs.h"
 #include "state/values/params.h"
 #include "state/tables.h"
@@ -42,6 +42,8 @@ struct taken {
     struct lineage above;
     cJSON *declarations; /* the job's own come first */
     int count, own_count;
+    uint64_t fan_out;          /* the job with `each` for whose items it runs; 0: it runs once */
+    struct job_spec with_each; /* that job, if it is above this one; otherwise zeros */
     struct buffer set_names;   /* texts: the parameters that tell the sets of a job above it apart */
     const struct scope *scope; /* of the caller; NULL: all jobs */
     bool names_jobs;           /* an inherited one gets "job", which is null outside of the caller's scope */
@@ -111,6 +113,20 @@ static enum status take_from(struct taken *t, const struct job_spec *spec, bool 
     return done && !t->private_names.failed ? STATUS_OK : error_no_memory(err);
 }
 
+/* A job gets no parameters from the jobs of items that were gathered before it. */
+static enum status take_from_above(struct taken *t, const struct job_spec *spec, struct error *err)
+{
+    uint64_t fan_out = 0;
+    if (spec->rules.param_names.size > 0)
+        TRY(state_find_fan_out(t->above.view, spec->serial, &fan_out, err));
+    if (fan_out != 0 && fan_out != t->fan_out)
+        return STATUS_OK;
+
+    if (spec->serial == t->fan_out)
+        TRY(state_get_spec(t->above.view, spec->serial, &t->with_each, err));
+    return take_from(t, spec, false, err);
+}
+
 /* Call taken_deinit also after an error. */
 static enum status taken_init(struct taken *t, struct state_view *view, uint64_t serial, const struct scope *scope,
                               bool names_jobs, struct error *err)
@@ -128,10 +144,12 @@ static enum status taken_init(struct taken *t, struct state_view *view, uint64_t
         status = state_get_inheritance(view, serial, &t->inherited, err);
     t->own_count = t->count;
     if (status == STATUS_OK && t->own.rules.depends_count > 0)
+        status = state_find_fan_out(view, serial, &t->fan_out, err);
+    if (status == STATUS_OK && t->own.rules.depends_count > 0)
         lineage_add_links(&t->above, serial);
     for (const struct relative *at = NULL; status == STATUS_OK && (at = lineage_next(&t->above, at)) != NULL;)
         if (lineage_read(&t->above, at->serial, &spec))
-            status = take_from(t, &spec, false, err);
+            status = take_from_above(t, &spec, err);
     const bool is_read = t->above.status == STATUS_OK || t->above.status == STATUS_TOO_MANY; /* the nearest count */
     return status != STATUS_OK || is_read ? status : lineage_error(&t->above, err);
 }
@@ -231,10 +249,11 @@ static enum status read_params(const struct taken *t, const cJSON *given, bool m
         if (values_find(buffer_bytes(&ret->params), name, &value))
             continue;
         const bool has_default = values_find(params_defaults(params), name, &value);
+        const bool is_needed = i < t->own_count || value_names_have(t->with_each.rules.param_names, name);
         pointer_append(field, sizeof field, name);
         if (has_default && i >= t->own_count)
             values_add(&ret->defaults, name, value.kind, value.text);
-        else if (!has_default && i < t->own_count && !may_lack && !has_sets)
+        else if (!has_default && is_needed && !may_lack && !has_sets)
             status = error_set_field(err, STATUS_INVALID, field, "is required, because it has no default");
     }
     for (struct value at = {.name = NULL}; values_next(buffer_bytes(&t->hidden_defaults), &at);)
@@ -299,7 +318,8 @@ enum status given_read(struct state_view *view, uint64_t serial, const struct sc
     enum status status = taken_init(&taken, view, serial, scope, false, err);
     if (status == STATUS_OK && may_repair && taken.count > 0)
         status = find_inheritance(&taken, &ret->may_inherit, err);
-    const bool repairs = status == STATUS_OK && ret->may_inherit && taken.own_count > 0 &&
+    const bool may_need_values = taken.own_count > 0 || taken.fan_out != 0;
+    const bool repairs = status == STATUS_OK && ret->may_inherit && may_need_values &&
                          cJSON_GetArraySize(params) + cJSON_GetArraySize(outputs) == 0 &&
                          state_find_round_to_repair(view, serial, &broken, err) == STATUS_OK;
     if (status == STATUS_OK)

@@ -6,6 +6,9 @@
 #include "state/sets/items.h"
 #include "state/values/values_internal.h"
 
+#define BLANKS " \t\r\n"
+#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
+
 struct reading {
     const struct params *params;
     bool is_literal;
@@ -54,6 +57,14 @@ static enum status find_given(const struct reading *r, const cJSON *item, cJSON 
     return STATUS_OK;
 }
 
+static bool has_only_empty_values(struct bytes values)
+{
+    for (struct value value = {.name = NULL}; values_next(values, &value);)
+        if (value.text[0] != '\0')
+            return false;
+    return true;
+}
+
 static enum status read_values(const struct reading *r, const cJSON *item, struct buffer *values)
 {
     auto_json cJSON *given = cJSON_CreateObject();
@@ -67,8 +78,8 @@ static enum status read_values(const struct reading *r, const cJSON *item, struc
         return error_wrap(r->err, "parameter \"%s\"", name + 1);
     TRY(status);
 
-    /* A row of nulls or an object with other names would silently run with the defaults. */
-    if (values->size == 0 && !r->is_literal)
+    /* A row of nulls or an object with other names would silently run with the defaults, and "" for nobody. */
+    if (has_only_empty_values(buffer_bytes(values)) && !r->is_literal)
         return error_set(r->err, STATUS_INVALID, "has no value for any parameter of the job");
     return STATUS_OK;
 }
@@ -107,6 +118,32 @@ static enum status read_array(struct reading *r, const cJSON *list)
     return STATUS_OK;
 }
 
+/* Whether the line is what jq prints for an object or a missing member. A GUID in braces is a text. */
+static bool looks_like_json(const char *line)
+{
+    if (line[0] != '{')
+        return strcmp(line, "null") == 0;
+
+    const char next = line[1 + strspn(line + 1, BLANKS)];
+    return next == '"' || next == '}' || next == '\0';
+}
+
+static enum status add_line(struct reading *r, char *line)
+{
+    if (!looks_like_json(line))
+        return add_item(r, &(cJSON){.type = cJSON_String, .valuestring = line});
+
+    auto_json cJSON *item = NULL;
+    const enum status status = json_parse_request(line, strlen(line), &item, r->err);
+    if (status == STATUS_OK)
+        return add_item(r, item);
+    if (status == STATUS_NO_MEMORY)
+        return status;
+    return error_set(r->err, STATUS_INVALID,
+                     "item %u of the list begins with \"{\", but is not valid JSON; write each object on one line",
+                     r->count + 1);
+}
+
 static enum status read_lines(struct reading *r, const char *text)
 {
     auto_free char *copy = strdup(text);
@@ -115,11 +152,12 @@ static enum status read_lines(struct reading *r, const char *text)
 
     char *rest = NULL;
     for (char *line = strtok_r(copy, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
-        char *last = line + strlen(line) - 1;
-        if (*last == '\r')
-            *last = '\0';
-        if (line[strspn(line, " \t\r")] != '\0')
-            TRY(add_item(r, &(cJSON){.type = cJSON_String, .valuestring = line}));
+        line += strspn(line, BLANKS);
+        size_t size = strlen(line);
+        while (size > 0 && strchr(BLANKS, line[size - 1]) != NULL)
+            line[--size] = '\0';
+        if (size > 0)
+            TRY(add_line(r, line));
     }
     return STATUS_OK;
 }
@@ -135,11 +173,15 @@ enum status list_read_output(const struct params *params, const struct value *ou
     struct reading r = {.params = params, .sets = sets, .err = err};
     if (params == NULL)
         return refuse_without_params(err);
-    if (output->kind == VALUE_TEXT && output->text[strspn(output->text, " \t\r\n")] != '[')
-        return read_lines(&r, output->text);
+
+    const char *text = output->text;
+    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
+        text += strlen(BYTE_ORDER_MARK);
+    if (output->kind == VALUE_TEXT && text[strspn(text, BLANKS)] != '[')
+        return read_lines(&r, text);
 
     auto_json cJSON *list = NULL;
-    const enum status status = json_parse_request(output->text, strlen(output->text), &list, err);
+    const enum status status = json_parse_request(text, strlen(text), &list, err);
     if (status == STATUS_NO_MEMORY)
         return status;
     if (status != STATUS_OK)

@@ -9,7 +9,8 @@
 #include "state/values/params.h"
 
 /* Reads an output: a JSON array, or a text. A text that begins with "[" is such an array too, and in any other each
- * line that is not blank is an item. Appends the items to `sets` in the form of job_rules.sets. INVALID; NO_MEMORY. */
+ * line that is not blank is an item: a JSON object or null, or else its text without the blanks around it.
+ * Appends the items to `sets` in the form of job_rules.sets. INVALID; NO_MEMORY. */
 must_use enum status list_read_output(const struct params *params, const struct value *output, struct buffer *sets,
                                       struct error *err);
 /* The same for a list in a job, whose objects may have no other members than parameters. */

@@ -13,7 +13,7 @@
 #include "state/values/list.h"
 
 enum { SEEDS = 500, LENGTH_MAX = 8, WORD_SIZE = 5 };
-enum form { LINES, TEXTS, OBJECTS, FORMS };
+enum form { LINES, OBJECT_LINES, TEXTS, OBJECTS, FORMS };
 
 struct list {
     char words[LENGTH_MAX][WORD_SIZE];
@@ -31,6 +31,8 @@ static struct list draw_list(struct random *random)
         word[0] = (char)('a' + random_below(random, 4));
         for (uint64_t at = random_below(random, WORD_SIZE - 1); at > 0; at--)
             word[at] = others[random_below(random, sizeof others - 1)];
+        if (word[strlen(word) - 1] == ' ')
+            word[strlen(word) - 1] = '_';
         for (uint32_t earlier = 0; earlier < i; earlier++)
             list.has_duplicate |= strcmp(list.words[earlier], word) == 0;
     }
@@ -39,10 +41,20 @@ static struct list draw_list(struct random *random)
 
 static void write_lines(const struct list *list, struct random *random, struct buffer *out)
 {
-    static const char *const ends[] = {"\n", "\r\n", "\n\n", "\n \t\r\n"};
-    buffer_append_string(out, "\n");
+    static const char *const ends[] = {"\n", " \r\n\t", "\n\n", "\n \t\r\n"};
     for (uint32_t i = 0; i < list->count; i++)
         buffer_appendf(out, "%s%s", list->words[i], ends[random_below(random, 4)]);
+}
+
+static void write_object_lines(const struct list *list, struct buffer *out)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        struct json_writer w = json_writer_on(out);
+        json_object_begin(&w);
+        json_member_string(&w, "who", list->words[i]);
+        json_object_end(&w);
+        buffer_append_char(out, '\n');
+    }
 }
 
 static void write_array(const struct list *list, enum form form, struct buffer *out)
@@ -95,8 +107,11 @@ static void test_each_form_gives_the_same_items(void **state)
         const struct list list = draw_list(&random);
         for (enum form form = LINES; form < FORMS; form++) {
             auto_buffer struct buffer text = {.limit = RUN_OUTPUTS_BYTES_MAX};
+            buffer_append_string(&text, random_below(&random, 2) == 0 ? "\xEF\xBB\xBF" : "\n");
             if (form == LINES)
                 write_lines(&list, &random, &text);
+            else if (form == OBJECT_LINES)
+                write_object_lines(&list, &text);
             else
                 write_array(&list, form, &text);
             assert_read(params, text.data, &list);

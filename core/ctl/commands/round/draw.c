@@ -379,14 +379,53 @@ static void advise_on_items(struct canvas *c, const cJSON *round)
     put_rest(c, CELL_PLAIN, SIZE_MAX);
 }
 
+static void advise_on_item_approvals(struct canvas *c)
+{
+    for (uint32_t i = 0; i < c->steps.count; i++) {
+        const struct drawn_step *step = &c->steps.items[i];
+        if (json_get_int(json_get(step->json, "items"), "approvals", 0) == 0 ||
+            json_get_string(step->json, "job_name") == NULL)
+            continue;
+        buffer_appendf(&c->text, "%s waits for approval: chronosctl run approvals --job %s", step->name, step->name);
+        put_rest(c, CELL_PLAIN, SIZE_MAX);
+    }
+}
+
+/* Returns the number of steps that need a new list. Their runs have no output, so their errors are shown in full. */
+static int64_t advise_on_lists(struct canvas *c, const cJSON *round)
+{
+    int64_t count = 0;
+    for (uint32_t i = 0; i < c->steps.count; i++) {
+        const struct drawn_step *step = &c->steps.items[i];
+        const char *source = json_get_string(step->json, "invalid_list_from");
+        if (source == NULL)
+            continue;
+        buffer_appendf(&c->text, "%s failed: %s", step->name, text_of(step->json, "error"));
+        put_rest(c, CELL_PLAIN, SIZE_MAX);
+        buffer_appendf(&c->text, "to get a new list: chronosctl round retry %s --from %s",
+                       shown_id(c, text_of(round, "id")), source);
+        put_rest(c, CELL_PLAIN, SIZE_MAX);
+        count++;
+    }
+    return count;
+}
+
+static bool has_failed_run(const cJSON *step)
+{
+    return step_has_failed(step) && json_get(step, "invalid_list_from") == NULL;
+}
+
 static void draw_advice(struct canvas *c, const cJSON *round)
 {
-    advise_on(c, step_has_failed, "failed", "output");
+    advise_on(c, has_failed_run, "failed", "output");
+    const int64_t lists = advise_on_lists(c, round);
+    const bool needs_only_lists = lists > 0 && lists == json_get_int(json_get(round, "counts"), "failed", 0);
+    advise_on_item_approvals(c);
     advise_on_items(c, round);
     advise_on(c, step_awaits_approval, "waits for approval", "approve");
     if (json_has_true(round, "lost_parts"))
         buffer_append_string(&c->text, "retention has deleted parts of this round, so it cannot be resumed");
-    else if (json_has_true(round, "can_resume"))
+    else if (json_has_true(round, "can_resume") && !needs_only_lists)
         buffer_appendf(&c->text, "to go on: chronosctl retry %s", shown_id(c, text_of(round, "id")));
     if (c->text.size > 0)
         put_rest(c, CELL_PLAIN, SIZE_MAX);

@@ -38,6 +38,10 @@ void items_append(const cJSON *items, struct buffer *out)
             buffer_appendf(out, ", %d %s", one->valueint, one->string);
     }
 
+    const int64_t approvals = json_get_int(items, "approvals", 0);
+    if (approvals > 0)
+        buffer_appendf(out, "; %" PRId64 " wait%s for approval", approvals, approvals == 1 ? "s" : "");
+
     cJSON_ArrayForEach(one, failed) {
         buffer_appendf(out, "%s%s", one == failed->child ? "; failed: " : ", ", json_get_text(one, "name"));
         unnamed--;

@@ -93,6 +93,8 @@ static void append_cause(const cJSON *step, struct buffer *out)
     const char *reason = json_get_string(step, "reason");
     if (json_get(step, "items") != NULL) {
         items_append(json_get(step, "items"), out);
+        if (json_has_string(step, "status", "skipped") && reason != NULL && strcmp(reason, "parent") != 0)
+            buffer_appendf(out, " (%s)", reason);
         return;
     }
 

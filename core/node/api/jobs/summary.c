@@ -9,7 +9,7 @@
 #include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "node/api/jobs/jobs.h"
-#include "node/job/fan_outs.h"
+#include "model/each/shapes.h"
 #include "node/runner/consent/job_user.h"
 #include "node/runner/node_sandbox.h"
 #include "node/views/delivery.h"

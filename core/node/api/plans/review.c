@@ -4,7 +4,7 @@
 
 #include "node/api/plans/plan.h"
 #include "model/dependencies.h"
-#include "node/job/fan_outs.h"
+#include "model/each/shapes.h"
 #include "state/draft.h"
 #include "state/jobs/selection.h"
 #include "state/tables.h"

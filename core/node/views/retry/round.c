@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "model/scope.h"
+#include "node/views/retry/items.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
 #include "state/rounds/conditions.h"
@@ -387,6 +388,10 @@ static enum status plan_surveyed(struct survey *s, struct graph *graph)
         *s->r->err = s->drained;
     else if (has_no_step && s->completed != 0)
         return plan_completion(s->p, s->r, s->completed);
+
+    char remedy[PROBLEM_REMEDY_SIZE];
+    if (status == STATUS_CONFLICT && retry_check_items(s->r, &request, &plan, remedy) && remedy[0] != '\0')
+        plan_suggest(s->p, "%s", remedy);
     for (uint32_t i = 0; i < plan.count; i++)
         s->p->plan->needs_lost |= plan.steps[i].is_lost;
     if (!status && s->p->request->target != RETRY_OF_ROUND && s->p->request->params == NULL)

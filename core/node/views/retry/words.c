@@ -2,7 +2,7 @@
 
 #include "model/lineage.h"
 #include "model/scope.h"
-#include "node/job/fan_outs.h"
+#include "model/each/shapes.h"
 #include "node/views/backfill/joins.h"
 #include "node/views/private_params.h"
 #include "node/views/problems.h"

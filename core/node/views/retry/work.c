@@ -9,6 +9,7 @@
 #include "model/scope.h"
 #include "node/job/repeats.h"
 #include "node/job/version.h"
+#include "node/views/retry/items.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/sets/items.h"
 #include "state/hosts/match.h"
@@ -285,6 +286,10 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
         status = round_check_scope(r, graph);
     if (!status)
         status = check_turn(r);
+
+    char remedy[PROBLEM_REMEDY_SIZE]; /* the message has it, too */
+    if (!status)
+        status = retry_check_items(r, request, ret, remedy);
     for (struct resume_step *step = ret->steps; step < ret->steps + ret->count && !status; step++)
         if (step->action == RESUME_RUN && !(status = check_job(r->view, step->serial, r->err)) &&
             !(status = check_earlier_run(r, step->serial)) && !(status = check_step_params(r, step->serial)) &&

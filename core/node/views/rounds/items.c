@@ -5,9 +5,10 @@
 #include <stdio.h>
 
 #include "lib/base/cleanup.h"
+#include "model/each/shapes.h"
 #include "model/scope.h"
 #include "node/views/private_params.h"
-#include "state/sets/items.h"
+#include "state/scheduler/items/lists.h"
 
 enum { FAILED_NAMED_MAX = 10, NAME_SIZE = 200 };
 
@@ -119,7 +120,7 @@ static enum status keep_values(struct item_row *item, struct buffer *room, struc
 
 /* Counts the items by the status of their step, and writes the first failed ones. */
 static enum status count_items(struct round_reader *r, uint64_t serial, uint64_t fan_out,
-                               int64_t counts[STEP_STATUS_COUNT], struct json_writer *w)
+                               int64_t counts[STEP_STATUS_COUNT], int64_t *approvals, struct json_writer *w)
 {
     auto_buffer struct buffer room = {.limit = ENTRY_SIZE_MAX};
     uint32_t left = scope_has_job(r->view, serial, r->scope) ? FAILED_NAMED_MAX : 0;
@@ -135,6 +136,7 @@ static enum status count_items(struct round_reader *r, uint64_t serial, uint64_t
             break;
 
         counts[step.status]++;
+        *approvals += step.awaits_approval;
         const bool has_failed = step.status < RUN_STATUS_COUNT && run_status_is_failure((enum run_status)step.status);
         if (!has_failed || left == 0)
             continue;
@@ -159,16 +161,45 @@ enum status items_write_of_step(struct round_reader *r, uint64_t serial, const s
     if (status)
         return or_absent(status);
 
-    int64_t counts[STEP_STATUS_COUNT] = {0};
+    int64_t counts[STEP_STATUS_COUNT] = {0}, approvals = 0;
     json_key(w, "items");
     json_object_begin(w);
     json_member_int(w, "total", list.total);
     json_key(w, "failed");
     json_array_begin(w);
-    TRY(count_items(r, serial, (uint64_t)summary->fan_out, counts, w));
+    TRY(count_items(r, serial, (uint64_t)summary->fan_out, counts, &approvals, w));
     json_array_end(w);
+    if (approvals > 0)
+        json_member_int(w, "approvals", approvals);
     round_write_counts(counts, w);
     json_object_end(w);
+    return STATUS_OK;
+}
+
+/* --- a step without items --- */
+
+enum status items_find_invalid_list(struct round_reader *r, uint64_t serial, struct invalid_list *ret)
+{
+    struct job_spec spec;
+    struct step_row step;
+    TRY(state_get_step(r->view, &r->round.id, serial, &step, r->err));
+    if (step.summary != SUMMARY_NO_LIST || step.end.status != RUN_FAILED || step.open > 0)
+        return STATUS_NOT_FOUND;
+
+    struct job_row source;
+    const char *output = NULL;
+    TRY(state_get_spec(r->view, serial, &spec, r->err));
+    TRY(fan_out_find_source(r->view, &spec, &source, &output, r->err));
+    if (!scope_has_job(r->view, serial, r->scope) || !scope_has_job(r->view, source.serial, r->scope))
+        return STATUS_NOT_FOUND;
+
+    auto_buffer struct buffer sets = {.limit = JOB_DOCUMENT_MAX};
+    const enum status status = list_of_round(r->view, &r->round.id, &spec, &sets, &ret->reason);
+    if (status != STATUS_INVALID && status != STATUS_TOO_LARGE)
+        return STATUS_NOT_FOUND; /* an edit has made it valid, or the next attempt reports the error */
+
+    TRY(state_get_spec(r->view, source.serial, &spec, r->err));
+    memcpy(ret->source, spec.name, sizeof ret->source);
     return STATUS_OK;
 }
 

@@ -26,4 +26,12 @@ struct item_query {
 must_use enum status items_write_page(struct round_reader *r, const struct item_query *query, struct json_writer *w,
                                       struct item_position *ret_next);
 
+struct invalid_list {
+    char source[JOB_NAME_TEXT_SIZE]; /* the job that gives the list */
+    struct error reason;
+};
+/* Finds out whether the step has failed for the round's list, and would fail for it again. NOT_FOUND: it is not so, or
+ * the caller does not see both jobs. */
+must_use enum status items_find_invalid_list(struct round_reader *r, uint64_t serial, struct invalid_list *ret);
+
 #endif

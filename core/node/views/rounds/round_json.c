@@ -261,7 +261,14 @@ static enum status write_items(struct round_reader *r, uint64_t serial, const st
     }
 
     write_flag(w, "per_item", true);
-    return step_has_items(&step->row) ? items_write_of_step(r, serial, &step->row, w) : STATUS_OK;
+    if (step_has_items(&step->row))
+        return items_write_of_step(r, serial, &step->row, w);
+
+    struct invalid_list invalid;
+    const enum status status = items_find_invalid_list(r, serial, &invalid);
+    if (status == STATUS_OK)
+        json_member_string(w, "invalid_list_from", invalid.source);
+    return or_absent(status);
 }
 
 static enum status write_step(struct round_reader *r, struct graph *graph, const struct graph_node *node,

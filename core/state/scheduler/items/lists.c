@@ -27,8 +27,8 @@ static enum status read_output(struct state_view *view, const struct id *round, 
     return ret->failed ? error_no_memory(err) : STATUS_OK;
 }
 
-static enum status read_list(struct state_view *view, const struct id *round, const struct job_spec *spec,
-                             struct buffer *sets, struct error *err)
+enum status list_of_round(struct state_view *view, const struct id *round, const struct job_spec *spec,
+                          struct buffer *sets, struct error *err)
 {
     auto_buffer struct buffer copy = {.limit = ENTRY_SIZE_MAX};
     struct value output = {.name = NULL};
@@ -60,7 +60,7 @@ static enum status read_list_of_start(struct state_view *view, const struct even
     TRY(state_step_fans_out(view, &event.round, &spec, &fans_out, err));
     if (!fans_out || event.reason != REASON_NONE || spec.rules.list_output.size == 0)
         return STATUS_NOT_FOUND;
-    return read_list(view, &event.round, &spec, sets, err);
+    return list_of_round(view, &event.round, &spec, sets, err);
 }
 
 bool list_of_start(struct scheduler *s, const struct event_key *start, struct buffer *out, uint32_t *ret_version)

@@ -6,6 +6,10 @@
 #include "state/scheduler/scheduler.h"
 #include "state/sets/items.h"
 
+/* Reads the round's list for a job with `list_output`, as the job is now. INVALID or TOO_LARGE: the list is refused. */
+must_use enum status list_of_round(struct state_view *view, const struct id *round, const struct job_spec *spec,
+                                   struct buffer *sets, struct error *err);
+
 /* Writes COMMAND_FIELD_LIST for the TRIGGER that answers this event START. *ret_version: of the job whose parameters
  * the items fit. False: the state cannot be read now. */
 must_use bool list_of_start(struct scheduler *s, const struct event_key *start, struct buffer *out,

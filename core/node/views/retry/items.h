@@ -1,0 +1,14 @@
+/* Refuses the resumes of a fan-out that cannot have the result that the person wants. The thread pool. */
+#ifndef CHRONOS_NODE_VIEWS_RETRY_ITEMS_H
+#define CHRONOS_NODE_VIEWS_RETRY_ITEMS_H
+
+#include "node/views/rounds/round.h"
+#include "state/problems/problems.h"
+#include "state/rounds/resume.h"
+
+/* CONFLICT: the plan would only read an invalid list again, or let a gathering step take a missing output for a result.
+ * `ret_remedy` gets the words after "chronosctl" of a command that helps, or "". */
+must_use enum status retry_check_items(struct round_reader *r, const struct resume_request *request,
+                                       const struct resume_plan *plan, char ret_remedy[PROBLEM_REMEDY_SIZE]);
+
+#endif
