@@ -2222,6 +2222,7 @@ types:
   StepItems:
     like: ItemCounts
     failed: list 0..10 of FailedItem - the first items in which the step has failed
+    approvals?: integer - the number of pending items in which the step waits for approval
   FailedItem:
     like: ItemName
     round: RunId - the round of the item
@@ -2272,6 +2273,7 @@ types:
     result_description?: ResultDescription
     marked_done?: boolean
     items?: StepItems - of a step that runs for each item, by StepStatus; such a step has no run of its own
+    invalid_list_from?: text - the job that gave this step a list that is still invalid; resume from that job to get a new list
     is_critical?: boolean - true if the step is on the critical path, which determined the total time
   Pipeline:
     steps: list of PipelineStep - parents come first
@@ -3671,7 +3673,10 @@ rules:
       then: {properties: {placement: {propertyNames: {not: {const: hosts}}}}}
     - if: {anyOf: [{required: [webhook]}, {required: [executor], properties: {executor: {const: http}}}]}
       then: {properties: {outputs: {type: [object, array], maxItems: 0}, skip_exit_codes: *none, guarded: {const: false}, observe_guards: {const: false}}}
-      else: {properties: {outputs: {maxProperties: 0}}}
+      else:
+        if: {anyOf: [{required: [sql]}, {required: [executor], properties: {executor: {const: sql}}}]}
+        then: {properties: {outputs: {additionalProperties: {const: /rows}}}}
+        else: {properties: {outputs: {maxProperties: 0}}}
   Placement:
     - properties:
         hosts: {pattern: &host_pattern '^!?[A-Za-z0-9*?][A-Za-z0-9._*?-]{0,252}$', minItems: 1, maxItems: 100, items: {pattern: *host_pattern}}
