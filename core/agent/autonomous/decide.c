@@ -143,6 +143,8 @@ static int64_t start_of(const struct copies *copies, const struct copy *copy, in
         return due_ms + job->spread_offset_ms;
     if (!timetable_next(copy, due_ms, &next_ms))
         next_ms = INT64_MAX;
+    if (job->spec.rules.end_ms > 0)
+        next_ms = time_min(next_ms, job->spec.rules.end_ms);
     struct id seed = job->spec.id;
     store_le32(seed.bytes, load_le32(seed.bytes) ^ copies->host.jitter_seed);
     return due_ms + job->spread_offset_ms + due_time_jitter_ms(&seed, job->spec.rules.jitter_ms, due_ms, next_ms);

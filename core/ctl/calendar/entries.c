@@ -136,20 +136,33 @@ enum status calendar_put_entries(cJSON *calendar, const struct calendar_words *w
     return status;
 }
 
+static int count_ranges(const cJSON *days)
+{
+    int count = 0;
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach(entry, days)
+        count += cJSON_IsString(entry) && strchr(entry->valuestring, '/') != NULL;
+    return count;
+}
+
 void calendar_describe(const cJSON *calendar, char *out, size_t out_size)
 {
-    static const struct {
-        const char *list, *one, *many;
-    } lists[] = {
-        {"days", "day", "days"}, {"weekly", "weekly window", "weekly windows"}, {"periods", "period", "periods"}};
+    const cJSON *days = json_get(calendar, "days");
+    const int range_count = count_ranges(days);
+    const struct {
+        int count;
+        const char *noun;
+    } kinds[] = {{cJSON_GetArraySize(days) - range_count, "day"},
+                 {range_count, "date range"},
+                 {cJSON_GetArraySize(json_get(calendar, "weekly")), "weekly window"},
+                 {cJSON_GetArraySize(json_get(calendar, "periods")), "period"}};
+
     size_t size = 0;
     (void)snprintf(out, out_size, "empty");
-    for (int i = 0; i < 3; i++) {
-        int count = cJSON_GetArraySize(json_get(calendar, lists[i].list));
-        if (count > 0 && size < out_size)
-            size += (size_t)snprintf(out + size, out_size - size, "%s%d %s", size > 0 ? ", " : "", count,
-                                     count == 1 ? lists[i].one : lists[i].many);
-    }
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        if (kinds[i].count > 0 && size < out_size)
+            size += (size_t)snprintf(out + size, out_size - size, "%s%d %s%s", size > 0 ? ", " : "", kinds[i].count,
+                                     kinds[i].noun, kinds[i].count == 1 ? "" : "s");
 }
 
 bool calendar_last_date(const cJSON *calendar, int64_t now_ms, char out[CALENDAR_LAST_DATE_SIZE])

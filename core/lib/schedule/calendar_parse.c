@@ -210,8 +210,12 @@ static enum status parse_window(const cJSON *item, int index, struct weekly_wind
             return fail_at_item(err, "weekly", index, "has an unknown field; days, from and to are allowed");
     if (days != NULL && !cJSON_IsString(days))
         return fail_at_item(err, "weekly", index, "days must be text such as \"MON-FRI\"");
-    if (days != NULL && weekdays_parse(days->valuestring, strlen(days->valuestring), &ret->weekdays, &problem))
-        return fail_at_item(err, "weekly", index, problem.message);
+    if (days != NULL && weekdays_parse(days->valuestring, strlen(days->valuestring), &ret->weekdays, &problem)) {
+        char text[sizeof problem.message];
+        (void)snprintf(text, sizeof text, "%.140s; write days as SAT,SUN or MON-FRI, and hours as 09:00-17:00",
+                       problem.message);
+        return fail_at_item(err, "weekly", index, text);
+    }
     if (!parse_time_of_day(json_get(item, "from"), &ret->from_s) ||
         !parse_time_of_day(json_get(item, "to"), &ret->to_s) || ret->from_s == DAY_SECONDS)
         return fail_at_item(err, "weekly", index, "needs from and to as times of day such as \"22:00\"");

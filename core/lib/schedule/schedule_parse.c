@@ -165,6 +165,22 @@ static enum status refuse_weeks(const char *text, size_t size, struct error *err
                      quoted(text, size, shown));
 }
 
+static bool means_business_day(const char *text)
+{
+    const bool names_one = strcasestr(text, "first") != NULL || strcasestr(text, "last") != NULL;
+    return names_one && (strcasestr(text, "business") != NULL || strcasestr(text, "work") != NULL);
+}
+
+static enum status refuse_business_day(const char *text, size_t size, struct error *err)
+{
+    char shown[QUOTED_SIZE];
+    const bool is_last = strcasestr(text, "last") != NULL;
+    return error_set(err, STATUS_INVALID,
+                     "\"%s\" is not a schedule; for 07:00 on that day, write \"0 7 %s * *\", exclude a calendar with "
+                     "SAT,SUN and your holidays, and set `on_excluded: %s`",
+                     quoted(text, size, shown), is_last ? "L" : "1", is_last ? "previous" : "next");
+}
+
 /* Returns what follows the macro in a suggestion, or NULL if the macro does not fit the rest of the text. */
 static const char *value_of_macro(const char *macro, const char *text, size_t size)
 {
@@ -173,8 +189,8 @@ static const char *value_of_macro(const char *macro, const char *text, size_t si
     if (strcmp(macro, "every") == 0 || strcmp(macro, "after") == 0)
         return has_number ? " DURATION" : NULL;
     if (strcmp(macro, "at") == 0)
-        return " TIME";
-    return blank == NULL ? "" : NULL; /* "daily at 3am" is not midnight */
+        return ascii_upper(text[0]) == 'A' ? " TIME" : NULL; /* "last" is near to "at" */
+    return blank == NULL ? "" : NULL;                        /* "daily at 3am" is not midnight */
 }
 
 /* For a text in words, such as "daily" or "every 5m". Otherwise it keeps the error of the cron expression. */
@@ -240,6 +256,8 @@ enum status schedule_parse_member(const char *written, const struct zone *zone, 
         return repeat_parse(text, size, zone, &ret->repeat, err);
     if (text_means_weeks(text, size))
         return refuse_weeks(text, size, err);
+    if (means_business_day(text))
+        return refuse_business_day(text, size, err);
     if (text[0] == '@')
         return parse_macro(text, size, anchor_ms, options, ret, err);
     const enum status status = cron_parse(text, size, options.day_match, options.job, &ret->cron, err);

@@ -13,6 +13,20 @@ enum { DAY_MS = DAY_SECONDS * 1000, WEEK_DAYS = 7, INTERVAL_TEXT_SIZE = 64 };
 
 /* --- texts that are no schedule --- */
 
+/* "every second friday", but not the second Friday of each month. */
+static bool names_every_second_weekday(const char *text)
+{
+    const bool has_every_second = strcasestr(text, "every second ") != NULL || strcasestr(text, "every 2nd ") != NULL;
+    if (!has_every_second || strcasestr(text, "month") != NULL)
+        return false;
+
+    static const char *const days[] = {" mon", " tue", " wed", " thu", " fri", " sat", " sun"};
+    for (size_t i = 0; i < sizeof days / sizeof *days; i++)
+        if (strcasestr(text, days[i]) != NULL)
+            return true;
+    return false;
+}
+
 bool text_means_weeks(const char *text, size_t size)
 {
     static const char *const phrases[] = {"biweek", "bi-week", "fortnight", "weeks", "every other", "second week"};
@@ -21,6 +35,8 @@ bool text_means_weeks(const char *text, size_t size)
     for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++)
         if (strcasestr(copy, phrases[i]) != NULL)
             return true;
+    if (names_every_second_weekday(copy))
+        return true;
 
     /* "@every 2w" */
     const size_t length = strlen(copy);

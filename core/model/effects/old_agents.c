@@ -6,6 +6,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/turn.h"
 #include "state/hosts/match.h"
+#include "state/hosts/old_agent.h"
 #include "state/tables.h"
 
 /* NULL: older agents can run the command. */
@@ -64,10 +65,29 @@ static bool find_old_host(const struct state *state, const struct job_spec *spec
     return status == STATUS_OK;
 }
 
+static bool is_before_0_9(const struct host_row *host)
+{
+    return agent_version_is_before_0_9(host->facts.version);
+}
+
+static void warn_of_timing(const struct state *state, struct job_document *job)
+{
+    char host[HOST_NAME_TEXT_SIZE];
+    const char *field;
+    const char *feature = job->spec.rules.is_autonomous ? job_timing_since_0_9(&job->spec, &field) : NULL;
+    if (feature != NULL && find_old_host(state, &job->spec, is_before_0_9, host))
+        warnings_add_about(&job->warnings, "agent_too_old", field, SUBJECT("host", host),
+                           "the agent of %s does not know %s, so it does not get this job; upgrade that agent", host,
+                           feature);
+}
+
 void old_agents_warn(const struct job_defaults *defaults, const cJSON *input, struct job_document *job)
 {
     /* An adopted job matches each host, even those that do not have its line. */
     const bool selects_hosts = job_runs_on_hosts(&job->spec.rules) && job->spec.rules.cron_entry.size == 0;
+    if (selects_hosts && defaults->state != NULL)
+        warn_of_timing(defaults->state, job);
+
     const bool is_command_on_hosts = selects_hosts && strcmp(job->spec.executor, "shell") == 0;
     if (!is_command_on_hosts || defaults->state == NULL)
         return;

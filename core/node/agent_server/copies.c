@@ -480,7 +480,8 @@ static bool must_wait(struct agent_server *server, const struct known_copy *copy
 static bool obey(struct agent_server *server, struct known_copy *copy, const struct copy_row *row)
 {
     struct agent *agent = copy->agent;
-    struct copy_recipient recipient = {.row = row, .is_drained = agent->copies.is_drained};
+    struct copy_recipient recipient = {
+        .row = row, .is_drained = agent->copies.is_drained, .agent_version = agent->facts.version};
     enum copy_order order;
     struct error ignored; /* the caller tries again */
     if (state_get_copy_order(&server->view, row, &order, &recipient.start_after_ms, &ignored) != STATUS_OK ||

@@ -196,7 +196,7 @@ struct forecast_job {
     char *name, *place;
     bool exists, is_enabled;
     bool is_visible, is_shown; /* it is in the scope; it also passes the filters */
-    bool needs_approval, counts_each_run, ignores_hours, is_any_join, has_one_round;
+    bool needs_approval, counts_each_run, ignores_hours, keeps_held_runs, is_any_join, has_one_round;
     struct forecast_edit *cause; /* its own edit, or that of its calendar or of a job above it; NULL: none */
     bool uses_cause;             /* that is one of its own calendars */
 
@@ -207,7 +207,7 @@ struct forecast_job {
     int64_t start_ms, end_ms;   /* due times lie in [start, end) */
     int64_t mark_ms;            /* @after counts from it */
     int64_t runs_left;          /* by max_runs */
-    int64_t jitter_ms, timeout_ms, deadline;
+    int64_t jitter_ms, timeout_ms, catchup_window_ms, deadline;
     struct threshold threshold; /* its own, or the lowest of its notifiers */
     int64_t usual_ms[7];        /* see typical_week */
     enum concurrency concurrency;

@@ -6,6 +6,7 @@
 #include "node/forecast/forecast_internal.h"
 #include "model/lookup.h"
 #include "state/hosts/match.h"
+#include "state/jobs/missed.h"
 #include "state/policy/policy.h"
 #include "state/runs/typical.h"
 #include "state/scheduler/compile.h"
@@ -141,10 +142,12 @@ static void take_limits(struct forecast_group *g, struct forecast_job *job, cons
     job->jitter_ms =
         rules->on_all_hosts || g->model->counts_due_times ? 0 : rules->jitter_ms; /* else part of the run */
     job->timeout_ms = job_tracks_hosts(rules) || is_awaited ? NEVER : spec->timeout_ms;
+    job->catchup_window_ms = spec->catchup_window_ms;
     job->deadline = rules->deadline;
     job->threshold = threshold_of(rules, NULL);
     job->needs_approval = rules->approval_role != 0;
     job->counts_each_run = rules->every_run_counts != 0;
+    job->keeps_held_runs = missed_keeps_each_time(spec->missed_policy, spec->concurrency, job->counts_each_run);
     job->has_one_round = rules->one_round_at_a_time != 0;
     job->ignores_hours = is_awaited || rules->is_cleanup != 0;
     job->is_any_join = rules->depends_any != 0;

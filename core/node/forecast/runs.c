@@ -158,6 +158,37 @@ void forecast_run_start(struct forecast_simulation *s, struct forecast_run *run,
                        later(s->now_ms, start_ms + forecast_job_takes_ms(job, run->round.due_ms, run->round.sets)));
 }
 
+int64_t forecast_jitter_end_ms(const struct forecast_job *job, const struct forecast_round *round)
+{
+    const int64_t limit_ms = earlier(round->next_ms, job->end_ms);
+    return round->due_ms + due_time_jitter_ms(&job->id, job->jitter_ms, round->due_ms, limit_ms);
+}
+
+/* A pause also keeps a run from ending, so it comes first. */
+static bool is_in_excluded_hours(const struct forecast_simulation *s, const struct forecast_run *run)
+{
+    int64_t ignored;
+    return !forecast_job_is_paused(run->event.job, s->now_ms, &ignored) &&
+           forecast_job_is_held(run->event.job, run->round.due_ms, s->now_ms, &ignored);
+}
+
+/* Returns when a run that excluded hours hold ends without a start, as in judge_end (scheduler/calendars/hours.c). */
+static int64_t held_run_expires_ms(const struct forecast_simulation *s, const struct forecast_run *run)
+{
+    const struct forecast_job *job = run->event.job;
+    const bool has_newer_run = job->last_run->round.due_ms > run->round.due_ms;
+    if (has_newer_run && !job->keeps_held_runs)
+        return s->now_ms;
+
+    const bool has_window = job->catchup_window_ms > 0 && !run->is_step && !run->round.is_triggered;
+    return has_window ? later(s->now_ms, run->round.due_ms + job->catchup_window_ms + 1) : NEVER;
+}
+
+bool forecast_run_has_expired(const struct forecast_simulation *s, const struct forecast_run *run)
+{
+    return run->stage == STAGE_DELAYED && is_in_excluded_hours(s, run) && held_run_expires_ms(s, run) == s->now_ms;
+}
+
 /* A run does not wait for locks during jitter, a pause or excluded hours, so its event is the next end or beginning of
  * these. */
 void forecast_run_advance(struct forecast_simulation *s, struct forecast_run *run)
@@ -172,6 +203,9 @@ void forecast_run_advance(struct forecast_simulation *s, struct forecast_run *ru
     }
     release_locks(s, run);
     run->stage = STAGE_DELAYED;
+    run->is_held_by_hours = is_held && is_in_excluded_hours(s, run);
+    if (run->is_held_by_hours)
+        until_ms = earlier(until_ms, held_run_expires_ms(s, run));
     if (!is_held)
         claim_locks(s, run);
     if (until_ms != NEVER)
@@ -255,6 +289,29 @@ static bool make_way(struct forecast_simulation *s, struct forecast_job *job, bo
     return true;
 }
 
+/* Whether excluded hours hold the run, so that a newer one takes its place. */
+static bool gives_way(const struct forecast_simulation *s, const struct forecast_run *run, int64_t due_ms)
+{
+    int64_t ignored;
+    const bool is_held = run->stage == STAGE_DELAYED && run->is_held_by_hours;
+    if (!is_held || run->event.job->keeps_held_runs || run->round.due_ms >= due_ms)
+        return false;
+    return !forecast_job_is_paused(run->event.job, s->now_ms, &ignored);
+}
+
+static void end_held_runs(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms)
+{
+    if (job->keeps_held_runs || job->calendars.exclude_count + job->calendars.only_count == 0)
+        return;
+
+    for (struct forecast_run *run = job->first_run, *next; run != NULL; run = next) {
+        next = run->next;
+        s->model->work++;
+        if (gives_way(s, run, due_ms))
+            forecast_run_end(s, run, END_BLOCKED);
+    }
+}
+
 /* A step that will wait under `forbid` does the work of an older one that waits. Returns that one, or NULL. */
 static struct forecast_run *supersede(struct forecast_simulation *s, struct forecast_job *job,
                                       const struct forecast_round *round)
@@ -280,6 +337,8 @@ void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, con
             job->origin == round->source || job->is_any_join || job->offered > (uint64_t)SAMPLE_ROUNDS * round->sets;
         s->events_left--;
     }
+    if (!is_step)
+        end_held_runs(s, job, round->due_ms);
     if (job->open >= job->places && !make_way(s, job, is_step)) {
         forecast_note_skip(s, job, round);
         forecast_pass(s, job, round, END_BLOCKED);
@@ -292,9 +351,10 @@ void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, con
     run->superseded = is_step ? supersede(s, job, round) : NULL;
     run->is_waiting = run->superseded != NULL || (is_step && forecast_job_is_paused(job, s->now_ms, &ignored));
     if (!is_step && job->jitter_ms > 0)
-        run->not_before_ms =
-            round->due_ms + due_time_jitter_ms(&job->id, job->jitter_ms, round->due_ms, round->next_ms);
+        run->not_before_ms = forecast_jitter_end_ms(job, round);
     job->runs_left -= !is_step && job->runs_left != INT64_MAX;
     forecast_run_open(run);
+    if (is_step) /* unlike a due time, it has met the held run, and may wait behind it */
+        end_held_runs(s, job, round->due_ms);
     forecast_give_turns(s, job);
 }

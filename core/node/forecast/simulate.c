@@ -169,7 +169,7 @@ static void take_open_run(struct forecast_simulation *s, struct forecast_job *jo
     if (open->phase == PHASE_BACKOFF)
         run->not_before_ms = open->next_attempt_ms;
     else if (open->trigger == TRIGGER_SCHEDULE && job->jitter_ms > 0)
-        run->not_before_ms = round.due_ms + due_time_jitter_ms(&job->id, job->jitter_ms, round.due_ms, round.next_ms);
+        run->not_before_ms = forecast_jitter_end_ms(job, &round);
     forecast_run_open(run);
     if (open->phase != PHASE_RUNNING && open->phase != PHASE_ASSIGNED)
         return;
@@ -248,10 +248,11 @@ static void take_run_event(struct forecast_simulation *s, struct forecast_run *r
 {
     struct forecast_job *job = run->event.job, *source = run->round.source;
     heap_remove(&s->events, &run->event.node);
-    if (run->stage < STAGE_RUNNING) {
+    const bool has_expired = forecast_run_has_expired(s, run);
+    if (run->stage < STAGE_RUNNING && !has_expired) {
         forecast_run_advance(s, run);
-    } else if (run->stage == STAGE_RUNNING) {
-        forecast_run_end(s, run, END_SUCCEEDED);
+    } else if (run->stage <= STAGE_RUNNING) {
+        forecast_run_end(s, run, has_expired ? END_BLOCKED : END_SUCCEEDED);
         forecast_give_turns(s, job);
         start_next_round(s, source);
         if (counts_from_end(job) && job->open == 0 && !job->is_counted)

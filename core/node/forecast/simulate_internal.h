@@ -37,6 +37,7 @@ struct forecast_run {
     struct forecast_run *superseded; /* a list of older steps, whose rounds get its result */
     struct forecast_round round;
     enum run_stage stage;
+    bool is_held_by_hours; /* at its last advance */
     enum forecast_end end;
     bool is_step, is_alone; /* is_alone: it starts no steps */
     bool is_waiting;        /* PHASE_WAITING: it came behind another run, and has not started */
@@ -79,6 +80,9 @@ struct forecast_run *forecast_run_new(struct forecast_simulation *s, struct fore
 void forecast_run_open(struct forecast_run *run);                          /* it queues behind the others of its job */
 void forecast_give_turns(struct forecast_simulation *s, struct forecast_job *job);
 void forecast_run_advance(struct forecast_simulation *s, struct forecast_run *run); /* it has its turn */
+/* Whether excluded hours hold the run, and a newer run or the end of `catchup_window` ends it now. */
+bool forecast_run_has_expired(const struct forecast_simulation *s, const struct forecast_run *run);
+int64_t forecast_jitter_end_ms(const struct forecast_job *job, const struct forecast_round *round);
 void forecast_grant_locks(struct forecast_simulation *s);
 void forecast_run_start(struct forecast_simulation *s, struct forecast_run *run, int64_t start_ms);
 void forecast_run_end(struct forecast_simulation *s, struct forecast_run *run, enum forecast_end end); /* may free it */

@@ -5,6 +5,7 @@
 #include "exec/attempt/job_copy.h"
 #include "lib/base/codec.h"
 #include "node/runner/runner_internal.h"
+#include "state/hosts/old_agent.h"
 #include "state/resources/rows.h"
 #include "state/rows/members.h"
 #include "state/scheduler/pause_table.h"
@@ -207,6 +208,17 @@ static enum status check_variables(const struct runner *runner, struct bytes var
     return STATUS_OK;
 }
 
+/* Refuses a job whose due times the agent would compute differently from the cluster. */
+static enum status check_agent(const struct job_spec *spec, const char *version, struct error *err)
+{
+    const char *field;
+    const char *feature = job_timing_since_0_9(spec, &field);
+    if (feature == NULL || !agent_version_is_before_0_9(version))
+        return STATUS_OK;
+    return error_set(err, STATUS_INVALID, "the agent has version %s, which does not know %s; upgrade it", version,
+                     feature);
+}
+
 static void address_copy(struct job_copy *copy, const struct copy_recipient *recipient)
 {
     const struct job_rules *rules = &copy->spec.rules;
@@ -254,6 +266,8 @@ enum status runner_job_copy(struct runner *runner, struct state_view *view, uint
     struct buffer memory = {0};
     buffer_init(out, RUN_ASSIGNMENT_MAX); /* so a link that is not congested has room for it */
     enum status status = parts_read(runner, view, serial, &parts, err);
+    if (status == STATUS_OK)
+        status = check_agent(&copy->spec, recipient->agent_version, err);
     if (status == STATUS_OK) {
         struct open_run run = {.serial = serial, .job = copy->spec.id, .job_version = copy->spec.version};
         memcpy(run.job_name, copy->spec.name, sizeof run.job_name);

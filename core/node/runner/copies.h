@@ -21,10 +21,11 @@ struct copy_recipient {
     uint64_t stamp;
     int64_t start_after_ms;
     bool is_drained;
+    const char *agent_version;
 };
 /* Initialises `out`, and encodes the copy into it. It has secrets: free it with runner_assignment_deinit, also
- * after an error. NOT_FOUND: the job is deleted. TOO_LARGE. INVALID: this node cannot decrypt a variable; such a copy
- * must not replace one that works. */
+ * after an error. NOT_FOUND: the job is deleted. TOO_LARGE. INVALID: this node cannot decrypt a variable, or the
+ * agent is too old for the schedule; such a copy must not replace one that works. */
 must_use enum status runner_job_copy(struct runner *runner, struct state_view *view, uint64_t serial,
                                      const struct copy_recipient *recipient, struct buffer *out, struct error *err);
 

@@ -7,6 +7,7 @@
 #include "model/scope.h"
 #include "node/job/json_slice.h"
 #include "state/rows/members.h"
+#include "state/runs/excluded_hours.h"
 #include "state/tables.h"
 
 enum status lock_holders_read(struct state_view *view, const char *lock, struct lock_holders *ret, struct error *err)
@@ -48,7 +49,8 @@ static void keep_names(struct run_locks *locks, struct bytes names)
         memcpy(locks->names, names.data, locks->size);
 }
 
-/* A run waits for its locks once nothing else is before it: no retry delay, and no other run of its job. */
+/* A run waits for its locks once nothing else is before it: no retry delay, no excluded hours, and no other run of its
+ * job. */
 static enum status read_run_locks(struct state_view *view, const struct id *execution, struct run_locks *ret,
                                   struct error *err)
 {
@@ -64,6 +66,8 @@ static enum status read_run_locks(struct state_view *view, const struct id *exec
     ret->is_waiting = run.phase != PHASE_ASSIGNED && run.phase != PHASE_RUNNING;
     if (!ret->is_waiting)
         keep_names(ret, run.extras.locks);
+    if (run_shown_reason(&run) == REASON_EXCLUDED_HOURS)
+        return STATUS_OK;
     if (!ret->is_waiting || run.phase == PHASE_APPROVAL ||
         (run.phase == PHASE_BACKOFF && run.next_attempt_ms > view->stamp_ms))
         return STATUS_OK;

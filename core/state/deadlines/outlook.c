@@ -11,6 +11,7 @@
 #include "state/problems/problems.h"
 #include "state/rounds/read.h"
 #include "state/runs/ended.h"
+#include "state/runs/excluded_hours.h"
 #include "state/runs/typical.h"
 #include "state/sets/items.h"
 #include "state/trends/trends.h"
@@ -84,6 +85,9 @@ static enum status expect_run(struct outlook_reader *r, const struct open_run *r
         status = state_get_clock_behind(r->view, &behind_ms, r->err);
         start_ms = later(start_ms, run->next_attempt_ms - behind_ms);
     }
+    const bool is_held = run->phase != PHASE_RUNNING && run_shown_reason(run) == REASON_EXCLUDED_HOURS;
+    if (is_held && run->extras.hours.until_ms != INT64_MAX)
+        start_ms = later(start_ms, run->extras.hours.until_ms);
     *ret = (struct outlook){.is_guess = run->phase == PHASE_APPROVAL || run->reason == REASON_PING};
     ret->is_guess |= run->extras.wait.node.size > 0 || run->reason == REASON_NODE_ABSENT;
     ret->culprit = run->phase == PHASE_APPROVAL ? run->serial : 0;

@@ -1,11 +1,46 @@
 #include "state/hosts/old_agent.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "lib/base/clock.h"
+#include "state/rows/record.h"
 
 bool agent_version_is_old(const char *version)
 {
     return strncmp(version, "0.3.", strlen("0.3.")) == 0;
+}
+
+bool agent_version_is_before_0_9(const char *version)
+{
+    return fnmatch("0.[0-8].*", version, 0) == 0;
+}
+
+/* Whether a valid schedule is a repeating interval whose start is no instant. No other schedule begins with R. */
+static bool has_local_start(const char *schedule)
+{
+    const char *text = schedule + strspn(schedule, " \t");
+    const char *slash = strchr(text, '/');
+    if (slash == NULL || (text[0] != 'R' && text[0] != 'r'))
+        return false;
+
+    int64_t start_ms;
+    struct error ignored;
+    return time_parse(slash + 1, strcspn(slash + 1, "/"), &start_ms, &ignored) != STATUS_OK;
+}
+
+const char *job_timing_since_0_9(const struct job_spec *spec, const char **ret_field)
+{
+    *ret_field = "/on_excluded";
+    if (spec->rules.on_excluded != ON_EXCLUDED_SKIP && job_rules_have_calendars(&spec->rules))
+        return "on_excluded";
+
+    *ret_field = "/schedule";
+    for (uint32_t i = 0; i < spec->schedule_count; i++)
+        if (has_local_start(spec->schedules[i]))
+            return "a start without an offset";
+    return NULL;
 }
 
 void agent_warn_of_lines(const char *version, int count, char ret[LINES_WARNING_SIZE])

@@ -171,6 +171,8 @@ int64_t job_delay_ms(const struct scheduler *s, const struct job *job, int64_t d
         return 0; /* each host has its own */
     if (job->schedule == NULL || !job_next_due_time(job, due_time_ms, &next_ms))
         next_ms = INT64_MAX;
+    if (job->rules->given.end_ms > 0 && job->rules->given.end_ms < next_ms)
+        next_ms = job->rules->given.end_ms;
     return due_time_jitter_ms(&job->rules->id, job->rules->given.jitter_ms, due_time_ms, next_ms);
 }
 

@@ -17,6 +17,7 @@
 #include "ctl/commands/locks.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -388,8 +389,12 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
     if (!dry_run && arguments_switch(&invocation->arguments, "force", false))
         code = force_handover(invocation, reference, answer);
     const char *what = dry_run ? "is valid and would be updated" : "updated";
-    if (code == EXIT_CODE_OK && json_get(patch, "schedule") != NULL)
-        code = show_job_with_schedule(invocation, NULL, answer, what, NULL);
+    auto_json cJSON *overview = NULL; /* its summary names the last due time */
+    const bool sets_end = !dry_run && json_get_string(patch, "end_at") != NULL;
+    if (sets_end && invocation->format == FORMAT_TABLE)
+        overview = rest_peek(invocation, "jobs", json_get_text(answer, "name"), "?overview=true&consistent=true");
+    if (code == EXIT_CODE_OK && (json_get(patch, "schedule") != NULL || overview != NULL))
+        code = show_job_with_schedule(invocation, NULL, answer, what, overview);
     else if (code == EXIT_CODE_OK)
         code = show_job_done(invocation, answer, what);
     if (arguments_has(&invocation->arguments, "command") || arguments_has(&invocation->arguments, "user"))

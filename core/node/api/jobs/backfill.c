@@ -565,6 +565,23 @@ static enum status find_is_join(struct filling *filling, const struct timetable 
     return status;
 }
 
+/* Warns if the job lets fewer runs overlap than `parallel` asks for, as in room_for (state/scheduler/backfills.c). */
+static void warn_of_parallel(struct filling *filling, const struct job_spec *spec)
+{
+    const int64_t wanted = filling->parallel < filling->left ? filling->parallel : filling->left;
+    if (wanted <= 1 || spec->rules.set_count > 0)
+        return;
+
+    if (spec->concurrency != CONCURRENCY_ALLOW)
+        warnings_add(&filling->warnings, "no_effect", "/parallel",
+                     "the runs start one at a time, because the job lets none overlap; if they may, run "
+                     "`chronosctl job update %s --concurrency allow`",
+                     spec->name);
+    else if (spec->max_concurrent > 0 && spec->max_concurrent < wanted)
+        warnings_add(&filling->warnings, "no_effect", "/parallel",
+                     "the job's max_concurrent limits the runs to %lld at a time", (long long)spec->max_concurrent);
+}
+
 static enum status find_due_times(struct filling *filling, struct state_view *view, struct json_writer *list,
                                   struct error *err)
 {
@@ -594,6 +611,8 @@ static enum status find_due_times(struct filling *filling, struct state_view *vi
     if (status == STATUS_OK && filling->left > 0 && timetable.spec.rules.set_count > 0 && filling->sets.count == 0)
         warnings_add(&filling->warnings, "no_set_matches", "/params",
                      "no set in \"each\" has these values, so each due time runs once with them");
+    if (status == STATUS_OK)
+        warn_of_parallel(filling, &timetable.spec);
     if (status == STATUS_OK && filling->left > 0)
         status = warn_of_drained_host(&filling->warnings, view, timetable.spec.serial, err);
     if (status == STATUS_OK && filling->left > 0 && !filling->no_dependents)

@@ -46,6 +46,15 @@ enum status rollout_put_plan(struct apply *a, const struct job_spec *spec, const
     return status ? status : apply_put(a, KEY(&rollout_plans_table, &run->execution), &plan);
 }
 
+/* Returns the job's `jitter`, shortened so that it delays no host until `end_at`. */
+static int64_t jitter_before_end_ms(struct apply *a, const struct job_rules *rules, int64_t due_ms)
+{
+    const bool reaches_end = rules->end_ms > 0 && rules->end_ms - due_ms < rules->jitter_ms;
+    if (!reaches_end || !has_rule(a, RULE_BUSINESS_CALENDAR))
+        return rules->jitter_ms;
+    return rules->end_ms > due_ms ? rules->end_ms - due_ms : 0;
+}
+
 /* The hosts are those of this moment, so that no later host widens the run. */
 enum status rollout_create_again(struct apply *a, const struct job_spec *spec, struct open_run *run,
                                  const struct rollout_row *before)
@@ -79,7 +88,7 @@ enum status rollout_create_again(struct apply *a, const struct job_spec *spec, s
     row.skips_done |= (run->extras.round_flags & RUN_TAKES_REPORTS) != 0;
     row.has_only_hosts = run->extras.only_hosts.size > 0;
     if (is_all && run->trigger == TRIGGER_SCHEDULE && !spec->rules.is_autonomous && has_rule(a, RULE_JITTER_OF_HOSTS))
-        row.jitter_ms = spec->rules.jitter_ms;
+        row.jitter_ms = jitter_before_end_ms(a, &spec->rules, run->scheduled_ms);
     row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
     row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */
     run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;

@@ -2,6 +2,7 @@
 #include "state/runs/excluded_hours.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "state/health/apply/health_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
@@ -63,6 +64,15 @@ static enum status report_stuck_host(struct apply *a, struct open_run *run, cons
     return note_slow_run(a, run, &(struct slow_cause){a->wall_ms, REASON_RETRY, text});
 }
 
+/* Writes the attempt's error, shortened if necessary, and that its retry waits. */
+static void describe_held_retry(const char *error, char out[ERROR_TEXT_SIZE])
+{
+    const size_t size = strlen(error);
+    const size_t kept = utf8_cut(error, size, ERROR_TEXT_SIZE - sizeof("...; " RETRY_IS_HELD));
+    (void)snprintf(out, ERROR_TEXT_SIZE, "%.*s%s%s" RETRY_IS_HELD, (int)kept, error, kept < size ? "..." : "",
+                   size > 0 ? "; " : "");
+}
+
 static enum status report_failure(struct apply *a, struct open_run *run)
 {
     struct failure failure;
@@ -78,7 +88,7 @@ static enum status report_failure(struct apply *a, struct open_run *run)
         return report_stuck_host(a, run, &failure);
 
     char error[ERROR_TEXT_SIZE];
-    (void)snprintf(error, sizeof error, "%.160s%s" RETRY_IS_HELD, failure.error, failure.error[0] != '\0' ? "; " : "");
+    describe_held_retry(failure.error, error);
     const struct job_result result = {.end = {.status = failure.status, .reason = REASON_EXCLUDED_HOURS},
                                       .flags = run->extras.round_flags,
                                       .scheduled_ms = run->scheduled_ms,
@@ -112,6 +122,15 @@ static enum status note_hold(struct apply *a, struct open_run *run, const struct
     return is_news ? report_failure(a, run) : STATUS_OK;
 }
 
+static const char *describe_skip(enum reason reason)
+{
+    if (reason == REASON_MISSED)
+        return "its calendars allow no later start";
+    if (reason == REASON_CATCHUP_WINDOW)
+        return "its catchup_window ended while it was waiting for the end of the excluded hours";
+    return "it was waiting for the end of the excluded hours";
+}
+
 /* Hosts that have begun finish their attempts. */
 static enum status end_run(struct apply *a, struct open_run *run, enum reason reason)
 {
@@ -121,8 +140,7 @@ static enum status end_run(struct apply *a, struct open_run *run, enum reason re
     const struct run_result result = policy_give_up(run_last_outcome(run), reason);
     struct run_end end = plain_end(a, result.status, result.reason);
     if (result.status == RUN_SKIPPED)
-        end.error = reason == REASON_MISSED ? "its calendars allow no later start"
-                                            : "it was waiting for the end of the excluded hours";
+        end.error = describe_skip(reason);
 
     struct job_marks marks;
     TRY(need_marks(a, run->serial, &marks));
