@@ -17,6 +17,7 @@
 #define COMPOSE_SERVICE "com.docker.compose.service"
 #define COMPOSE_NUMBER "com.docker.compose.container-number"
 #define COMPOSE_ONE_OFF "com.docker.compose.oneoff" /* "True" for a container of `compose run` */
+#define COMPOSE_HASH "com.docker.compose.config-hash"
 #define COMPOSE_VOLUME "com.docker.compose.volume"
 
 enum { ENGINE_BODY_MAX = 16 << 20, ENGINE_PATH_SIZE = 2000 };

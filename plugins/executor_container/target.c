@@ -94,15 +94,26 @@ static bool is_preferred(const cJSON *one, const cJSON *other)
     return strtol(label_of(one, COMPOSE_NUMBER), NULL, 10) < strtol(label_of(other, COMPOSE_NUMBER), NULL, 10);
 }
 
+/* Returns whether `compose up` has created the container. Compose writes the project and the service into the images
+ * that it builds, so each container of such an image has these two labels, but not the following ones. */
+static bool is_replica(const cJSON *listed)
+{
+    const char *one_off = label_of(listed, COMPOSE_ONE_OFF);
+    if (one_off[0] != '\0') {
+        return strcmp(one_off, "True") != 0;
+    }
+
+    return label_of(listed, COMPOSE_NUMBER)[0] != '\0' || label_of(listed, COMPOSE_HASH)[0] != '\0';
+}
+
 /* Returns one replica of the listed service, or NULL. `project` NULL: of any project. */
 static const cJSON *choose_replica(const cJSON *list, const char *project)
 {
     const cJSON *chosen = NULL, *listed;
 
     cJSON_ArrayForEach(listed, list) {
-        const bool is_of_compose_run = strcmp(label_of(listed, COMPOSE_ONE_OFF), "True") == 0;
         const bool is_of_project = project == NULL || strcmp(label_of(listed, COMPOSE_PROJECT), project) == 0;
-        if (is_of_compose_run || !is_of_project) {
+        if (!is_of_project || !is_replica(listed)) {
             continue;
         }
         if (chosen == NULL || is_preferred(listed, chosen)) {

@@ -226,6 +226,8 @@ class EngineCases:
 
         other = self.make_container("blog-db-1", *compose_labels("blog", "db"))
         self.make_container("shop-db-run-1", *compose_labels("shop", "db", number=0, one_off=True))
+        # `docker run` with an image that Compose has built: the container inherits the labels of project and service.
+        self.make_container("by-hand", *compose_labels("shop", "db")[:2])
         self.assertEqual(where("only-one-off", "shop/db"), "no such container: shop/db; for the Compose service, write blog/db")
         self.make_container("shop-db-2", *compose_labels("shop", "db", number=2))
         self.make_container("shop-db-10", *compose_labels("shop", "db", number=10))
