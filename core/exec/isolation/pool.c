@@ -160,7 +160,7 @@ static int32_t start_alone(void *self, const struct chronos_run *run, struct chr
 
     remote_wait_for_create(member->remote, CREATE_WAIT_MS);
     const int32_t code = remote_attach(member->remote, run, 0, NULL, err);
-    if (code == CHRONOS_SHUTDOWN)
+    if (code != CHRONOS_OK) /* The process would wait for its run for ever. */
         remote_stop(member->remote);
     put_back(pool, member);
     return code == CHRONOS_SHUTDOWN ? pool_start(pool, run, err) : code;

@@ -194,6 +194,15 @@ class WithoutLandlock(ConfinementCase):
     def test_an_option_names_a_private_path(self):
         self.check_options(self.begin_with(self.filtered_node()))
 
+    def test_a_refused_run_of_a_suspect_job_leaves_no_process(self):
+        node = self.begin_with(self.filtered_node())
+        self.create(node, "suspect", {}, on_node_loss="fail")
+        self.assertIn("signal 6", self.act("suspect", do="crash"))
+        self.assertEqual(self.act("suspect", path=node.data_dir), REFUSED)
+
+        command = ["pgrep", "--count", "-P", str(node.process.pid), "chronos-plugin"]
+        wait_for(lambda: int(subprocess.check_output(command)) == 1, "only the shared process to be left")
+
     def test_a_check_names_a_private_path(self):
         self.plugin = self.compile("checks.so", "-DCHECK=work")
         node = self.begin_with(self.filtered_node())
