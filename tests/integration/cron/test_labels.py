@@ -193,6 +193,15 @@ class Faults(Case):
         self.engine.status = 200
         self.await_state(["shop.db.dump"])
 
+    def test_many_bad_labels_hide_no_other_problem(self):
+        labels = {key: value for number in range(120) for key, value in job(f"bad{number}", command="a | b").items()}
+        self.make(container("db", labels)).start()
+        self.clock.step_until(lambda: "more problems" in self.problems(), "the problem that counts the rest")
+        self.assertIn(f"{120 - len(self.problems()) + 1} more problems", str(self.problems()["more problems"]))
+
+        self.engine.status = 500
+        self.clock.step_until(lambda: "the engine" in self.problems(), "the problem of the engine")
+
     def test_a_helper_that_ends_or_hangs_is_replaced(self):
         node = self.make(container("db", job("dump"))).start()
         for number in (signal.SIGKILL, signal.SIGSTOP):

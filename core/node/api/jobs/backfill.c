@@ -458,7 +458,6 @@ static enum status keep_moved_time(struct filling *filling, int64_t due_time_ms,
     return filling->times.failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
-/* `list` NULL: only counts. */
 /* Notes a due time that gets a run. They come in ascending order. */
 static void note_due_time(struct filling *filling, int64_t due_ms, struct json_writer *list)
 {
@@ -469,6 +468,7 @@ static void note_due_time(struct filling *filling, int64_t due_ms, struct json_w
         json_time(list, due_ms);
 }
 
+/* `list` NULL: only counts. */
 static enum status walk_due_times(struct filling *filling, const struct era *era, const struct era_calendars *calendars,
                                   const struct done_due_times *done, struct json_writer *list, struct error *err)
 {

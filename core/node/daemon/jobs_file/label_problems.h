@@ -7,7 +7,9 @@
 
 #include "state/problems/system.h"
 
-enum { LABEL_PROBLEMS_MAX = 100 }; /* one more problem counts the rest */
+/* One more problem counts the rest. The state stores only SYSTEM_PROBLEMS_MAX of this kind, and the engine and the
+ * files of jobs need places too. */
+enum { LABEL_PROBLEMS_MAX = SYSTEM_PROBLEMS_MAX / 2 };
 
 struct label_facts {
     const char *node;
