@@ -169,6 +169,17 @@ class ExcludedHours(CalendarCase):
         self.step_to(110)
         self.assertEqual((self.seconds("step"), self.problems()), ([30], []))
 
+    def test_a_held_step_with_inputs_of_its_own_keeps_its_run(self):
+        self.hours((45, 100))
+        twice = {"schedule": "20,30 35 0 * * *", "concurrency": "allow"}
+        self.job("first", 'sleep 30; echo "file=$CHRONOS_SCHEDULED_TIME" >>"$CHRONOS_OUTPUTS"', outputs=["file"], **twice)
+        self.job("step", depends_on=["first"], exclude=["office"], env={"FILE": "${output:first.file}"})
+        self.job("start", "sleep 30", **twice)
+        self.job("item", depends_on=["start"], exclude=["office"], params=["who"], each=["a"])
+        self.job("gather", depends_on=["item"], gather=True, concurrency="allow")
+        self.step_to(110)
+        self.assertEqual([sorted(self.seconds(name)) for name in ("step", "item", "gather")], [[20, 30]] * 3)
+
     def test_steps_and_queued_runs_wait_but_no_cleanup(self):
         self.hours((40, 100))
         self.job("first", "sleep 30", schedule=AT_20)

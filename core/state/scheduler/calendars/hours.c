@@ -8,8 +8,10 @@
 #include "lib/base/time_order.h"
 #include "state/jobs/missed.h"
 #include "state/policy/old_rules.h"
+#include "state/rounds/rows.h"
 #include "state/runs/excluded_hours.h"
 #include "state/scheduler/scheduler_internal.h"
+#include "state/tables.h"
 
 enum { LOOK_AGAIN_MS = 1000 };
 
@@ -143,6 +145,29 @@ static bool has_newer_run(const struct scheduler *s, const struct run *run)
     return false;
 }
 
+static enum status find_own_work(struct state_view *view, const struct run *run, bool *ret, struct error *err)
+{
+    struct open_run row;
+    TRY(state_get_open(view, &run->execution, &row, err));
+    *ret = run_delays_due_times(&row);
+    return *ret ? STATUS_OK : rows_exist(view, KEY(&round_outputs_table, &run->round), ret, err);
+}
+
+/* Whether no newer run does the work of this step: its round has outputs, or it is an item, a repair or the like. In
+ * doubt the step keeps its run. */
+static bool step_has_own_work(const struct scheduler *s, const struct run *run)
+{
+    struct state_view view;
+    if (s->config.begin_view == NULL || !s->config.begin_view(s->config.arg, &view))
+        return true;
+
+    bool has_own_work = true;
+    struct error ignored;
+    const enum status status = find_own_work(&view, run, &has_own_work, &ignored);
+    state_view_end(&view);
+    return status != STATUS_OK || has_own_work;
+}
+
 /* Returns when a newer due time takes the place of the run, or INT64_MAX for never. That is before the decision about
  * the new time, so `concurrency` cannot skip it for the held run. */
 static int64_t gives_way_ms(struct scheduler *s, const struct run *run)
@@ -153,7 +178,7 @@ static int64_t gives_way_ms(struct scheduler *s, const struct run *run)
     if (keeps_each_time || run->has_approval)
         return INT64_MAX;
     if (has_newer_run(s, run))
-        return s->wall_ms;
+        return is_due_time(run) || !step_has_own_work(s, run) ? s->wall_ms : INT64_MAX;
 
     int64_t next_ms = INT64_MAX;
     const bool has_next = is_due_time(run) && scheduler_job_next(s, job->serial, &next_ms);
