@@ -6,7 +6,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from support.ctl import CTL, RUN_FAILED
-from support.harness import TestCase, wait_for
+from support.harness import TestCase, rfc3339, wait_for
 from support.members import QuickCluster, write
 
 COMMAND = "echo $CHRONOS_NODE_ID $CHRONOS_IDEMPOTENCY_KEY"
@@ -40,6 +40,23 @@ class PlacementAll(TestCase):
                 for run in runs:
                     self.assertEqual((run["status"], run["output"].strip()),
                                      ("success", f"{run['node_id']} {job['id']}:{slot}:{run['node_id']}"))
+
+    def test_a_trigger_passes_the_held_run_of_each_node(self):
+        with self.cluster() as cluster:
+            leader, now = cluster.leader(), cluster.clock.now()
+            answer = leader.request("PUT", "/api/v1/calendars/later", {"periods": [{"from": rfc3339(now + 1800), "to": rfc3339(now + 7200)}]})
+            self.assertLess(answer.status, 300, answer)
+            fixed = leader.work / "fixed"
+            job = write(leader, name="held", schedule="* * * * * *", command=f"test -e {fixed}", placement="all", exclude=["later"],
+                        missed_run_policy="execute_all", retry_policy={"max_attempts": 2, "initial_interval": "1h", "max_interval": "1h", "jitter": 0})
+            wait_for(lambda: sum(run["reason"] == "excluded_hours" and run["status"] == "pending" for run in leader.executions(job["id"])) == 3,
+                     "a held retry on each node")
+
+            fixed.touch()
+            triggered = leader.trigger("held")
+            self.assertEqual({run["reason"] for run in self.runs(leader, triggered).values()} & {"overlap", "waiting"}, set())
+            wait_for(lambda: all(run["completed_at"] for run in self.runs(leader, triggered).values()), "the triggered runs")
+            self.assertEqual({node: run["status"] for node, run in self.runs(leader, triggered).items()}, dict.fromkeys(THREE, "success"))
 
     def test_a_trigger_with_tags(self):
         with self.cluster(n1="disk=ssd", n3="disk=ssd") as cluster:

@@ -184,16 +184,29 @@ enum status apply_excluded_hours(struct apply *a)
 
 /* --- triggers --- */
 
-enum status runs_are_all_held(struct apply *a, uint64_t serial, bool *ret)
+static bool has_own_node(const struct open_run *run)
 {
-    struct rows rows = apply_rows(a, KEY(&open_by_job_table, serial));
+    return run->pinned && run->node[0] != '\0';
+}
+
+/* Reads the newest run first, because that is the one which a trigger of many sets has just added. */
+enum status run_waits_only_for_held(struct apply *a, const struct open_run *run, bool *ret)
+{
+    struct rows rows = rows_backward(&a->view, KEY(&open_by_job_table, run->serial), NULL, a->err);
     enum status status = STATUS_OK;
-    *ret = true;
-    while (!status && *ret && rows_next_key(&rows)) {
+    *ret = false;
+    while (rows_next_key(&rows)) {
         const struct id execution = key_id(&rows.key, 1);
-        struct open_run run;
-        status = need_open(a, &execution, &run);
-        *ret = !status && run.phase != PHASE_RUNNING && run_shown_reason(&run) == REASON_EXCLUDED_HOURS;
+        struct open_run other;
+        status = need_open(a, &execution, &other);
+        if (status)
+            break;
+
+        if (has_own_node(run) && has_own_node(&other) && strcmp(run->node, other.node) != 0)
+            continue;
+        *ret = other.phase != PHASE_RUNNING && run_shown_reason(&other) == REASON_EXCLUDED_HOURS;
+        if (!*ret)
+            break;
     }
     return rows_end(&rows, status);
 }

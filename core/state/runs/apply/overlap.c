@@ -791,7 +791,7 @@ static enum status pass_held_runs(struct apply *a, struct new_run *n)
     const bool may_be_behind = is_by_hand && n->marks->active > 0 && !n->is_forced;
     if (!may_be_behind || !job_rules_have_calendars(&n->spec->rules))
         return STATUS_OK;
-    return runs_are_all_held(a, n->spec->serial, &n->is_forced);
+    return run_waits_only_for_held(a, n->run, &n->is_forced);
 }
 
 enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,

@@ -80,8 +80,9 @@ must_use enum status run_end_again(struct apply *a, struct open_run *run, struct
 /* An agent has reported that an attempt of its own waits for a retry. Reports that failure if the hours hold the run.
  */
 must_use enum status excluded_hours_follow_retry(struct apply *a, const struct id *execution);
-/* Whether excluded hours hold each open run of the job. */
-must_use enum status runs_are_all_held(struct apply *a, uint64_t serial, bool *ret);
+/* Whether open runs are in front of this new one, and excluded hours hold them all. With `placement: all`, only the
+ * runs of its own node count. */
+must_use enum status run_waits_only_for_held(struct apply *a, const struct open_run *run, bool *ret);
 
 /* --- locks.c --- */
 
