@@ -137,6 +137,30 @@ class Lists(ItemsCase):
         self.assertEqual([one["id"] for one in self.api("GET", "/rounds?job=load")["rounds"]], [self.round])
         self.assertEqual((self.problems(), self.alerts()), ([], []))
 
+    def leave_out_today(self, job):
+        self.api("PUT", "/calendars/off", {"days": ["2034-12-30/2035-01-03"]})
+        self.edit(job, exclude=["off"])
+
+    def test_a_calendar_leaves_out_the_gathering_step_even_if_the_first_item_has_nothing_to_do(self):
+        self.pipeline()
+        self.leave_out_today("load")
+        self.play("idle-extract-a")
+        self.assertEqual((self.did(), self.subjects()), (["extract-a", "extract-b", "extract-c", "list"], []))
+
+    def test_a_calendar_that_leaves_out_only_some_items_blocks_the_gathering_step(self):
+        self.pipeline()
+        self.play("bad-extract-b")
+        self.did()
+        self.leave_out_today("load")
+        self.files()
+        self.resume()
+        self.assertEqual((self.end()[1]["report"], self.did()), ("skipped", ["extract-b"]))
+        self.assertIn(("report", ""), self.subjects())
+
+        self.edit("load", exclude=[])
+        self.resume(**{"from": ["load"], "all_items": True})
+        self.assertEqual((self.end()[0], self.gathered(), self.subjects()), ("success", [(who, "success", f"n{who}") for who in "abc"], []))
+
     def test_objects_fill_the_declared_parameters_and_the_round_gives_the_others(self):
         self.pipeline('[{"who": "a", "size": 7, "other": 1}, {"who": "b"}]', source={"params": {"day": "today"}},
                       extract={"params": {"who": None, "size": {"type": "number", "default": 1}, "day": None}})

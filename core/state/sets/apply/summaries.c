@@ -7,6 +7,7 @@
 #include "lib/base/time_order.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
+#include "state/rounds/conditions.h"
 #include "state/rows/members.h"
 #include "state/sets/apply/items_internal.h"
 
@@ -161,7 +162,6 @@ struct sum {
     int64_t counts[SHARE_COUNT];
     struct step_end ends[SHARE_COUNT]; /* of the first item with this share */
     int64_t count, unplanned;
-    struct id first_item;
 };
 
 static void add_element(struct buffer *array, const struct item_row *item, enum run_status status,
@@ -216,8 +216,7 @@ static enum status add_item(struct apply *a, struct sum *sum, const struct item_
     if (status == STATUS_OK)
         TRY(classify(a, &step, &result));
 
-    if (sum->count++ == 0)
-        sum->first_item = item->round;
+    sum->count++;
     if (sum->counts[result.share]++ == 0)
         sum->ends[result.share] = result.end;
     sum->unplanned += result.end.is_planned;
@@ -242,16 +241,67 @@ static enum status add_items(struct apply *a, struct sum *sum)
     return rows_end(&rows, status);
 }
 
-/* Whether a calendar has left out the job in this item, or a job above it. That holds for all items alike. */
-static enum status is_left_out_by_calendar(struct apply *a, const struct id *item, uint64_t serial, bool *ret)
+/* --- calendars --- */
+
+/* What calendars have done to a job and the jobs above it. A later one outweighs an earlier one. */
+enum left_out {
+    LEFT_OUT_NOWHERE,
+    LEFT_OUT_ALWAYS, /* in each item that has reached such a job */
+    LEFT_OUT_PARTLY, /* the job has run in other items, because of an edit */
+};
+
+/* Raises *ret by what calendars have done to this one job. */
+static enum status add_left_out(struct apply *a, const struct step *summary, uint64_t serial, enum left_out *ret)
 {
-    struct ancestors jobs;
-    TRY(find_ancestors(a, serial, &jobs));
-    for (uint32_t i = 0; i <= jobs.count && !*ret; i++) {
+    struct rows rows = apply_rows(a, KEY(&items_table, &summary->round, summary->row.fan_out));
+    struct item_row item;
+    bool is_left_out = false, has_run = false;
+    enum status status = STATUS_OK;
+    while (!status && rows_next_borrowed(&rows, &item)) {
         struct step step;
-        TRY(or_absent(load_step(a, item, i < jobs.count ? jobs.serials[i] : serial, &step)));
-        *ret = step.row.end.is_planned && step.row.end.reason != REASON_PARENT;
+        status = or_absent(load_step(a, &item.round, serial, &step));
+        is_left_out |= step.row.end.is_planned && step.row.end.reason != REASON_PARENT;
+        has_run |= step_has_started(&step.row);
     }
+
+    if (is_left_out && *ret != LEFT_OUT_PARTLY)
+        *ret = has_run ? LEFT_OUT_PARTLY : LEFT_OUT_ALWAYS;
+    return rows_end(&rows, status);
+}
+
+static enum status find_left_out(struct apply *a, const struct step *summary, enum left_out *ret)
+{
+    struct item_jobs jobs;
+    struct ancestors above;
+    TRY(state_list_item_jobs(&a->view, (uint64_t)summary->row.fan_out, &jobs, a->err));
+    TRY(find_ancestors(a, summary->serial, &above));
+
+    TRY(add_left_out(a, summary, summary->serial, ret));
+    for (uint32_t i = 0; i < above.count; i++)
+        if (item_jobs_have(&jobs, above.serials[i]))
+            TRY(add_left_out(a, summary, above.serials[i], ret));
+    return STATUS_OK;
+}
+
+/* --- settling --- */
+
+/* Decides a summary whose items have all succeeded, or were not planned. */
+static enum status decide_without_fault(struct apply *a, const struct sum *sum, int64_t total)
+{
+    enum left_out left_out = LEFT_OUT_NOWHERE;
+    if (sum->unplanned > 0)
+        TRY(find_left_out(a, sum->summary, &left_out));
+
+    struct step_row *row = &sum->summary->row;
+    if (left_out == LEFT_OUT_PARTLY) {
+        row->end = step_end_of(sum->summary->serial, RUN_SKIPPED, REASON_NONE);
+        (void)snprintf(row->error, sizeof row->error, "since an edit, a calendar has left out only some of the items");
+        return STATUS_OK;
+    }
+
+    const bool is_left_out = left_out == LEFT_OUT_ALWAYS && sum->unplanned == total;
+    row->end = is_left_out ? sum->ends[SHARE_DONE] : (struct step_end){.status = RUN_SUCCESS};
+    row->error[0] = '\0';
     return STATUS_OK;
 }
 
@@ -275,11 +325,7 @@ static enum status decide(struct apply *a, const struct sum *sum, int64_t total)
         (void)snprintf(row->error, sizeof row->error, "%" PRId64 " of %" PRId64 " items were cancelled or skipped",
                        skipped, total);
     } else {
-        bool is_left_out = false;
-        if (total > 0 && sum->unplanned == total)
-            TRY(is_left_out_by_calendar(a, &sum->first_item, sum->summary->serial, &is_left_out));
-        row->end = is_left_out ? sum->ends[SHARE_DONE] : (struct step_end){.status = RUN_SUCCESS};
-        row->error[0] = '\0';
+        return decide_without_fault(a, sum, total);
     }
     return STATUS_OK;
 }
