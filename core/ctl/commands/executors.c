@@ -6,7 +6,6 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/text.h"
-#include "lib/base/cleanup.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
@@ -50,14 +49,8 @@ static int list(struct invocation *invocation, int (*show)(struct invocation *in
     return code;
 }
 
-/* The table also has the executors of other nodes, because this node accepts their jobs. */
 static int run_executor_list(struct invocation *invocation)
 {
-    auto_json cJSON *of_cluster = NULL;
-    if (invocation->format == FORMAT_TABLE)
-        of_cluster = rest_peek(invocation, "executors", NULL, "?cluster=true");
-    if (of_cluster != NULL)
-        return show_list(invocation, json_get(of_cluster, "executors"));
     return list(invocation, show_list);
 }
 
@@ -157,8 +150,7 @@ const struct command command_executor_list = {
     .run = run_executor_list,
     .summary = "List the executors of the node you ask",
     .examples = "chronosctl executor list\n",
-    .details = "SHORTHAND is the job field that selects the executor and sets its first option, such as command.\n"
-               "The table also has the executors of the other nodes.\n",
+    .details = "SHORTHAND is the job field that selects the executor and sets its first option, such as command.\n",
 };
 
 const struct command command_executor_get = {

@@ -122,7 +122,7 @@ class Homes(Programs, TestCase):
         self.prepare(1)
         self.enterContext(self.cluster)
         self.await_level()
-        wait_for(lambda: "upload" in self.ctl(self.first, "executor", "list"), "the description")
+        wait_for(lambda: "upload" in str(self.first.get("/api/v1/executors?cluster=true").json), "the description")
         jobs = [{"name": "order", "schedule": "@manually", "executor": "upload", "outputs": ["id"]},
                 {"name": "collect", "depends_on": ["order"], "executor": "call", "config": {"item": "${output:order.id}", "key": "a-secret"}},
                 {"name": "log", "depends_on": ["order"], "command": "echo $ID", "env": {"ID": "${output:order.id}"}}]
