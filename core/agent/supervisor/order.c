@@ -8,8 +8,7 @@
 
 #define HOST_TEXTS(X)                                                                                                  \
     X(name)                                                                                                            \
-    X(config_path) X(plugin_directory) X(data_dir) X(units) X(default_user) X(crontabs_root) X(cgroup)                 \
-        X(failed_output)
+    X(config_path) X(plugin_directory) X(data_dir) X(units) X(default_user) X(crontabs_root) X(cgroup) X(failed_output)
 #define ASSIGNMENT_BYTES(X) X(config) X(overrides) X(variables) X(values)
 
 static void put_optional(struct buffer *out, const char *text)
