@@ -141,6 +141,14 @@ class Shop(unittest.TestCase):
         self.until(lambda: ticks()[-1][1] == "second" and [jobs().get(job, {}).get("schedule") for job in THREE] == [RARE] * 3, "the new labels")
         self.assertEqual({name: job["id"] for name, job in jobs().items()}, ids)
 
+    def the_advice_applies_a_corrected_label(self):
+        write_project(self.receiver.url, RARE, tick="it's")
+        shell(UP)
+        [problem] = self.until(lambda: [one for one in ask("problems")["problems"] if one["kind"] == "jobs_file"], "the problem")
+        write_project(self.receiver.url, RARE, tick="second")
+        shell(problem["command"])
+        self.until(lambda: "shop.web.tick" in jobs() and not label_problems(), "the job")
+
     def replicas_and_one_off_containers_give_one_job(self):
         shell(f"{UP.strip()} --scale web=2")
         shell("docker compose run --detach --name once -e ROLE=once --label ofelia.job-exec.extra.schedule=@daily web")
@@ -196,6 +204,7 @@ class Shop(unittest.TestCase):
         self.receiver = self.enterContext(Receiver())
         self.addCleanup(shell, "docker ps --all --quiet | xargs --no-run-if-empty docker rm --force")
         for step in (self.the_start_needs_root, self.three_jobs_run_and_each_failure_alerts_once, self.a_changed_label_changes_the_job,
+                     self.the_advice_applies_a_corrected_label,
                      self.replicas_and_one_off_containers_give_one_job, self.an_image_gets_no_local_job_and_no_secret,
                      self.a_restart_of_the_engine_keeps_the_jobs, self.a_stopped_or_removed_container_fails_its_runs, self.down_and_up_keep_the_history,
                      self.no_run_is_doubled):

@@ -59,6 +59,8 @@ static void convert_job(struct migration *migration, const cJSON *section, const
     if (translate(migration, &from, &json, &err) != STATUS_OK) {
         cJSON_ArrayForEach(note, json_get(section, "notes"))
             migration_warn(migration, NULL, line_of(section), "%s", note->valuestring);
+        for (char *rest = ignored.size > 0 ? ignored.data + 1 : NULL; rest != NULL;)
+            migration_warn(migration, NULL, line_of(section), "%s", strsep(&rest, "\n"));
         migration_warn(migration, NULL, line_of(section), "left out: %s \"%s\": %s", from.type, name, err.message);
         migration->left_out++;
         cJSON_Delete(json);
@@ -83,6 +85,9 @@ void migrate_ofelia(struct migration *migration, const struct migrate_text *text
     const char *content = text->text.size > 0 ? text->text.data : "";
     if (ofelia_ini_read(content, &sections, &err) != STATUS_OK) {
         migration_warn(migration, NULL, 0, "left out: %s", err.message);
+        if (strstr(content, "services:") != NULL)
+            migration_warn(migration, NULL, 0,
+                           "a Compose file needs no conversion, because `chronos --jobs docker:` reads its labels");
         migration->left_out++;
         return;
     }

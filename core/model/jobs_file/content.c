@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
@@ -25,6 +26,10 @@ enum status jobs_settings_add_path(struct jobs_settings *settings, const char *p
 {
     if (settings->path_count == JOBS_PATHS_MAX)
         return error_set(err, STATUS_INVALID, "--jobs takes at most %d paths; name a directory", JOBS_PATHS_MAX);
+    if (strcmp(path, "docker") == 0 && access(path, F_OK) != 0)
+        return error_set(err, STATUS_INVALID,
+                         "there is no file \"docker\"; for the labels of containers, write `--jobs " JOBS_LABELS_PREFIX
+                         "`");
 
     if (strncmp(path, JOBS_LABELS_PREFIX, strlen(JOBS_LABELS_PREFIX)) == 0) {
         if (settings->labels != NULL)
@@ -413,6 +418,7 @@ void jobs_content_deinit(struct jobs_content *content)
     buffer_deinit(&content->skipped);
     cJSON_Delete(content->column_files);
     cJSON_Delete(content->label_problems);
+    cJSON_Delete(content->label_commands);
     *content = (struct jobs_content){.stamp = 0};
 }
 

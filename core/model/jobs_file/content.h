@@ -50,6 +50,7 @@ struct jobs_content {
     char digest[NODE_JOBS_DIGEST_SIZE]; /* of the documents, so comments and paths do not count */
     bool has_containers;
     cJSON *label_problems; /* see labels.h; NULL: the settings have no labels */
+    cJSON *label_commands; /* likewise */
 };
 
 bool jobs_item_is_line(const struct manifest_item *item); /* the job of a crontab line */

@@ -71,6 +71,7 @@ enum status jobs_labels_read(const struct jobs_settings *settings, struct jobs_c
     if (json_parse(text.size > 0 ? text.data : "", text.size, &file, err) != STATUS_OK)
         return error_wrap(err, "%s", settings->labels_file);
     content->label_problems = cJSON_DetachItemFromObjectCaseSensitive(file, "problems");
+    content->label_commands = cJSON_DetachItemFromObjectCaseSensitive(file, "commands");
     if (!cJSON_IsArray(content->label_problems))
         return error_set(err, STATUS_INVALID, "%s is damaged; restart Chronos", settings->labels_file);
 

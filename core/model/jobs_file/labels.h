@@ -2,6 +2,7 @@
  *
  *   jobs      the documents of the jobs
  *   problems  objects with a unique `subject` and a `cause`. With `needs_notifier`, any notifier solves the problem
+ *   commands  for the subject of a job or container, the command that helps once a person has corrected its labels
  *   notes     texts for the log
  *
  * Its other fields are private to that program. No job of a label makes the content invalid: it is left out, and gets a
@@ -29,7 +30,7 @@ enum labels_status {
     LABELS_UNUSABLE = '!', /* a person must change the setup */
 };
 
-/* Appends the jobs to the manifest, and sets `label_problems`. */
+/* Appends the jobs to the manifest, and sets `label_problems` and `label_commands`. */
 must_use enum status jobs_labels_read(const struct jobs_settings *settings, struct jobs_content *content,
                                       struct error *err);
 /* Removes the jobs of labels that a plan has `refused`, and adds their problems. False: there was no such job. */

@@ -13,7 +13,7 @@
 #include "lib/base/map.h"
 
 #define BLANKS " \t\r"
-#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-"
+#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 enum { NAME_SIZE = 64 };
 

@@ -95,6 +95,11 @@ static enum status unknown(const char *argument, struct error *err)
         return error_set(err, STATUS_INVALID, "unknown option %s; did you mean %s?", argument, near);
     if (argument[0] == '-')
         return error_set(err, STATUS_INVALID, "unknown option %s; see chronos --help", argument);
+    if (strcmp(argument, "daemon") == 0)
+        return error_set(
+            err, STATUS_INVALID,
+            "unknown command \"daemon\"; in place of ofelia's `daemon --docker`, write `--jobs " JOBS_LABELS_PREFIX
+            "`");
     return error_set(err, STATUS_INVALID, "unknown command \"%s\"; see chronos --help", argument);
 }
 

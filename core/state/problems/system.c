@@ -41,7 +41,8 @@ struct problem_key system_problem_key(enum system_kind kind, const char *subject
 
 void system_problem_title(enum system_kind kind, const char *subject, char ret[JOB_NAME_TEXT_SIZE])
 {
-    const char *words = kinds[kind].words;
+    const bool is_of_labels = kind == SYSTEM_JOBS_FILE && strstr(subject, LABELS_SUBJECT_MARK) != NULL;
+    const char *words = is_of_labels ? "needs attention" : kinds[kind].words;
     const size_t size = utf8_cut(subject, strlen(subject), JOB_NAME_MAX - strlen(words) - 1);
     (void)snprintf(ret, JOB_NAME_TEXT_SIZE, "%.*s %s", (int)size, subject, words);
 }

@@ -12,6 +12,9 @@
 
 enum { SYSTEM_PROBLEMS_MAX = 100 }; /* open ones of a kind; further ones are not stored */
 
+/* In a subject of the kind JOBS_FILE, this follows the node if the problem is about labels. */
+#define LABELS_SUBJECT_MARK " (labels: "
+
 enum system_end {
     ENDS_WITH_CAUSE,    /* its reporter ends it; a dismissal hides it until then */
     ENDS_WITH_DISMISSAL /* it reports something that has happened, so a dismissal deletes it */

@@ -130,6 +130,30 @@ static cJSON *keep_jobs(struct collection *c, const cJSON *source)
     return kept;
 }
 
+/* Reports the jobs of a container, and gives them and its problems the command that applies corrected labels. Outside
+ * of Compose, that command is unknown, so it shows the labels. Returns the names of the jobs. */
+static cJSON *report_labels(struct collection *c, const struct container *container)
+{
+    const int earlier_count = cJSON_GetArraySize(c->report.problems);
+    cJSON *names = definitions_report(container, c->input->zone, &c->report);
+
+    char command[2 * TARGET_SIZE];
+    const char *slash = strchr(container->target, '/');
+    if (slash != NULL)
+        (void)snprintf(command, sizeof command, "docker compose up --detach --no-deps %s", slash + 1);
+    else
+        (void)snprintf(command, sizeof command, "docker inspect --format '{{json .Config.Labels}}' %s",
+                       container->target);
+
+    const cJSON *one;
+    cJSON_ArrayForEach(one, names)
+        report_command(&c->report, one->valuestring, command);
+    for (one = cJSON_GetArrayItem(c->report.problems, earlier_count); one != NULL; one = one->next)
+        if (!json_has_true(one, "needs_notifier"))
+            report_command(&c->report, json_get_text(one, "subject"), command);
+    return names;
+}
+
 static void add_source(struct collection *c, const struct container *container)
 {
     if (!container_has_scheduler_labels(container->json))
@@ -137,7 +161,7 @@ static void add_source(struct collection *c, const struct container *container)
 
     cJSON *names;
     if (container->inherited != NULL) {
-        names = definitions_report(container, c->input->zone, &c->report);
+        names = report_labels(c, container);
     } else {
         char subject[TARGET_SIZE + sizeof "image of "];
         (void)snprintf(subject, sizeof subject, "image of %s", container->target);
@@ -158,13 +182,45 @@ static void add_source(struct collection *c, const struct container *container)
         (void)cJSON_AddTrueToObject(source, "is_own");
 }
 
+/* Returns whether the executor finds a container for this value of `exec` or `start`. */
+static bool has_target(const struct collection *c, const struct container *own, const char *name)
+{
+    char service[2 * TARGET_SIZE];
+    (void)snprintf(service, sizeof service, "%.*s/%s", (int)strcspn(own->target, "/"), own->target, name);
+
+    for (const struct container *one = c->containers; one < c->containers + c->count; one++) {
+        const bool is_named = strcmp(container_name(one), name) == 0 || strncmp(id_of(one), name, strlen(name)) == 0;
+        const bool is_service = strcmp(one->target, name) == 0 || strcmp(one->target, service) == 0;
+        if (is_named || (is_service && !one->is_one_off))
+            return true;
+    }
+    return false;
+}
+
+/* Warns of each job so far whose container is missing. That is no problem yet, because Compose may be about to create
+ * the container, and a run without it sends an alert. */
+static void note_missing_targets(struct collection *c, const struct container *own)
+{
+    const cJSON *job;
+    cJSON_ArrayForEach(job, c->report.jobs) {
+        const cJSON *options = json_get(job, "container");
+        const char *name = json_get_string(options, json_get(options, "exec") != NULL ? "exec" : "start");
+        if (name != NULL && !has_target(c, own, name))
+            report_note(&c->report, "%s: its runs fail while there is no container or Compose service %s",
+                        json_get_text(job, "name"), name);
+    }
+}
+
 /* The node's own container comes first, so that no other one takes the names of its jobs. */
 static void add_sources(struct collection *c)
 {
     const struct container *end = c->containers + c->count;
-    for (const struct container *one = c->containers; one < end; one++)
-        if (one->is_own)
-            add_source(c, one);
+    for (const struct container *one = c->containers; one < end; one++) {
+        if (!one->is_own)
+            continue;
+        add_source(c, one);
+        note_missing_targets(c, one);
+    }
 
     bool has_match = false;
     for (const struct container *one = c->containers; one < end; one++) {

@@ -87,6 +87,17 @@ static bool take_labels(struct reading *r)
     return true;
 }
 
+/* Returns whether the user has given the container a job-exec. Other types belong on a scheduler's container, which
+ * needs no `enabled`. */
+static bool has_exec_of_user(const struct reading *r)
+{
+    const cJSON *job;
+    cJSON_ArrayForEach(job, r->jobs)
+        if (strncmp(job->string, "job-exec.", strlen("job-exec.")) == 0 && !json_has_true(job, "is_inherited"))
+            return true;
+    return false;
+}
+
 /* Returns whether the user has enabled the container. Reports jobs that do not run, unless the user has said so. */
 static bool check_enabled(const struct reading *r)
 {
@@ -108,8 +119,12 @@ static bool check_enabled(const struct reading *r)
         report_problem(r->report, r->subject,
                        "its jobs do not run, because its image sets the label `enabled`, and any image could; "
                        "give the container the label `chronos.enabled=yes` or `chronos.enabled=no`");
+    else if (has_exec_of_user(r) && container_reader(container) == READER_NONE)
+        report_problem(r->report, r->subject,
+                       "its jobs do not run, because it lacks the label `ofelia.enabled=true`; if you want that, give "
+                       "it `ofelia.enabled=false`");
     else if (has_jobs)
-        report_note(r->report, "%s: its jobs do not run, because it lacks the label chronos.enabled=true", r->subject);
+        report_note(r->report, "%s: its jobs do not run, because it lacks the label ofelia.enabled=true", r->subject);
     return false;
 }
 

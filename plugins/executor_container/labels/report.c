@@ -16,6 +16,7 @@ struct report report_new(void)
     struct report report = {.file = cJSON_CreateObject()};
     report.jobs = cJSON_AddArrayToObject(report.file, "jobs");
     report.problems = cJSON_AddArrayToObject(report.file, "problems");
+    report.commands = cJSON_AddObjectToObject(report.file, "commands");
     report.notes = cJSON_AddArrayToObject(report.file, "notes");
     return report;
 }
@@ -84,6 +85,16 @@ cJSON *report_problem(struct report *report, const char *subject, const char *fo
     (void)cJSON_AddItemToObject(problem, "cause", format_text(format, arguments));
     va_end(arguments);
     return problem;
+}
+
+void report_command(struct report *report, const char *subject, const char *command)
+{
+    auto_json cJSON *key = safe_text(subject, LABELS_SUBJECT_MAX);
+    if (report->command_count == LABELS_JOBS_MAX + MESSAGES_MAX || json_get(report->commands, key->valuestring) != NULL)
+        return;
+
+    report->command_count++;
+    (void)cJSON_AddStringToObject(report->commands, key->valuestring, command);
 }
 
 void report_note(struct report *report, const char *format, ...)

@@ -196,7 +196,7 @@ jobs:
 
         publish(1, "# none\n")
         self.assertEqual(node.start().output("script"), "1\n")
-        self.problem(node.delete("/api/v1/notifiers/ops"), 409, "CONFLICT", "change it in that file")
+        self.problem(node.delete("/api/v1/notifiers/ops"), 409, "CONFLICT", "change it there")
         self.problem(node.put("/api/v1/notifiers/ops", {"webhook": receiver.url}), 409, "CONFLICT")
         publish(2, f"{RARE} date\n")
         wait_for(lambda: node.log().count("jobs file applied") == 2, "the swap")
@@ -299,8 +299,11 @@ class Process(FileCase):
         self.assertIn("editor_can_administer", str(created["warning_details"]))
         editor = created["token"]
         self.problem(self.over_tcp(node, "POST", "/api/v1/jobs:try", {**own, "name": job["name"]}, editor), 409, "CONFLICT")
-        inside = {"name": "inside", "schedule": "@manually", "container": {"exec": "app", "args": ["true"]}}
-        self.problem(self.over_tcp(node, "POST", JOBS, inside, editor), 403, "FORBIDDEN", "exec")
+        for option, options in (("exec", {"exec": "app", "args": ["true"]}), ("start", {"start": "app"}),
+                                ("volumes", {"image": "app", "volumes": ["data:/data"]})):
+            inside = {"name": option, "schedule": "@manually", "container": options}
+            self.problem(self.over_tcp(node, "POST", JOBS, {**inside, "name": "inside"}, editor), 403, "FORBIDDEN", option)
+            self.assertEqual(node.post(JOBS, inside).status, 201)
 
         node.post(path + "/disable")
         node.reload("1 0 29 2 * echo one\n")

@@ -39,6 +39,7 @@ class Listing(http.server.BaseHTTPRequestHandler):
         engine = self.server
         image = re.search("/images/(.*)/json", self.path)
         body = json.dumps({"Config": {"Labels": engine.images[image[1]]}} if image else engine.containers).encode()
+        engine.paths.append(self.path)
         engine.polls += "/containers/" in self.path
         self.send_response(engine.status)
         self.send_header("Content-Length", str(len(body)))
@@ -59,6 +60,7 @@ class Case(TestCase):
         node.config = f"executors: {{container: {{socket: {self.socket}}}}}\n"
         self.engine = engine = socketserver.UnixStreamServer(str(self.socket), Listing)
         engine.containers, engine.images, engine.status, engine.polls = list(containers), {"sha256:0": None}, 200, 0
+        engine.paths = []
         threading.Thread(target=engine.serve_forever, args=(0.05,), daemon=True).start()
         self.addCleanup(engine.server_close)
         self.addCleanup(engine.shutdown)
@@ -103,6 +105,11 @@ class Labels(Case):
         for subject, cause in causes.items():
             self.assertIn(cause, problems[subject])
             self.clock.step_until(lambda subject=subject: f"(labels: {subject})" in str(receiver.received), subject)
+            self.assertEqual(self.problems()[subject]["command"], "docker compose up --detach --no-deps db")
+        self.assertIn("Try: docker compose up --detach --no-deps db", str(receiver.received))
+        self.assertNotRegex(str(receiver.received), "cannot apply|dismiss")
+        self.assertNotIn("docker-jobs.json", node.log())
+        self.problem(node.delete("/api/v1/jobs/shop.db.good"), 409, "CONFLICT", "labels")
 
         # A restart and a reload keep the problems, so they send no second alert.
         ids = {problem["id"] for problem in self.problems().values()}
@@ -138,6 +145,32 @@ class Labels(Case):
         for (key, value), names in ((enable, ["shop.web.sync"]), (disable, [])):
             self.engine.containers[0]["Labels"][key] = value
             self.await_state(names)
+
+    def test_a_container_without_enabled_has_a_problem(self):
+        labels = job("sync")
+        labels["ofelia.enable"] = labels.pop("ofelia.enabled")
+        self.make(container("web", labels)).start()
+        enable, disable = re.findall(r"`(ofelia\S+)=(\w+)`", self.await_state([], ["container shop/web"])["container shop/web"])[:2]
+        for (key, value), names in ((enable, ["shop.web.sync"]), (disable, [])):
+            self.engine.containers = [container("web", job("sync") | {key: value})]
+            self.await_state(names)
+
+    def test_docker_host_names_the_socket_of_labels_and_runs(self):
+        node = self.make(container("db", job("dump")))
+        config, node.config = node.config, ""
+        node.environment |= {"DOCKER_HOST": f"unix://{self.socket}"}
+        node.start()
+        self.await_state(["shop.db.dump"])
+        node.ended(node.trigger("shop.db.dump")["id"])
+        self.assertTrue([path for path in self.engine.paths if "filters" in path and "service" in path], self.engine.paths)
+        node.stop()
+
+        node.environment |= {"DOCKER_HOST": "tcp://user:hunter2@127.0.0.1:1"}
+        refusal = self.refusal(node)
+        self.assertIn("remove DOCKER_HOST", refusal)
+        self.assertNotIn("hunter2", refusal)
+        node.config = config
+        node.start()
 
     def test_another_scheduler_is_reported_if_it_reads_the_same_labels(self):
         def ofelia(name, options, state="running"):
@@ -242,7 +275,11 @@ class Faults(Case):
         self.assertIn(f"`/var/run/docker.sock:{self.socket}`", self.refusal(node))
         node.arguments[1] = "docker:name=db"
         self.assertIn("docker:label=KEY=VALUE", self.refusal(node))
-        node.arguments[1] = "docker:"
+        for slip in (["--jobs", "docker"], ["daemon", "--docker"]):
+            node.arguments = slip
+            advice = re.findall("`(.*?)`", self.refusal(node))[-1].split()
+            self.assertEqual(advice, ["--jobs", "docker:"])
+        node.arguments = advice
         node.environment |= {"CHRONOS_CLUSTER_RAFT_PEERS": "127.0.0.1:7001", "CHRONOS_CLUSTER_RAFT_ADDRESS": "127.0.0.1:7000"}
         self.assertIn("only on a single node", self.refusal(node))
 
@@ -279,6 +316,15 @@ class Ini(Case):
         self.assertEqual((done.returncode, [(job["name"], job["enabled"]) for job in json.loads(done.stdout)["jobs"]]), (1, [("odd", False)]))
         for text in ("a.ini:1: .*Swarm", '"hue"', "ofelia 0.3"):
             self.assertRegex(done.stderr, text)
+
+    def test_a_slip_spoils_only_its_job_and_is_named(self):
+        node = self.make()
+        (node.work / "a.ini").write_text('[job-local "a"]\nschedule = @daily\ncomand = date\n[job-local "b"]\nschedule = @daily\ncommand = date\nno_overlap = true\n')
+        done = self.ctl("migrate", "ofelia", "a.ini", "-o", "json")
+        self.assertEqual([(job["name"], job["enabled"]) for job in json.loads(done.stdout)["jobs"]], [("b", False)])
+        self.assertRegex(done.stderr, '(?s)"comand".*"no_overlap"')
+        (node.work / "compose.yaml").write_text("services:\n  db: {image: db}\n")
+        self.assertIn("--jobs docker:", self.ctl("migrate", "ofelia", "compose.yaml").stderr)
 
 
 if __name__ == "__main__":

@@ -150,6 +150,29 @@ static void an_unknown_image_keeps_the_jobs_and_adds_none(void **unused)
     assert_result(second, "db.a,|image of db,");
 }
 
+static void a_job_whose_container_is_missing_has_a_note(void **unused)
+{
+    (void)unused;
+    ENGINE(engine);
+    cJSON *labels = add_job(cJSON_CreateObject(), "job-exec.a", "id");
+    cJSON_AddStringToObject(labels, "ofelia.job-exec.a.container", "db");
+    cJSON_AddStringToObject(labels, "com.docker.compose.project", "shop");
+    cJSON_AddStringToObject(labels, "com.docker.compose.service", "cron");
+    cJSON_AddStringToObject(labels, "com.docker.compose.oneoff", "False");
+    add(&engine, "cron", CHRONOS, labels, NULL);
+    auto_json cJSON *without = collect(&engine, "cron", NULL);
+    assert_result(without, "shop.cron.a,|");
+    assert_string_equal(cJSON_GetStringValue(cJSON_GetArrayItem(json_get(without, "notes"), 0)),
+                        "shop.cron.a: its runs fail while there is no container or Compose service db");
+
+    add(&engine, "first", "sh",
+        cJSON_Parse("{\"com.docker.compose.project\":\"shop\",\"com.docker.compose.service\":\"db\","
+                    "\"com.docker.compose.oneoff\":\"False\"}"),
+        NULL);
+    auto_json cJSON *with = collect(&engine, "cron", without);
+    assert_int_equal(cJSON_GetArraySize(json_get(with, "notes")), 0);
+}
+
 static void an_escaped_nul_cuts_no_command(void **unused)
 {
     (void)unused;
@@ -257,6 +280,7 @@ int main(void)
         cmocka_unit_test(an_image_cannot_claim_to_be_a_service_or_hide_its_container),
         cmocka_unit_test(a_renamed_scheduler_does_not_keep_its_old_jobs),
         cmocka_unit_test(an_unknown_image_keeps_the_jobs_and_adds_none),
+        cmocka_unit_test(a_job_whose_container_is_missing_has_a_note),
         cmocka_unit_test(an_escaped_nul_cuts_no_command),
         cmocka_unit_test(random_labels_keep_the_laws),
     };

@@ -29,7 +29,8 @@ enum status file_rights_check(struct state_view *view, const struct caller *call
     TRY(row_get_or_zeros(view, KEY(&sources_table, kind, name), &row, err));
     if (strcmp(row.source, JOBS_FILE_SOURCE) != 0)
         return STATUS_OK;
-    return refuse_while_used(view, "it comes from the file of chronos --jobs; change it in that file", err);
+    return refuse_while_used(view, "it comes from a file or a container's labels (chronos --jobs); change it there",
+                             err);
 }
 
 enum status file_rights_check_job(const struct state *state, const struct caller *caller, const char *name,

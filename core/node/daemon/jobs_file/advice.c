@@ -16,6 +16,8 @@ void jobs_advice_tell(enum jobs_note note, const char *path, uint32_t line, cons
 {
     if (note == JOBS_NOTE_SKIPPED)
         LOG_INFO("file skipped", LOG_STRING("file", path), LOG_STRING("reason", message));
+    else if (strncmp(path, JOBS_LABELS_PREFIX, strlen(JOBS_LABELS_PREFIX)) == 0)
+        LOG_WARN("check the labels", LOG_STRING("reason", message));
     else if (line == 0)
         LOG_WARN("check the jobs file", LOG_STRING("file", path), LOG_STRING("reason", message));
     else

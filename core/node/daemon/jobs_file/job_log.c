@@ -38,7 +38,10 @@ static enum status list_job(const struct jobs_watch *watch, const struct manifes
         time_format(next_ms, next);
 
     auto_buffer struct buffer place = {.limit = JOB_DOCUMENT_MAX};
-    buffer_appendf(&place, "%s:%u", item->file, manifest_line_of(item, NULL, ""));
+    if (item->file == watch->settings.labels_file)
+        buffer_append_string(&place, JOBS_LABELS_PREFIX);
+    else
+        buffer_appendf(&place, "%s:%u", item->file, manifest_line_of(item, NULL, ""));
     ECHO_INFO("job loaded", LOG_STRING("name", name), LOG_STRING("schedule", is_at_start ? "@reboot" : schedule.data),
               LOG_STRING("timezone", spec.timezone), LOG_STRING("next_run", row.enabled ? next : "disabled"),
               LOG_STRING("user", jobs_item_is_line(item) ? json_get_string(item->json, "user") : NULL),

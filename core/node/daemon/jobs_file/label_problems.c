@@ -10,7 +10,6 @@
 #include "state/state.h"
 #include "state/tables.h"
 
-#define SUFFIX_BEGINNING " (labels: "
 #define ENGINE_SUBJECT "the engine"
 
 struct comparison {
@@ -35,12 +34,22 @@ static bool has_notifier(struct state_view *view)
 static enum status want(cJSON *wanted, const char *subject, const char *cause, struct error *err)
 {
     char suffix[PROBLEM_VALUES_SIZE], text[ERROR_MESSAGE_SIZE];
-    (void)snprintf(suffix, sizeof suffix, SUFFIX_BEGINNING "%.*s)",
+    (void)snprintf(suffix, sizeof suffix, LABELS_SUBJECT_MARK "%.*s)",
                    (int)utf8_cut(subject, strlen(subject), LABELS_SUBJECT_MAX), subject);
     (void)snprintf(text, sizeof text, "%.*s", (int)utf8_cut(cause, strlen(cause), sizeof text - 1), cause);
     if (text[0] == '\0' || json_get(wanted, suffix) != NULL)
         return STATUS_OK;
     return cJSON_AddStringToObject(wanted, suffix, text) != NULL ? STATUS_OK : error_no_memory(err);
+}
+
+static enum status want_listed(cJSON *wanted, const struct label_facts *facts, const cJSON *problem, struct error *err)
+{
+    const char *subject = json_get_text(problem, "subject");
+    const bool has_command = json_get_string(facts->commands, subject) != NULL;
+    char cause[2 * ERROR_MESSAGE_SIZE];
+    (void)snprintf(cause, sizeof cause, "%s%s", json_get_text(problem, "cause"),
+                   has_command ? " (correct the labels, then recreate the container)" : "");
+    return want(wanted, subject, cause, err);
 }
 
 static enum status list_wanted(struct state_view *view, const struct label_facts *facts, cJSON *wanted,
@@ -62,7 +71,7 @@ static enum status list_wanted(struct state_view *view, const struct label_facts
         if (json_has_true(problem, "needs_notifier") && has_notifier(view))
             continue;
         if (++count <= LABEL_PROBLEMS_MAX)
-            TRY(want(wanted, json_get_text(problem, "subject"), json_get_text(problem, "cause"), err));
+            TRY(want_listed(wanted, facts, problem, err));
     }
     if (count <= LABEL_PROBLEMS_MAX)
         return STATUS_OK;
@@ -79,6 +88,11 @@ static void set_change(struct comparison *c, const char *suffix, const char *cau
     c->has_change = true;
     (void)snprintf(c->change->suffix, sizeof c->change->suffix, "%s", suffix);
     (void)error_set(&c->change->cause, STATUS_INVALID, "%s", cause);
+
+    char subject[PROBLEM_VALUES_SIZE];
+    const char *inside = suffix + strlen(LABELS_SUBJECT_MARK);
+    (void)snprintf(subject, sizeof subject, "%.*s", (int)(strlen(inside) - strlen(")")), inside);
+    c->change->command = json_get_string(c->facts->commands, subject);
 }
 
 static bool compare_stored(void *arg, const struct problem *stored)
@@ -88,11 +102,11 @@ static bool compare_stored(void *arg, const struct problem *stored)
     if (!is_of_file || strncmp(stored->values, c->prefix, strlen(c->prefix)) != 0)
         return true;
     const char *suffix = stored->values + strlen(c->prefix);
-    if (strncmp(suffix, SUFFIX_BEGINNING, strlen(SUFFIX_BEGINNING)) != 0)
+    if (strncmp(suffix, LABELS_SUBJECT_MARK, strlen(LABELS_SUBJECT_MARK)) != 0)
         return true;
 
     const char *cause = json_get_text(c->wanted, suffix);
-    const bool is_of_engine = strcmp(suffix, SUFFIX_BEGINNING ENGINE_SUBJECT ")") == 0;
+    const bool is_of_engine = strcmp(suffix, LABELS_SUBJECT_MARK ENGINE_SUBJECT ")") == 0;
     const bool may_end = is_of_engine ? !c->facts->is_failing : c->facts->has_problems;
     const bool differs = strcmp(cause, stored->failed.error) != 0;
     if (differs && (cause[0] != '\0' || may_end))

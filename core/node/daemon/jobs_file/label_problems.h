@@ -14,6 +14,7 @@ enum { LABEL_PROBLEMS_MAX = SYSTEM_PROBLEMS_MAX / 2 };
 struct label_facts {
     const char *node;
     const cJSON *problems; /* see model/jobs_file/labels.h; NULL: none */
+    const cJSON *commands; /* likewise */
     bool has_problems;     /* false: they are not known yet, so the stored ones stay */
     const char *failure;   /* why the labels cannot be read; NULL: no lasting failure */
     bool is_failing;       /* perhaps not for long yet, so a stored problem about that stays */
@@ -23,6 +24,7 @@ struct label_facts {
 struct label_change {
     char suffix[PROBLEM_VALUES_SIZE]; /* follows the node in the subject */
     struct error cause;               /* no message: the problem has ended */
+    const char *command;              /* borrowed from the facts; NULL: none */
 };
 
 /* Finds one problem to open, change or end. NOT_FOUND: the stored ones are right. */

@@ -12,6 +12,37 @@
 
 /* --- the first reading --- */
 
+/* Loads the container executor, unless the configuration has chosen for itself. */
+static enum status add_container_executor(const struct config *config, struct error *err)
+{
+    cJSON *executors = config->executors.options;
+    const bool is_chosen =
+        json_get(executors, "container") != NULL || config_line_of(config, "executors.container") > 0;
+    if (is_chosen)
+        return STATUS_OK;
+    return cJSON_AddObjectToObject(executors, "container") != NULL ? STATUS_OK : error_no_memory(err);
+}
+
+/* Makes DOCKER_HOST the executor's socket, unless the configuration names one. So labels and runs use one engine. */
+static enum status take_docker_host(const struct config *config, struct error *err)
+{
+    static const char scheme[] = "unix://";
+    const char *host = getenv("DOCKER_HOST");
+    cJSON *options = json_get(config->executors.options, "container");
+    if (host == NULL || host[0] == '\0')
+        return STATUS_OK;
+    if (!cJSON_IsObject(options) || json_get(options, "socket") != NULL)
+        return STATUS_OK;
+
+    /* The message omits the value, which may have a password. */
+    if (strncmp(host, scheme, strlen(scheme)) != 0 || host[strlen(scheme)] != '/')
+        return error_set(err, STATUS_INVALID,
+                         "--jobs " JOBS_LABELS_PREFIX " needs a Unix socket, but DOCKER_HOST does not begin with "
+                         "unix:///; in Compose, remove DOCKER_HOST, and add "
+                         "`/var/run/docker.sock:/var/run/docker.sock` to the volumes of this service");
+    return cJSON_AddStringToObject(options, "socket", host + strlen(scheme)) != NULL ? STATUS_OK : error_no_memory(err);
+}
+
 enum status jobs_process_read(const struct config *config, const struct jobs_settings *options,
                               struct jobs_watch *watch, struct error *err)
 {
@@ -26,20 +57,17 @@ enum status jobs_process_read(const struct config *config, const struct jobs_set
     else
         jobs_settings_find_zone(settings);
 
-    if (settings->labels != NULL)
+    if (settings->labels != NULL) {
+        TRY(add_container_executor(config, err));
+        TRY(take_docker_host(config, err));
         TRY(label_helper_start(&watch->helper, config, settings, err));
+    }
+
     jobs_content_read(&watch->settings, NULL, &watch->content);
     if (watch->content.mistake.code != STATUS_OK)
         return error_set(err, STATUS_INVALID, "%s", watch->content.mistake.message);
 
-    cJSON *executors = config->executors.options;
-    const bool is_chosen =
-        json_get(executors, "container") != NULL || config_line_of(config, "executors.container") > 0;
-    if (is_chosen || !watch->content.has_containers)
-        return STATUS_OK;
-    if (cJSON_AddObjectToObject(executors, "container") == NULL)
-        return error_no_memory(err);
-    return STATUS_OK;
+    return watch->content.has_containers ? add_container_executor(config, err) : STATUS_OK;
 }
 
 /* --- the data directory --- */

@@ -272,7 +272,7 @@ static bool find_cause(struct jobs_watch *watch, const struct jobs_agreement *ag
 }
 
 static enum status follow_problem(struct jobs_watch *watch, struct state_view *view, const char *suffix,
-                                  struct error cause, struct error *err)
+                                  struct error cause, const char *remedy, struct error *err)
 {
     if (watch->is_reporting)
         return STATUS_OK;
@@ -288,7 +288,7 @@ static enum status follow_problem(struct jobs_watch *watch, struct state_view *v
         return STATUS_OK;
 
     auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
-    system_problem_encode(&(struct system_problem){SYSTEM_JOBS_FILE, subject, cause.message, NULL}, &command);
+    system_problem_encode(&(struct system_problem){SYSTEM_JOBS_FILE, subject, cause.message, remedy}, &command);
     if (command.failed)
         return error_no_memory(err);
     TRY(cluster_propose(watch->node->cluster, PROPOSE_REPORT, buffer_bytes(&command),
@@ -306,6 +306,7 @@ static enum status follow_label_problems(struct jobs_watch *watch, struct state_
 
     const struct label_facts facts = {.node = cluster_node_id(watch->node->cluster),
                                       .problems = watch->content.label_problems,
+                                      .commands = watch->content.label_commands,
                                       .has_problems = !watch->is_wanted,
                                       .failure = label_helper_lasting_failure(&watch->helper, now_of(watch)),
                                       .is_failing = watch->helper.failure.code != STATUS_OK,
@@ -319,7 +320,7 @@ static enum status follow_label_problems(struct jobs_watch *watch, struct state_
     if (change.cause.message[0] != '\0' && !watch->is_reporting)
         LOG_ERROR("check the labels", LOG_STRING("about", change.suffix + 1),
                   LOG_STRING("reason", change.cause.message));
-    return follow_problem(watch, view, change.suffix, change.cause, err);
+    return follow_problem(watch, view, change.suffix, change.cause, change.command, err);
 }
 
 static enum status follow_problems(struct jobs_watch *watch, struct state_view *view,
@@ -327,14 +328,14 @@ static enum status follow_problems(struct jobs_watch *watch, struct state_view *
 {
     struct error cause;
     if (find_cause(watch, agreement, &cause))
-        TRY(follow_problem(watch, view, "", cause, err));
+        TRY(follow_problem(watch, view, "", cause, NULL, err));
     TRY(follow_label_problems(watch, view, err));
 
     /* An older leader does not know this subject, and would end the problem. */
     if (watch->reboot.waiting == NULL || watch->level < LEVEL_MACHINES)
         return STATUS_OK;
     cause = watch->is_alone ? (struct error){.code = STATUS_OK} : watch->reboot.skipped;
-    return follow_problem(watch, view, REBOOT_SUBJECT_SUFFIX, cause, err);
+    return follow_problem(watch, view, REBOOT_SUBJECT_SUFFIX, cause, NULL, err);
 }
 
 /* --- a step --- */
