@@ -144,7 +144,7 @@ class Shop(unittest.TestCase):
     def the_advice_applies_a_corrected_label(self):
         write_project(self.receiver.url, RARE, tick="it's")
         shell(UP)
-        [problem] = self.until(lambda: [one for one in ask("problems")["problems"] if one["kind"] == "jobs_file"], "the problem")
+        [problem] = self.until(lambda: [one for one in (ask("problems") or {}).get("problems", []) if one["kind"] == "jobs_file"], "the problem")
         write_project(self.receiver.url, RARE, tick="second")
         shell(problem["command"])
         self.until(lambda: "shop.web.tick" in jobs() and not label_problems(), "the job")
