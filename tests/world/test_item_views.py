@@ -288,6 +288,15 @@ class Items(RetryCase):
         self.node.clock.step(5)
         self.assertRegex(self.say("round", "list"), "cancelled .*1 of 3 items succeeded, 2 cancelled")
 
+    def test_the_advice_for_open_items_allows_a_new_list(self):
+        self.pipeline()
+        self.node.patch("/api/v1/jobs/load", {"command": "sleep 60"})
+        self.node.trigger("customers")
+        self.node.clock.step(1)
+        retry = ("round", "retry", "customers", "--from", "customers")
+        self.repeat(*re.search("chronosctl (round cancel .*)", self.say(*retry, code=1))[1].split())
+        self.assertEqual(self.repeat(*retry), [f"extract-{name}" for name in CUSTOMERS])
+
     def test_a_name_stands_for_the_parent_round(self):
         self.pipeline()
         everything = ["load-acme", "load-umbrella", "report"]

@@ -312,6 +312,36 @@ class Failures(ItemsCase):
         self.resume()
         self.assertEqual((self.end()[0], self.did()), ("success", sorted([*ALL, "load-a"])))
 
+    def test_open_items_refuse_a_new_list_until_they_are_cancelled(self):
+        self.pipeline()
+        for is_retried in False, True:
+            with self.subTest(is_retried=is_retried):
+                if is_retried:
+                    self.play("bad-load-b")
+                self.files("slow-load-b")
+                if is_retried:
+                    self.resume(self.item("b"))
+                else:
+                    self.start()
+                self.did()
+                refusal = self.resume(status=409, **{"from": ["list"]})["detail"]
+                self.assertIn(f"chronosctl round cancel {self.round}", refusal)
+                self.api("POST", f"/rounds/{self.round}/cancel")
+                self.end()
+                self.files()
+                self.resume(**{"from": ["list"]})
+                self.assertEqual((self.end()[0], self.did()), ("success", ALL))
+
+    def test_an_old_item_is_not_retried_while_its_source_lists_again(self):
+        self.pipeline(load={"env": None})
+        self.play("bad-load-b")
+        self.did()
+        self.files("slow-list", "slow-load-b")
+        self.resume(**{"from": ["list"]})
+        self.assertIn("round of all items", self.resume(self.item("b"), status=409)["detail"])
+        self.api("POST", f"/problems/{self.problems()[0]['id']}/retry", {}, 409)
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ALL, []))
+
     def test_the_problem_stays_if_its_item_leaves_the_list(self):
         self.pipeline()
         self.play("bad-load-b")

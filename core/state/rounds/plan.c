@@ -1,4 +1,5 @@
 /* The plan of a resume: the steps that it begins with, and all that are below them. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "lib/base/map.h"
@@ -429,13 +430,27 @@ static bool is_alone(const struct planner *p)
     return p->round->is_single || (round_step_count(&p->round->row) == 1 && (p->nodes[0].flags & STEP_IS_ALONE) != 0);
 }
 
+static enum status refuse_open_step(const struct planner *p, const struct node *node)
+{
+    if (!node->has_items)
+        return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
+                           "would be repeated, but has not ended in this round; wait for it, or cancel the round");
+
+    char id[ID_TEXT_SIZE], why[sizeof p->err->message];
+    id_format(EXECUTION_ID_PREFIX, &p->round->id, id);
+    (void)snprintf(why, sizeof why,
+                   "has open items, which a new list would run twice; wait for them, or cancel them: "
+                   "chronosctl round cancel %s",
+                   id);
+    return fail_at_job(p, STATUS_CONFLICT, node->planned.serial, why);
+}
+
 static enum status plan_rest(struct planner *p)
 {
     enum status status = STATUS_OK;
     for (const struct node *node = p->first; node != NULL && !status && !is_alone(p); node = node->next) {
         if (node->has_step && node->status == RUN_PENDING && node->planned.action != RESUME_ITEMS)
-            return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
-                               "would be repeated, but has not ended in this round; wait for it, or cancel the round");
+            return refuse_open_step(p, node);
         status = plan_children(p, node);
         if (!status && p->round->row.active == 0 && (node->flags & STEP_IS_COLLECTED) == 0)
             status = plan_new_parents(p, node);

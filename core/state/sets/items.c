@@ -244,7 +244,12 @@ enum status state_parent_is_busy(struct state_view *view, const struct round *it
     TRY(state_list_item_jobs(view, (uint64_t)item->row.first, &jobs, err));
     for (uint32_t i = 0; i < jobs.count; i++)
         TRY(find_open_child(view, item, jobs.serials[i], ret_gather, err));
-    *ret = *ret_gather != 0 || parent.is_cancelled || parent.is_restored;
+
+    struct step_row first;
+    TRY(row_get_or_zeros(view, KEY(&steps_table, &item->row.parent, item->row.first), &first, err));
+    const bool awaits_new_list = !step_has_items(&first) && !step_has_result(&first);
+    const bool is_stopped = parent.is_cancelled || parent.is_restored;
+    *ret = *ret_gather != 0 || awaits_new_list || is_stopped;
     return STATUS_OK;
 }
 
