@@ -87,6 +87,29 @@ class BusinessDays(CalendarCase):
         self.go_to(at("02-01"))
         self.assert_starts("02-01")
 
+    def test_a_schedule_that_was_edited_under_skip_drops_no_time(self):
+        """The run for 31 January says nothing about the times of another schedule."""
+        self.holidays("01-31")
+        self.jobs("0 7 L * *", "previous")
+        self.go_to(at("01-30"))
+        for fields in {"on_excluded": "skip"}, {"schedule": "0 15 30 * *"}, {"on_excluded": "previous"}:
+            for name in BOTH:
+                self.api("PATCH", f"/jobs/{name}", fields)
+            self.node.clock.step(2)
+        self.go_to(at("01-30", "15:00"))
+        self.assertEqual(([self.starts(name) for name in BOTH], self.problems()), ([[at("01-30"), at("01-30", "15:00")]] * 2, []))
+
+    def test_an_agent_agrees_after_a_schedule_was_edited_and_restored_under_skip(self):
+        self.holidays("01-31")
+        self.jobs("0 7 L * *", "previous")
+        self.go_to(at("01-30"))
+        for fields in {"on_excluded": "skip"}, {"schedule": "0 15 1 * *"}, {"schedule": "0 7 L * *"}, {"on_excluded": "previous", "exclude": None}:
+            for name in BOTH:
+                self.api("PATCH", f"/jobs/{name}", fields)
+            self.node.clock.step(2)
+        self.go_to(at("01-31"))
+        self.assert_starts("01-30", "01-31")
+
     def test_a_time_that_an_edit_moves_into_the_past_is_missed_as_after_an_outage(self):
         self.holidays("01-01/01-10")
         self.jobs("0 7 1 * *", "next", catchup_window="24h")

@@ -107,14 +107,13 @@ static void advance_moves(struct copy *copy)
 /* Gives a newly compiled schedule the move marks, unless they are about another one. */
 static void restore_moves(struct copy *copy)
 {
-    if (!has_moves(copy))
-        return;
-
     const uint64_t key = timetable_key(&copy->job->spec);
     if (copy->moves_key != key)
         copy->moves = (struct move_marks){.at_ms = 0};
     copy->moves_key = key;
-    schedule_set_move_marks(copy->timetable.schedule, &copy->moves);
+
+    if (has_moves(copy))
+        schedule_set_move_marks(copy->timetable.schedule, &copy->moves);
 }
 
 void timetable_compile(struct copies *copies, struct copy *copy)

@@ -394,11 +394,14 @@ static bool has_same_due_times(const struct job_spec *x, const struct job_spec *
     return x->rules.end_ms == y->rules.end_ms && has_same_schedule(x, y);
 }
 
-/* They are about the times of the old schedule. */
+/* They are about the times of the old schedule. A job with `skip` may still have marks of an earlier version. */
 static enum status forget_move_marks(struct apply *a, uint64_t serial)
 {
     struct job_tally tally;
     TRY(load_tally(a, serial, &tally));
+    if (tally.moves.at_ms == 0)
+        return STATUS_OK;
+
     tally.moves = (struct move_marks){.at_ms = 0};
     return save_tally(a, serial, &tally);
 }
@@ -411,7 +414,7 @@ static enum status settle_new_version(struct apply *a, struct job *job, struct j
     const bool moves_otherwise = job->spec.rules.on_excluded != spec->rules.on_excluded;
     if (!status && has_rule(a, RULE_JOB_RULES) && (has_new_times || moves_otherwise))
         status = backfills_follow_schedule(a, &job->spec);
-    if (!status && job->spec.rules.on_excluded != ON_EXCLUDED_SKIP && !has_same_schedule(&job->spec, spec))
+    if (!status && has_rule(a, RULE_BUSINESS_CALENDAR) && !has_same_schedule(&job->spec, spec))
         status = forget_move_marks(a, spec->serial);
     return status;
 }
