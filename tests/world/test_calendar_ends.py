@@ -122,6 +122,13 @@ class EverySecondWeek(Case):
         self.restart()
         self.assertEqual(self.times("a")[:3], ["2035-03-16T18:00", "2035-03-30T18:00", "2035-04-13T18:00"])
 
+    def test_a_start_with_an_offset_and_no_seconds_gets_the_right_text(self):
+        for name, start in ("a", "18:00+01:00"), ("b", "17:00Z"):
+            refusal = self.err("job", "create", name, "--schedule", f"R/2035-03-16T{start}/P2W", "--command", "true", code=REFUSED)
+            self.assertRegex(refusal, 'write "R/')
+            self.create(name, re.search('write "(R/[^"]*)"', refusal)[1], timezone="Europe/Berlin")
+            self.assertEqual(self.times(name)[:3], ["2035-03-16T18:00", "2035-03-30T18:00", "2035-04-13T18:00"])
+
     def test_the_advice_gives_the_right_times(self):
         for name, schedule in ("a", "0 18 * * FRI/2"), ("b", "@every 14d"):
             job = self.create(name, schedule, timezone="Europe/Berlin", start_at="2035-01-05T18:00:00+01:00")

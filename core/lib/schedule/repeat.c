@@ -112,6 +112,27 @@ static enum status parse_start(const char *text, size_t size, const struct zone 
     return STATUS_OK;
 }
 
+/* Refuses a start that has an offset and no seconds, and shows the schedule with them. Any other start passes. */
+static enum status check_seconds(const char *text, const char *start, const char *period, const char *end,
+                                 struct error *err)
+{
+    const int minutes_size = (int)strlen("2027-03-15T18:00");
+    if (period - start <= minutes_size)
+        return STATUS_OK;
+
+    const char *offset = start + minutes_size;
+    char instant[JOB_SCHEDULE_TEXT_MAX + sizeof ":00"];
+    int64_t ignored_ms;
+    struct error ignored;
+    (void)snprintf(instant, sizeof instant, "%.*s:00%.*s", minutes_size, start, (int)(period - offset), offset);
+    if (time_parse(instant, strlen(instant), &ignored_ms, &ignored) != STATUS_OK)
+        return STATUS_OK;
+
+    return error_set(err, STATUS_INVALID,
+                     "repeating interval: a start with an offset needs seconds; write \"%.*s:00%.*s\"",
+                     (int)(offset - text), text, (int)(end - offset), offset);
+}
+
 bool schedule_has_local_start(const struct schedule *schedule)
 {
     for (uint8_t i = 0; i < schedule->count; i++)
@@ -134,6 +155,7 @@ enum status repeat_parse(const char *text, size_t size, const struct zone *zone,
         return fail_with_form("the number after R is from 1 to 1000000000", err);
     if (ascii_upper(start[1]) == 'P')
         return fail_with_form("an end is not supported; write the start first", err);
+    TRY(check_seconds(text, start + 1, period, end, err));
     enum status s = parse_start(start + 1, (size_t)(period - start - 1), zone, &repeat, err);
     if (s != STATUS_OK)
         return error_wrap(err, "repeating interval: start");
