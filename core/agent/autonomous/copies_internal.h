@@ -229,7 +229,7 @@ bool decide_is_due(const struct copies *copies, const struct copy *copy);
 
 /* --- hours.c --- */
 /* Sets `is_held`, and lowers *next_ms to when that can change. Returns why the run must end, or NONE. */
-enum reason hours_judge(const struct copies *copies, const struct copy *copy, struct due_run *run, int64_t *next_ms);
+enum reason hours_classify(const struct copies *copies, const struct copy *copy, struct due_run *run, int64_t *next_ms);
 
 /* --- runs.c --- */
 void runs_add(struct copies *copies, struct copy *copy, const struct due_run *run); /* or skips it */

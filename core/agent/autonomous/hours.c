@@ -23,7 +23,7 @@ static bool gives_way(const struct copy *copy, const struct due_run *run)
     return has_newer_run && !missed_keeps_each_time(spec->missed_policy, spec->concurrency, false);
 }
 
-enum reason hours_judge(const struct copies *copies, const struct copy *copy, struct due_run *run, int64_t *next_ms)
+enum reason hours_classify(const struct copies *copies, const struct copy *copy, struct due_run *run, int64_t *next_ms)
 {
     const struct timetable_of_copy *timetable = &copy->timetable;
     const bool was_held = run->is_held;

@@ -448,7 +448,7 @@ static int64_t judge_runs(struct copies *copies, struct copy *copy)
     for (uint32_t left = copy->run_count; left > 0; left--) { /* counted from the end, which stays */
         const uint32_t index = copy->run_count - left;
         struct due_run *run = &copy->runs[index];
-        enum reason lapse = hours_judge(copies, copy, run, &next_ms);
+        enum reason lapse = hours_classify(copies, copy, run, &next_ms);
         if (lapse == REASON_NONE)
             lapse = lapse_of(copies, copy, run);
         if (lapse != REASON_NONE)

@@ -282,11 +282,11 @@ struct ruled_run {
     /* While it waits for a ping, by stamps: since when; and until when it is to wait after an outage. 0: not. */
     int64_t awaited_ms, extended_ms;
     /* calendars/hours.c */
-    struct heap_node review; /* key: when the hours must be compared with the run again, by the wall clock */
-    struct run_hours told;   /* as in its row */
-    uint32_t pending_starts; /* run_pending_starts */
-    bool is_old;             /* run_is_old */
-    bool is_being_told, is_ending;
+    struct heap_node review;       /* key: when the hours must be compared with the run again, by the wall clock */
+    struct run_hours stored_hours; /* as in its row */
+    uint32_t pending_starts;       /* run_pending_starts */
+    bool is_old;                   /* run_is_old */
+    bool is_hold_in_flight, is_ending;
 };
 
 /* Why a job is held. */
@@ -837,7 +837,8 @@ void run_unlink(struct scheduler *s, struct run *run);
 void runs_propose(struct scheduler *s, int64_t now_ms);
 
 /* sets.c */
-bool job_has_sets(const struct job *job); /* accepts NULL */
+bool job_has_sets(const struct job *job);         /* accepts NULL */
+bool run_is_held_by_hours(const struct run *run); /* and nothing of it is running */
 void sets_attend(struct scheduler *s, struct job *job);
 
 /* detached.c */

@@ -13,7 +13,7 @@
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 
-enum { LOOK_AGAIN_MS = 1000 };
+enum { POLL_INTERVAL_MS = 1000 };
 
 /* --- which runs are concerned --- */
 
@@ -56,7 +56,7 @@ static bool belongs_to_agent(const struct run *run)
 static bool can_be_held(struct scheduler *s, const struct ruled_run *ruled)
 {
     const struct run *run = ruled->run;
-    if (run->cancel != REASON_NONE || ruled->told.is_lifted || !job_has_hours(s, run->job))
+    if (run->cancel != REASON_NONE || ruled->stored_hours.is_lifted || !job_has_hours(s, run->job))
         return false;
 
     /* The hosts of an autonomous run count as running between their attempts. */
@@ -78,7 +78,7 @@ void hours_watch(struct scheduler *s, struct ruled_run *ruled)
 {
     const struct run *run = ruled->run;
     const struct rules *rules = run->job != NULL ? run->job->rules : NULL;
-    const bool was_held = run->is_in_excluded_hours || ruled->told.waits > 0;
+    const bool was_held = run->is_in_excluded_hours || ruled->stored_hours.waits > 0;
     if (was_held || (rules != NULL && job_rules_have_calendars(&rules->given)))
         review_at(s, ruled, INT64_MIN);
 }
@@ -92,7 +92,7 @@ void hours_watch_all(struct scheduler *s)
 
 void hours_follow_row(struct scheduler *s, struct ruled_run *ruled, const struct open_run *row)
 {
-    ruled->told = row->extras.hours;
+    ruled->stored_hours = row->extras.hours;
     ruled->pending_starts = run_pending_starts(row);
     ruled->is_old = run_is_old(row);
     hours_watch(s, ruled);
@@ -114,8 +114,8 @@ void hours_clear_in_flight(struct scheduler *s, const struct id *execution)
         return;
 
     /* The command may have been lost. The end of a large rollout takes several steps. */
-    review_at(s, ruled, ruled->is_ending ? s->wall_ms + LOOK_AGAIN_MS : INT64_MIN);
-    ruled->is_being_told = ruled->is_ending = false;
+    review_at(s, ruled, ruled->is_ending ? s->wall_ms + POLL_INTERVAL_MS : INT64_MIN);
+    ruled->is_hold_in_flight = ruled->is_ending = false;
 }
 
 /* --- one review --- */
@@ -185,7 +185,7 @@ static int64_t gives_way_ms(struct scheduler *s, const struct run *run)
     return has_next ? next_ms : INT64_MAX;
 }
 
-static void judge_end(struct scheduler *s, const struct run *run, struct verdict *verdict)
+static void classify_end(struct scheduler *s, const struct run *run, struct verdict *verdict)
 {
     int64_t ignored;
     if (job_is_paused(s, run->serial, s->wall_ms, &ignored))
@@ -217,7 +217,7 @@ static bool is_passed(const struct run *run)
     return false;
 }
 
-static struct verdict judge(struct scheduler *s, const struct ruled_run *ruled)
+static struct verdict classify(struct scheduler *s, const struct ruled_run *ruled)
 {
     struct verdict verdict = {.next_ms = INT64_MAX};
     if (!can_be_held(s, ruled))
@@ -231,12 +231,12 @@ static struct verdict judge(struct scheduler *s, const struct ruled_run *ruled)
         return verdict;
 
     verdict.holds = is_excluded;
-    const bool was_held = ruled->told.waits > 0;
-    if (!is_excluded && ruled->told.until_ms != 0 && is_passed(run)) {
+    const bool was_held = ruled->stored_hours.waits > 0;
+    if (!is_excluded && ruled->stored_hours.until_ms != 0 && is_passed(run)) {
         verdict.holds = true;
-        verdict.next_ms = s->wall_ms + LOOK_AGAIN_MS;
+        verdict.next_ms = s->wall_ms + POLL_INTERVAL_MS;
     } else if ((is_excluded || was_held) && ruled->pending_starts > 0) {
-        judge_end(s, run, &verdict);
+        classify_end(s, run, &verdict);
     }
     return verdict;
 }
@@ -246,73 +246,74 @@ static bool is_news(const struct ruled_run *ruled, const struct verdict *verdict
     if (verdict->end != REASON_NONE)
         return true;
     if (verdict->until_ms == 0)
-        return ruled->told.waits > 0;
-    return ruled->told.until_ms != verdict->until_ms || ruled->told.waits != ruled->pending_starts;
+        return ruled->stored_hours.waits > 0;
+    return ruled->stored_hours.until_ms != verdict->until_ms || ruled->stored_hours.waits != ruled->pending_starts;
 }
 
 /* --- the command --- */
 
-struct telling {
+struct hold_batch {
     struct flight *flight;
     struct held_run items[DECISIONS_PER_ENTRY_MAX];
     uint32_t count;
 };
 
-static void flush(struct scheduler *s, struct telling *telling)
+static void flush(struct scheduler *s, struct hold_batch *batch)
 {
-    if (telling->flight == NULL)
+    if (batch->flight == NULL)
         return;
 
-    excluded_hours_encode(telling->items, telling->count, &s->arena);
-    flight_end(s, telling->flight);
-    telling->flight = NULL;
-    telling->count = 0;
+    excluded_hours_encode(batch->items, batch->count, &s->arena);
+    flight_end(s, batch->flight);
+    batch->flight = NULL;
+    batch->count = 0;
 }
 
-/* False: no command can begin now. */
-static bool tell(struct scheduler *s, struct telling *telling, struct ruled_run *ruled, const struct verdict *verdict)
+/* Adds the verdict to the command, and proposes a full one. False: no command can begin now. */
+static bool add_to_batch(struct scheduler *s, struct hold_batch *batch, struct ruled_run *ruled,
+                         const struct verdict *verdict)
 {
     const struct run *run = ruled->run;
-    if (telling->flight == NULL)
-        telling->flight = flight_begin(s, COMMAND_EXCLUDED_HOURS);
-    if (telling->flight == NULL || !flight_add(telling->flight, (union flight_item){.execution = run->execution}))
+    if (batch->flight == NULL)
+        batch->flight = flight_begin(s, COMMAND_EXCLUDED_HOURS);
+    if (batch->flight == NULL || !flight_add(batch->flight, (union flight_item){.execution = run->execution}))
         return false;
 
-    telling->items[telling->count++] = (struct held_run){.execution = run->execution,
-                                                         .attempt = run->attempt,
-                                                         .until_ms = verdict->until_ms,
-                                                         .waits = ruled->pending_starts,
-                                                         .end = verdict->end};
-    ruled->is_being_told = true;
+    batch->items[batch->count++] = (struct held_run){.execution = run->execution,
+                                                     .attempt = run->attempt,
+                                                     .until_ms = verdict->until_ms,
+                                                     .waits = ruled->pending_starts,
+                                                     .end = verdict->end};
+    ruled->is_hold_in_flight = true;
     ruled->is_ending = verdict->end != REASON_NONE;
-    if (telling->count == DECISIONS_PER_ENTRY_MAX)
-        flush(s, telling);
+    if (batch->count == DECISIONS_PER_ENTRY_MAX)
+        flush(s, batch);
     return true;
 }
 
-static void review(struct scheduler *s, struct telling *telling, struct ruled_run *ruled)
+static void review(struct scheduler *s, struct hold_batch *batch, struct ruled_run *ruled)
 {
     struct run *run = ruled->run;
-    struct verdict verdict = judge(s, ruled);
+    struct verdict verdict = classify(s, ruled);
     if (run->is_in_excluded_hours != verdict.holds) {
         run->is_in_excluded_hours = verdict.holds;
         run_classify(s, run);
     }
 
-    const bool must_tell = !ruled->is_being_told && is_news(ruled, &verdict);
-    if (must_tell && !tell(s, telling, ruled, &verdict))
+    const bool must_propose = !ruled->is_hold_in_flight && is_news(ruled, &verdict);
+    if (must_propose && !add_to_batch(s, batch, ruled, &verdict))
         verdict.next_ms = s->wall_ms;
     review_at(s, ruled, later(verdict.next_ms, s->wall_ms + 1));
 }
 
 void hours_propose(struct scheduler *s)
 {
-    struct telling telling; /* most turns use none of its items, so they are not cleared */
-    telling.flight = NULL;
-    telling.count = 0;
+    struct hold_batch batch; /* most turns use none of its items, so they are not cleared */
+    batch.flight = NULL;
+    batch.count = 0;
 
     struct heap_node *top = heap_peek(&s->hour_reviews);
     for (; top != NULL && top->key <= s->wall_ms; top = heap_peek(&s->hour_reviews))
-        review(s, &telling, (struct ruled_run *)((char *)top - offsetof(struct ruled_run, review)));
-    flush(s, &telling);
+        review(s, &batch, (struct ruled_run *)((char *)top - offsetof(struct ruled_run, review)));
+    flush(s, &batch);
 }
