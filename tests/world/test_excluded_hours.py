@@ -203,6 +203,43 @@ class ExcludedHours(CalendarCase):
         self.step_to(320)
         self.assert_each(self.seconds, [215, 20])
 
+    def test_a_trigger_passes_the_held_runs_of_all_sets_within_max_concurrent(self):
+        self.hours((60, 600))
+        places = {name: place for name, place in PLACES.items() if name != "autonomous"}
+        for name, place in places.items():
+            self.job(name, "sleep 20", schedule=AT_20, exclude=["office"], each=[{"part": part} for part in "abc"], max_concurrent=2, **place)
+        self.step_to(10)
+        self.outage(200)
+        for name in places:
+            self.node.trigger(name)
+        for second, starts in (225, [215] * 2), (599, [215] * 3), (610, [215] * 3 + [20] * 2), (660, [215] * 3 + [20] * 3):
+            self.step_to(second)
+            self.assertEqual({name: self.seconds(name) for name in places}, dict.fromkeys(places, starts), second)
+        self.assertEqual(self.problems(), [])
+
+    def test_held_sets_wait_for_a_trigger_that_outlasts_the_hours(self):
+        self.hours((60, 250))
+        self.job("a", "sleep 30", schedule=AT_20, exclude=["office"], each=[{"part": part} for part in "abc"], max_concurrent=2)
+        self.step_to(10)
+        self.outage(200)
+        self.node.trigger("a")
+        for second, starts in (270, [215] * 3), (290, [215] * 3 + [20] * 2), (350, [215] * 3 + [20] * 3):
+            self.step_to(second)
+            self.assertEqual(self.seconds("a"), starts, second)
+
+    def test_a_trigger_passes_the_held_retry_of_each_set(self):
+        self.hours((30, 300))
+        for concurrency in "forbid", "replace":
+            self.job(concurrency, schedule=AT_20, exclude=["office"], each=[{"part": part} for part in "abc"], retry_policy=RETRY, concurrency=concurrency)
+        self.broken.touch()
+        self.step_to(50)
+        self.broken.unlink()
+        for name in "forbid", "replace":
+            self.node.trigger(name)
+        self.step_to(60)
+        for name in "forbid", "replace":
+            self.assertEqual(self.results(name), [("pending", "excluded_hours")] * 3 + [("success", None)] * 3, name)
+
     def test_whole_days_judge_only_the_due_time(self):
         self.api("PUT", "/calendars/office", {"days": ["2035-01-02"], "weekly": [{"days": "TUE", "from": "00:00", "to": "24:00"}]})
         self.jobs("0 55 23 * * MON")

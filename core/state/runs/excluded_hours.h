@@ -29,4 +29,11 @@ static inline enum reason run_shown_reason(const struct open_run *run)
     return run->extras.hours.waits > 0 && run_pending_starts(run) > 0 ? REASON_EXCLUDED_HOURS : run->reason;
 }
 
+/* Whether `run` need not wait for `other`: a person has asked for it, and excluded hours hold the other run. */
+static inline bool run_passes_held(const struct open_run *run, const struct open_run *other)
+{
+    const bool is_by_hand = run->trigger == TRIGGER_MANUAL || run->trigger == TRIGGER_REPLAY;
+    return is_by_hand && other->phase != PHASE_RUNNING && run_shown_reason(other) == REASON_EXCLUDED_HOURS;
+}
+
 #endif

@@ -475,9 +475,27 @@ static bool is_busy(const struct scheduler *s, const struct job *job, int node)
     return taken >= places;
 }
 
+/* As is_busy, but runs that excluded hours hold take no place. */
+static bool is_busy_without_held(const struct job *job, int node)
+{
+    uint32_t taken = 0;
+    for (const struct run *run = job->runs; run != NULL && taken < job->places; run = run->job_next) {
+        const bool has_turn = run->phase != PHASE_WAITING && run->phase != PHASE_APPROVAL;
+        taken += has_turn && run_shares_turn(run, node) && !run_is_held_by_hours(run);
+    }
+    return taken >= job->places;
+}
+
 bool run_is_blocked(const struct scheduler *s, const struct run *run)
 {
-    return run->job != NULL && is_busy(s, run->job, run->pinned ? run->node : -1);
+    const struct job *job = run->job;
+    const int node = run->pinned ? run->node : -1;
+    if (job == NULL || !is_busy(s, job, node))
+        return false;
+
+    const bool has_sets = job->rules != NULL && !job->deleted && job_runs_sets(&job->rules->given);
+    const bool may_pass_held = has_sets && run_is_asked_for(run) && job_rules_have_calendars(&job->rules->given);
+    return !may_pass_held || is_busy_without_held(job, node);
 }
 
 static bool has_replacement(const struct job *job, int node)

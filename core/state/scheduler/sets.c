@@ -1,5 +1,6 @@
 /* Gives the waiting runs of a job with `each` their turn, oldest first: one run of each set, unless the job has
- * `allow`, and max_concurrent in all. Under `placement: all` both limits count for each node. */
+ * `allow`, and max_concurrent in all. Under `placement: all` both limits count for each node. A person's run
+ * does not wait for runs that excluded hours hold. */
 #include <stdlib.h>
 
 #include "state/scheduler/scheduler_internal.h"
@@ -23,6 +24,11 @@ static int home_of(const struct run *run)
 static bool is_in_line(const struct run *run)
 {
     return run->phase == PHASE_WAITING && run->list == NULL && !run->in_flight;
+}
+
+bool run_is_held_by_hours(const struct run *run)
+{
+    return run->is_in_excluded_hours && run->phase != PHASE_RUNNING;
 }
 
 static void add_turn(struct turns *turns, const struct run *run)
@@ -60,21 +66,30 @@ void sets_attend(struct scheduler *s, struct job *job)
     uint32_t count = 0;
     for (struct run *run = job->runs; run != NULL; run = run->job_next, count++)
         oldest = run;
-    struct turns turns = {.runs = must_have(calloc(count + 1, sizeof *turns.runs))};
-    for (const struct run *run = job->runs; run != NULL; run = run->job_next)
-        if (run->phase != PHASE_APPROVAL && !is_in_line(run))
-            add_turn(&turns, run);
-    for (struct run *run = oldest; run != NULL && turns.anywhere < job->places; run = run->job_previous) {
-        if (!is_in_line(run) || !has_place(&turns, run) || is_held_like(run, held) || is_set_busy(&turns, run))
+
+    const struct run **lists = must_have(calloc(2 * (size_t)count + 1, sizeof *lists));
+    struct turns all = {.runs = lists}, unheld = {.runs = lists + count};
+    for (const struct run *run = job->runs; run != NULL; run = run->job_next) {
+        if (run->phase == PHASE_APPROVAL || is_in_line(run))
+            continue;
+        add_turn(&all, run);
+        if (!run_is_held_by_hours(run))
+            add_turn(&unheld, run);
+    }
+
+    for (struct run *run = oldest; run != NULL && unheld.anywhere < job->places; run = run->job_previous) {
+        const struct turns *turns = run_is_asked_for(run) ? &unheld : &all;
+        if (!is_in_line(run) || !has_place(turns, run) || is_held_like(run, held) || is_set_busy(turns, run))
             continue;
         if (run_is_paused(s, run) || run_is_delayed(s, run)) {
             held = run;
             continue;
         }
-        add_turn(&turns, run);
+        add_turn(&all, run);
+        add_turn(&unheld, run);
         run_enqueue(s, run);
     }
-    free(turns.runs);
+    free(lists);
     if (held != NULL)
         scheduler_attend(s, job); /* the next change checks the job again */
 }

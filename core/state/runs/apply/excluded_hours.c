@@ -10,7 +10,9 @@
 #include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/values.h"
 #include "state/runs/apply/runs_internal.h"
+#include "state/sets/sets.h"
 
 #define RETRY_IS_HELD "its retry waits for the end of the excluded hours"
 
@@ -189,14 +191,15 @@ static bool has_own_node(const struct open_run *run)
     return run->pinned && run->node[0] != '\0';
 }
 
-/* Reads the newest run first, because that is the one which a trigger of many sets has just added. */
-enum status run_waits_only_for_held(struct apply *a, const struct open_run *run, bool *ret)
+enum status run_waits_only_for_held(struct apply *a, const struct open_run *run, bool is_within_set, bool *ret)
 {
-    struct rows rows = rows_backward(&a->view, KEY(&open_by_job_table, run->serial), NULL, a->err);
+    const struct row_key *of_set = KEY(&set_runs_table, run->serial, values_key(run->extras.params));
+    const struct row_key *of_job = KEY(&open_by_job_table, run->serial);
+    struct rows rows = rows_backward(&a->view, is_within_set ? of_set : of_job, NULL, a->err);
     enum status status = STATUS_OK;
     *ret = false;
     while (rows_next_key(&rows)) {
-        const struct id execution = key_id(&rows.key, 1);
+        const struct id execution = key_id(&rows.key, is_within_set ? 2 : 1);
         struct open_run other;
         status = need_open(a, &execution, &other);
         if (status)
@@ -204,7 +207,7 @@ enum status run_waits_only_for_held(struct apply *a, const struct open_run *run,
 
         if (has_own_node(run) && has_own_node(&other) && strcmp(run->node, other.node) != 0)
             continue;
-        *ret = other.phase != PHASE_RUNNING && run_shown_reason(&other) == REASON_EXCLUDED_HOURS;
+        *ret = run_passes_held(run, &other);
         if (!*ret)
             break;
     }

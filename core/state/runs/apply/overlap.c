@@ -127,6 +127,12 @@ static uint32_t places_of(const struct job_spec *spec)
     return policy_places(spec->concurrency, spec->max_concurrent);
 }
 
+static bool may_pass_held_runs(const struct job_spec *spec, const struct open_run *run)
+{
+    const bool is_by_hand = run->trigger == TRIGGER_MANUAL || run->trigger == TRIGGER_REPLAY;
+    return is_by_hand && job_rules_have_calendars(&spec->rules);
+}
+
 enum status lane_is_free(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
 {
     struct job_spec spec;
@@ -138,10 +144,12 @@ enum status lane_is_free(struct apply *a, const struct open_run *run, const stru
     *ret = lane.active == lane.waiting;
     if (status || *ret || marks->deleted || !has_rule(a, RULE_CATCHUP_WAITS))
         return status;
-    status = load_spec(a, run->serial, &spec);
-    *ret =
-        !status && lane.active - lane.waiting < (job_runs_sets(&spec.rules) ? spec.max_concurrent : places_of(&spec));
-    return status;
+    TRY(load_spec(a, run->serial, &spec));
+
+    const bool has_sets = job_runs_sets(&spec.rules);
+    const bool is_counted_by_leader = has_sets && may_pass_held_runs(&spec, run) && has_rule(a, RULE_BUSINESS_CALENDAR);
+    *ret = is_counted_by_leader || lane.active - lane.waiting < (has_sets ? spec.max_concurrent : places_of(&spec));
+    return STATUS_OK;
 }
 
 void begin_runs_of_job(struct apply *a)
@@ -475,24 +483,41 @@ static enum status judge_round(struct apply *a, const struct job_spec *spec, str
     return status;
 }
 
+struct new_run {
+    const struct job_spec *spec;
+    struct job_marks *marks;
+    struct open_run *run;
+    bool is_forced;       /* `concurrency` does not apply */
+    bool passes_held_set; /* `concurrency` does not apply on its hosts, but max_concurrent does */
+    bool is_on_hosts;
+    struct lane *lane; /* the whole job, until judge_run finds the lane of a pinned run */
+    struct admission admission;
+};
+
+static enum status create_rollout(struct apply *a, const struct new_run *n)
+{
+    return rollout_create(a, n->spec, n->run, n->is_forced || n->passes_held_set);
+}
+
 /* --- runs with approval --- */
 
-static enum status begin_asking(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
-                                struct open_run *run, bool force, bool is_on_hosts)
+static enum status begin_asking(struct apply *a, const struct new_run *n)
 {
+    struct job_marks *marks = n->marks;
+    struct open_run *run = n->run;
     bool is_sibling = false;
     enum status status = approval_is_asked(a, run, &is_sibling);
     if (status || (!is_sibling && marks->waiting >= (run_is_of_set(run) ? SET_RUNS_MAX : JOB_WAITING_MAX)))
         return status ? status : begin_skipped(a, marks, run, REASON_QUEUE_FULL, NULL);
     run->extras.approval.state = APPROVAL_WAITING;
-    run->extras.approval.is_forced = force;
-    if (is_on_hosts && (status = rollout_create(a, spec, run, force)) != STATUS_OK)
-        return status;
+    run->extras.approval.is_forced = n->is_forced;
+    if (n->is_on_hosts)
+        TRY(create_rollout(a, n));
     marks->active++;
     marks->waiting++;
     marks->asking++;
     marks->newest = run->execution;
-    return approval_ask(a, spec, run, !is_sibling);
+    return approval_ask(a, n->spec, run, !is_sibling);
 }
 
 enum status admit_approved(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run)
@@ -676,16 +701,6 @@ static enum status supersede_step(struct apply *a, struct job_marks *marks, stru
 
 /* --- the steps of begin_run --- */
 
-struct new_run {
-    const struct job_spec *spec;
-    struct job_marks *marks;
-    struct open_run *run;
-    bool is_forced; /* `concurrency` does not apply */
-    bool is_on_hosts;
-    struct lane *lane; /* the whole job, until judge_run finds the lane of a pinned run */
-    struct admission admission;
-};
-
 /* Gives the run its job's version, its round and its parameters. */
 static enum status prepare(struct apply *a, struct new_run *n)
 {
@@ -776,7 +791,7 @@ static enum status enter_lane(struct apply *a, struct new_run *n)
     if (n->run->extras.step_key != 0)
         TRY(supersede_step(a, n->marks, n->lane, n->run));
     if (n->is_on_hosts)
-        TRY(rollout_create(a, n->spec, n->run, n->is_forced));
+        TRY(create_rollout(a, n));
 
     n->marks->active++;
     n->marks->newest = n->run->execution;
@@ -787,11 +802,14 @@ static enum status enter_lane(struct apply *a, struct new_run *n)
 /* A person's run does not wait behind runs that excluded hours hold. The leader starts those after its end. */
 static enum status pass_held_runs(struct apply *a, struct new_run *n)
 {
-    const bool is_by_hand = n->run->trigger == TRIGGER_MANUAL || n->run->trigger == TRIGGER_REPLAY;
-    const bool may_be_behind = is_by_hand && n->marks->active > 0 && !n->is_forced;
-    if (!may_be_behind || !job_rules_have_calendars(&n->spec->rules))
+    const bool may_be_behind = n->marks->active > 0 && !n->is_forced;
+    if (!may_be_behind || !may_pass_held_runs(n->spec, n->run))
         return STATUS_OK;
-    return run_waits_only_for_held(a, n->run, &n->is_forced);
+
+    /* Forced runs of all sets would start at once. So set_admit and the leader leave the held runs out instead. */
+    if (job_runs_sets(&n->spec->rules) && run_is_of_set(n->run))
+        return run_waits_only_for_held(a, n->run, true, &n->passes_held_set);
+    return run_waits_only_for_held(a, n->run, false, &n->is_forced);
 }
 
 enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
@@ -803,7 +821,7 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     TRY(prepare(a, &n));
     TRY(pass_held_runs(a, &n));
     if (needs_approval(a, spec, run, force))
-        return begin_asking(a, spec, marks, run, n.is_forced, n.is_on_hosts);
+        return begin_asking(a, &n);
 
     if (node == NULL && !n.is_forced) {
         TRY(backlog_admit(a, spec, marks, run));

@@ -81,8 +81,9 @@ must_use enum status run_end_again(struct apply *a, struct open_run *run, struct
  */
 must_use enum status excluded_hours_follow_retry(struct apply *a, const struct id *execution);
 /* Whether open runs are in front of this new one, and excluded hours hold them all. With `placement: all`, only the
- * runs of its own node count. */
-must_use enum status run_waits_only_for_held(struct apply *a, const struct open_run *run, bool *ret);
+ * runs of its own node count, and with `is_within_set` only those of its set. */
+must_use enum status run_waits_only_for_held(struct apply *a, const struct open_run *run, bool is_within_set,
+                                             bool *ret);
 
 /* --- locks.c --- */
 

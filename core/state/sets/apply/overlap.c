@@ -4,6 +4,7 @@
 #include "state/problems/problems.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/runs_internal.h"
+#include "state/runs/excluded_hours.h"
 #include "state/sets/apply/sets_internal.h"
 
 enum { STEP_ROLLOUTS_MAX = 100 }; /* of a step on all hosts, at once: each reads the others on each host */
@@ -39,7 +40,7 @@ static bool shares_lane(const struct open_run *run, const struct open_run *other
 {
     const bool is_elsewhere = run->pinned && other->pinned && run->node[0] != '\0' && other->node[0] != '\0' &&
                               strcmp(run->node, other->node) != 0;
-    return other->phase != PHASE_APPROVAL && !is_elsewhere;
+    return other->phase != PHASE_APPROVAL && !is_elsewhere && !run_passes_held(run, other);
 }
 
 static bool has_same_trigger_options(const struct open_run *run, const struct open_run *other)
