@@ -91,6 +91,25 @@ class Lists(CtlCase):
         self.assertEqual((self.shown("extract"), self.shown("load")), ("late", "failing"))
         self.assertRegex(self.out("status"), r"Deadline: extract is at risk, due in \d+m: load ")
 
+    def test_a_deadline_is_at_risk_before_it_is_missed(self):
+        self.server = self.node.address()
+
+        def flags():
+            shown = self.node.get("/api/v1/jobs/extract").json["health"]["shown"]
+            counts = self.node.get("/api/v1/attention").json["counts"]["shown"]
+            problem, = self.node.get("/api/v1/problems").json["problems"]
+            return shown["state"], shown.get("at_risk"), counts.get("at_risk"), problem.get("at_risk")
+
+        self.node.create(name="extract", schedule="36 * * * *", command="true", deadline="10m")
+        self.node.create(name="load", depends_on=["extract"], command="true", approval=True)
+        self.node.clock.step(120)
+        self.assertEqual(flags(), ("late", True, 1, True))
+        self.assertRegex(self.on_a_terminal("job", "list").decode(), "extract.*at risk")
+
+        self.node.clock.step(600)
+        self.assertEqual(flags(), ("late", None, None, None))
+        self.assertRegex(self.on_a_terminal("job", "list").decode(), "extract.*late")
+
 
 class Messages(Case):
     def test_the_report_names_a_deadline_at_risk(self):

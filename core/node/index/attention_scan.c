@@ -129,6 +129,7 @@ static enum status judge_healthy(struct attention_scan *scan, struct state_view 
     TRY(shown_trouble_read(&scan->reader.health, view, serial, &trouble, err));
     if (trouble == SHOWN_AS_HEALTH || trouble == SHOWN_CANNOT_START || trouble == SHOWN_ENDED)
         return STATUS_OK;
+    scan->counts.at_risk += trouble == SHOWN_AT_RISK;
     return add_warned(scan, serial, err);
 }
 
@@ -276,6 +277,8 @@ void attention_scan_append_health(const struct attention_scan *scan, struct buff
                    scan->counts.attention + scan->counts.warned, scan->counts.cannot_start);
     if (scan->counts.ended > 0)
         buffer_appendf(out, ",\"ended\":%u", scan->counts.ended);
+    if (scan->counts.at_risk > 0)
+        buffer_appendf(out, ",\"at_risk\":%u", scan->counts.at_risk);
     if (scan->is_of_list)
         buffer_appendf(out, ",\"running\":%u", scan->counts.at_work);
     buffer_append_char(out, '}');

@@ -25,7 +25,7 @@ struct attention_scan {
         uint64_t running; /* runs */
         uint32_t health[HEALTH_COUNT];
         /* By the shown state (node/views/shown_state.h). `at_work` is counted only with `is_of_list`. */
-        uint32_t warned, cannot_start, ended, at_work;
+        uint32_t warned, cannot_start, ended, at_risk, at_work;
     } counts;
     /* After attention_scan_read: those that need attention, the most urgent first. */
     struct attention_candidate *candidates;

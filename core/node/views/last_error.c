@@ -33,7 +33,7 @@ static struct bytes last_line_before_note(char *text)
     return text_last_lines(text, 1, SIZE_MAX);
 }
 
-void last_error_write(struct json_writer *w, struct bytes run, const char *executor, char *other_output)
+static void write_value(struct json_writer *w, struct bytes run, const char *executor, char *other_output)
 {
     const struct bytes evidence = evidence_of(run, executor);
     cJSON *text = evidence.size > 0 ? cJSON_ParseWithLength(evidence.data, evidence.size) : NULL;
@@ -42,10 +42,24 @@ void last_error_write(struct json_writer *w, struct bytes run, const char *execu
         line = last_line_before_note(text->valuestring);
     if (line.size == 0 && other_output != NULL)
         line = last_line_before_note(other_output);
-    json_key(w, "last_error");
     if (line.size > 0)
         json_string_bytes(w, line.data, utf8_cut(line.data, line.size, LAST_LINE_MAX));
     else
         json_null(w);
     cJSON_Delete(text);
+}
+
+void last_error_write(struct json_writer *w, struct bytes run, const char *executor, char *other_output)
+{
+    json_key(w, "last_error");
+    write_value(w, run, executor, other_output);
+}
+
+void last_error_add(struct buffer *json, struct bytes run, const char *executor)
+{
+    json->size--; /* the closing brace */
+    buffer_append_string(json, ",\"last_error\":");
+    struct json_writer w = json_writer_on(json);
+    write_value(&w, run, executor, NULL);
+    buffer_append_char(json, '}');
 }

@@ -9,5 +9,7 @@
 /* Writes the member "last_error", which is null if there is no such line. `run` is the JSON of a run. `other_output`
  * counts if the run has no output of its own, as on many hosts. It may be NULL, and the function may shorten it. */
 void last_error_write(struct json_writer *w, struct bytes run, const char *executor, char *other_output);
+/* Adds that member to the JSON object that ends `json`. */
+void last_error_add(struct buffer *json, struct bytes run, const char *executor);
 
 #endif

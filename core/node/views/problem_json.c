@@ -474,6 +474,8 @@ static enum status write_help(const struct writing *p)
     (void)snprintf(text, sizeof text, "chronosctl %s %s", words, operand);
     json_member_string(p->w, "command", remedy[0] != '\0' ? remedy : text);
     json_member_bool(p->w, "can_retry", can_retry);
+    if (p->problem->key.kind == PROBLEM_DEADLINE && (p->problem->troubles & TROUBLE_LATE) == 0)
+        json_member_bool(p->w, "at_risk", true);
     (void)snprintf(text, sizeof text, "#/problems/%s", p->id);
     json_member_string(p->w, "link", text);
     return STATUS_OK;

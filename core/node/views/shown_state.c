@@ -35,7 +35,7 @@ static const struct {
     [SHOWN_RUNNING] = {"running", "busy", false},         [SHOWN_WAITING] = {"waiting", "busy", false},
     [SHOWN_UNUSUAL] = {"unusual", "warning", false},      [SHOWN_CANCELLED] = {"cancelled", "neutral", false},
     [SHOWN_NO_RUNS] = {"no_runs", "neutral", false},      [SHOWN_WARNING] = {"warning", "warning", false},
-    [SHOWN_ENDED] = {"ended", "warning", true},
+    [SHOWN_ENDED] = {"ended", "warning", true},           [SHOWN_AT_RISK] = {"at_risk", "warning", true},
 };
 
 const char *shown_name(enum shown_state state)
@@ -92,11 +92,18 @@ static enum status judge_warnings(struct verdict *v)
 }
 
 /* Only two kinds of problems leave a job's health OK: see problem_health. */
+static enum shown_state state_of_problem(const struct problem *problem)
+{
+    if (problem->key.kind != PROBLEM_DEADLINE)
+        return SHOWN_ALWAYS_SLOW;
+    return (problem->troubles & TROUBLE_LATE) != 0 ? SHOWN_LATE : SHOWN_AT_RISK;
+}
+
 static bool judge_problem(void *arg, const struct problem *problem)
 {
     struct verdict *v = arg;
     v->problems++;
-    if (offer(v, problem->key.kind == PROBLEM_DEADLINE ? SHOWN_LATE : SHOWN_ALWAYS_SLOW)) {
+    if (offer(v, state_of_problem(problem))) {
         problem_cause(v->view, v->owner, problem, v->reason);
         private_params_cut_text((struct param_reader){v->view, v->reader->scope, v->serial}, v->reason);
     }
@@ -365,11 +372,14 @@ enum status shown_state_append(const struct health_reader *reader, struct state_
         json_member_string(&w, "reason", health->reason);
         json_member_string(&w, "tone", tone_of(health->state));
     } else {
-        json_member_string(&w, "state", states[v.state].name);
+        /* The released state `late` includes deadlines that are only at risk. */
+        json_member_string(&w, "state", shown_name(v.state == SHOWN_AT_RISK ? SHOWN_LATE : v.state));
         json_member_string(&w, "reason", v.reason);
         json_member_string(&w, "tone", states[v.state].tone);
     }
 
+    if (v.state == SHOWN_AT_RISK)
+        json_member_bool(&w, "at_risk", true);
     if (states[v.state].needs_attention || health_needs_attention(health->state))
         json_member_bool(&w, "needs_attention", true);
     if (v.is_running || v.is_waiting)

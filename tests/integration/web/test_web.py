@@ -97,7 +97,7 @@ class Page(PageCase):
             page.sees(re.escape(f"FATAL: {MARKUP}"))
             [problem] = node.get("/api/v1/problems").json["problems"]
             page.press(f"Retry: {problem['subject']}")
-            page.sees(r"Retry backup .*\?")
+            page.sees(r"Retry backup\?\s+backup \(due ")
             page.until("return !document.querySelector('dialog [type=submit]').disabled")
             self.assertEqual(len(node.executions("backup")), 1)  # the plan is a dry run
             page.press("Run this plan")

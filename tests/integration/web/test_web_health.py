@@ -59,6 +59,9 @@ class Health(PageCase):
             node.put("/api/v1/calendars/paydays", {"days": ["2020-01-01"]})
             clock.step_until(lambda: node.get("/api/v1/attention").json.get("early_warnings", [{}])[0].get("ended"), "the warning", 15)
             self.show(node).sees(r"(?s)1 job has no due time left.*\na\s+has ended: the calendar paydays")
+            self.assertNotRegex(self.browser.text(), r"\blate\b|cannot start")
+            self.browser.press("Open paydays")
+            self.browser.sees(r"Calendars\s+paydays")
             self.go("jobs?state=attention")
             self.browser.sees(r"\na\s+ended")
 
@@ -143,7 +146,7 @@ class Health(PageCase):
             page.sees(r"(?s)transform no table\n.*Skipped because of it: load, publish")
             self.assertEqual(page.script("return document.querySelectorAll('.trouble').length"), 1)
             self.go("jobs?state=attention")
-            page.sees(r"(?s)Need attention\s+3.*1 pipeline.*transform: the process exited with code 3.*no table")
+            page.sees(r"(?s)Need attention\s+3.*1 pipeline.*transform 3 steps\s+failing\s+the process exited with code 3.*no table")
             page.press("3 steps of transform")
             page.sees(r"(?s)load\s+blocked.*publish\s+blocked")
             page.press("load")

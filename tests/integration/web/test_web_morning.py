@@ -115,11 +115,43 @@ class Morning(Case):
         page.sees("Runs after deploy-staging")
 
     def check_runs(self, page):
-        self.go("runs", r"etl-transform\s+customer=globex\s+today 02:00\s+failed")
+        self.go("runs", r"etl-transform\s+customer=globex\s+today 02:00\s+failed: exit code 1 ValueError")
         page.write("Parameter", "umbrella")
         page.rows(6)
         self.assertEqual(set(page.script(TEXTS, ".params")), {"customer=umbrella"})
         self.audit()
+
+    def test_a_deadline_at_risk_is_not_late(self):
+        with Clock(FIRST_NIGHT - 600) as clock, Node(clock=clock) as node:
+            node.create(name="build", schedule="0 2 * * *", command="true", deadline="10m")
+            node.create(name="release", depends_on=["build"], command="true", approval=True)
+            clock.set(FIRST_NIGHT)
+            clock.step_until(lambda: node.get("/api/v1/problems").json["total"], "the risk", 5)
+            page = self.show(node)
+            page.sees("1 job needs attention: 1 may miss a deadline")
+            self.assertEqual(page.script("return document.querySelector('.trouble .mark').className"), "mark slow")
+            self.go("jobs", r"build 2 steps[^\n]*\s+at risk\s+may miss its deadline")
+
+            clock.set(FIRST_NIGHT + 600)
+            clock.step_until(lambda: "at_risk" not in node.get("/api/v1/problems").json["problems"][0], "the missed deadline", 5)
+            self.show(node, "jobs").sees(r"build 2 steps[^\n]*\s+late\s+missed its deadline")
+            self.go("", "1 job needs attention: 1 is late")
+
+    def test_names_and_lists_are_readable(self):
+        with Clock(FIRST_NIGHT) as clock, Node(clock=clock) as node:
+            node.put("/api/v1/calendars/holidays", {"days": ["2035-01-01", "2035-03-20"]})
+            node.create(name="report", schedule="0 9 * * *", command="true", exclude=["holidays"])
+            answer = node.post("/api/v1/jobs/report/backfill", {"from": "2035-03-04T00:00:00Z", "to": "2035-03-05T00:00:00Z"})
+            self.assertEqual(answer.status, 202, answer)
+            mail = {"host": "mail.example.com", "from": "a@example.com", "to": ["b@example.com", "c@example.com"], "subject": "Hello"}
+            node.create(name="mail", schedule="@manually", executor="smtp", config=mail)
+            clock.step_until(lambda: node.get("/api/v1/attention").json.get("early_warnings"), "the warning", 15)
+
+            page = self.show(node)
+            page.sees("its calendar holidays runs out.*Open holidays")
+            self.assertNotIn("`", page.text())
+            self.go("settings/audit", "began a backfill of report")
+            self.go("jobs/mail", r"To\s+b@example.com\nc@example.com")
 
     def test_a_long_error_wraps_alone(self):
         with Node() as node:
@@ -231,6 +263,66 @@ class Items(Case):
             page.sees("The round of customers succeeded")
             self.grid_begins(f"{MARKUP} run succeeded", "acme succeeded succeeded")
             self.assertEqual([len(node.executions(name, status="success")) for name in ("load", "report")], [14, 2])
+
+    def fail_two_items(self, node):
+        """acme fails in extract, and globex in load. archive only has a skipped item. Returns the id of the round."""
+        def fails(name, error):
+            return f'[ "$CHRONOS_PARAM_CUSTOMER" != {name} ] || {{ echo {error}; exit 1; }}'
+
+        each = [{"customer": name} for name in NAMES[:3]]
+        node.create(name="customers", schedule="@manually", command="true")
+        node.create(name="extract", depends_on=["customers"], params=["customer"], each=each, command=fails("acme", "no table"))
+        node.create(name="load", depends_on=["extract"], command=fails("globex", "no VAT id"))
+        node.create(name="archive", depends_on=["extract"], command="true")
+        parent = node.trigger("customers")["id"]
+        wait_for(lambda: node.get(f"/api/v1/rounds/{parent}").json["status"] == "failed", "the end of the round")
+        return parent
+
+    def test_each_view_leads_to_both_failures(self):
+        with Node() as node:
+            parent = self.fail_two_items(node)
+            page = self.show(node)
+            page.sees("(?s)Nobody gets an alert.*no table")
+            self.assertEqual(page.text().count("because there is no notifier"), 1)
+            page.press("Retry: " + node.get("/api/v1/problems?job=extract").json["problems"][0]["subject"])
+            page.sees(r"Retry extract \(customer=acme\)\?")
+            page.keys("Escape")
+
+            self.go("jobs", r"extract: .*customer=acme.*; 1 more step is failing")
+            self.go("pipelines", r"(extract customer=acme no table|load customer=globex no VAT id)\s+1 more problem")
+            self.audit()
+            self.go("runs", r"customer=acme\s+.*\s+failed: exit code 1 no table")
+            page.sees(r"customer=globex\s+.*\s+failed: exit code 1 no VAT id")
+            self.audit()
+            self.go("jobs/extract", r"Newest run[^]*?Succeeded, .*\s+customer=")
+            self.go(f"rounds/{parent}", "(?s)4 steps: 2 failed, 1 skipped, 1 succeeded.*1 more step has failed")
+            self.go("jobs/customers", "Other steps of its pipeline have 2 problems")
+
+    def test_a_scoped_token_sees_no_private_item(self):
+        """The token sees the grid of its own list. It sees neither the items of another team's list nor the parameter of the first job."""
+        with Guarded() as node:
+            node.headers = {"Authorization": f"Bearer {node.token}"}
+            each = [{"customer": name} for name in NAMES[:2]]
+            node.create(name="first", schedule="@manually", params={"account": "hooli"}, command="true")
+            node.create(name="theirs", depends_on=["first"], params=["customer"], each=each, command="true")
+            node.create(name="after", depends_on=["theirs"], command="echo broken; false", tags={"team": "a"})
+            node.create(name="ours", depends_on=["first"], params=["shard"], each=[{"shard": "s1"}], command="true", tags={"team": "a"})
+            parent = node.trigger("first")["id"]
+            wait_for(lambda: node.get(f"/api/v1/rounds/{parent}").json["status"] == "failed", "the end of the round")
+            item = node.executions("after")[0]["round"]
+            token = node.post("/api/v1/tokens", {"name": "tom", "role": "viewer", "tags": {"team": "a"}}).json["token"]
+
+            page = self.show(node, "pipelines/first")
+            page.write("Token", node.token)
+            page.press("Sign in")
+            self.grid_begins("acme failed", "globex failed")
+            self.go("", "Problems")
+            self.sign_in(page, token)
+            for view, text in (("pipelines/ours", r"Items of ours[^]*s1"), (f"rounds/{parent}", "Also failed: item"),
+                               (f"rounds/{item}", r"item \d[^]*broken"), ("pipelines", "broken"), ("runs", "broken"), ("", "broken")):
+                self.go(view, text)
+                self.assertNotRegex(page.script("return document.querySelector('main').innerHTML"), "acme|globex|hooli", view)
+            page.script("sessionStorage.clear()")
 
 
 if os.environ.get("CHRONOS_TEST_SCALE") == "full":

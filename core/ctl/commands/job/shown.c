@@ -38,6 +38,8 @@ struct shown_health shown_health_of(const cJSON *health, bool is_for_people)
 
     if (is_for_people && strcmp(state, "held") == 0)
         (void)snprintf(result.word, sizeof result.word, "cannot run");
+    if (is_for_people && json_has_true(shown, "at_risk"))
+        (void)snprintf(result.word, sizeof result.word, "at risk");
 
     char *gap = strchr(result.word, '_');
     if (gap != NULL && is_for_people)

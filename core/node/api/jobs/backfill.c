@@ -740,10 +740,15 @@ static struct backfill_row row_of(const struct filling *filling)
 /* --- begin --- */
 
 /* `row` NULL: it ends. */
-static void describe(struct change *change, const struct backfill *command, const struct backfill_row *row)
+static void describe(struct change *change, struct state_view *view, const struct backfill *command,
+                     const struct backfill_row *row)
 {
+    struct job_spec job;
+    struct error ignored; /* the entry then has only the id of the job */
+    const bool has_name = state_get_spec_by_id(view, &command->job, &job, &ignored) == STATUS_OK;
+
     char id[ID_TEXT_SIZE];
-    const struct audit_target target = {"backfill", id, &command->job, NULL};
+    const struct audit_target target = {"backfill", id, &command->job, has_name ? job.name : NULL};
     struct buffer after;
     struct json_writer w = json_writer_on(&after);
     id_format(BACKFILL_ID_PREFIX, &command->id, id);
@@ -766,7 +771,6 @@ static void describe(struct change *change, const struct backfill *command, cons
 static enum status build_begin(struct change *change, struct state_view *view, struct error *err)
 {
     struct filling *filling = (struct filling *)change;
-    (void)view;
     (void)err;
     if (!filling->has_looked)
         return change_scan(change, look);
@@ -783,7 +787,7 @@ static enum status build_begin(struct change *change, struct state_view *view, s
     const struct backfill command = {
         .step = BACKFILL_BEGIN, .job = filling->job_id, .id = filling->id, .row = row_of(filling)};
     backfill_encode(&command, change->command);
-    describe(change, &command, &command.row);
+    describe(change, view, &command, &command.row);
     return STATUS_OK;
 }
 
@@ -920,7 +924,7 @@ static enum status build_end(struct change *change, struct state_view *view, str
     if (status)
         return status;
     backfill_encode(&command, change->command);
-    describe(change, &command, NULL);
+    describe(change, view, &command, NULL);
 
     struct job_row job;
     TRY(state_get_job(view, &command.job, &job, err));

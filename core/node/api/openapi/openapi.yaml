@@ -2049,6 +2049,7 @@ types:
     placement_note?: text - the same for people, such as "ran on chronos-2, because chronos-1 was down"
     typical_ms?: integer or null - with overview=true; usual duration of the job
     result_description?: ResultDescription - with overview=true
+    last_error?: text or null - with overview=true in a list, if the status is `failed`; as in a Problem
     attempt_descriptions?: list of ResultDescription - with overview=true on one run; in the order of `attempts`
     has_overrides?: boolean - with overview=true on one run; true if its trigger changed `config`
     expected_at?: time - the expected end of an open run, based on its usual duration
@@ -3133,6 +3134,7 @@ types:
     blocks: list 0..100 of text - names of the jobs that it blocks
     command: text - that helps
     can_retry: boolean
+    at_risk?: boolean - true for a deadline that is not missed yet
     mute?: MuteId - the mute that withholds the messages about this problem
     muted_until?: time
     alert?: Alert
@@ -3288,11 +3290,13 @@ types:
     attention: integer - jobs whose shown state needs attention
     cannot_start: integer - jobs with this shown state
     ended?: integer - likewise
+    at_risk?: integer - jobs whose shown state has `at_risk`
     running?: integer - in the list of jobs, those whose activity is running
   ShownState:
     state: text - a HealthState, or ended, cannot_start, late, warning, skipping, running, waiting, unusual, cancelled or no_runs, or untested for a notifier; later versions may add states
     reason: text - text for people to read; it can be empty
     tone: good|busy|neutral|warning|bad - chooses the colour
+    at_risk?: boolean - true if the state is `late`, but no deadline is missed yet
     needs_attention?: boolean
     activity?: running|waiting - while the job has open runs; waiting if all of them only wait
     problems?: integer - the number of problems of a job whose health is ok

@@ -18,6 +18,7 @@
 #include "node/api/runs/param_query.h"
 #include "node/api/runs/runs.h"
 #include "node/views/deadlines.h"
+#include "node/views/last_error.h"
 #include "node/views/lock_users.h"
 #include "node/views/private_params.h"
 #include "node/views/result_description.h"
@@ -162,8 +163,19 @@ static enum status add_typical(struct run_list_query *query, uint64_t serial, in
     return STATUS_OK;
 }
 
-static enum status list_run(struct run_list_query *query, const struct id *id, bool is_open, uint64_t serial,
-                            int64_t due_ms, struct bytes json, struct error *err)
+/* Adds `last_error` to the run that ends the list. */
+static enum status add_last_error(struct run_list_query *query, uint64_t serial, struct bytes json, struct error *err)
+{
+    struct job_spec spec;
+    const enum status status = state_get_spec(&query->jobs, serial, &spec, err);
+    TRY(or_absent(status));
+
+    last_error_add(&query->text, json, status == STATUS_OK ? spec.executor : "");
+    return STATUS_OK;
+}
+
+static enum status list_run(struct run_list_query *query, const struct id *id, const struct run_facts *facts,
+                            struct bytes json, struct error *err)
 {
     bool has_params = false;
     TRY(param_query_match(&query->params, json, &has_params, err));
@@ -177,10 +189,14 @@ static enum status list_run(struct run_list_query *query, const struct id *id, b
     json_raw(&query->w, json.data, json.size);
     if (query->has_overview)
         result_description_add(&query->text, begin);
+    if (query->has_overview && facts->status == RUN_FAILED && query->text.failed == STATUS_OK)
+        TRY(add_last_error(query, facts->serial, json, err));
+
+    const bool is_open = facts->status == RUN_PENDING || facts->status == RUN_RUNNING;
     const enum status status =
         is_open || query->deadlines.has_any ? deadline_append_to_run(&query->deadlines, id, &query->text) : STATUS_OK;
     return status == STATUS_OK && query->has_overview && query->text.failed == STATUS_OK
-               ? add_typical(query, serial, due_ms, err)
+               ? add_typical(query, facts->serial, facts->scheduled_ms, err)
                : status;
 }
 
@@ -216,8 +232,7 @@ static enum status list_open(struct run_list_query *query, const struct open_run
     if (status == STATUS_OK && facts.status == RUN_PENDING)
         status = run_in_front_append(query->view, &open->execution, &one, err);
     if (status == STATUS_OK)
-        status = one.failed == STATUS_OK ? list_run(query, &open->execution, true, open->serial, open->scheduled_ms,
-                                                    buffer_bytes(&one), err)
+        status = one.failed == STATUS_OK ? list_run(query, &open->execution, &facts, buffer_bytes(&one), err)
                                          : error_set(err, one.failed, "a run does not fit into memory");
     buffer_deinit(&one);
     return status;
@@ -240,15 +255,14 @@ static enum status list_finished(struct run_list_query *query, const struct id *
     if (!wants(query, &facts))
         return STATUS_OK;
     if (row->shared.number == 0 && scope_sees_all(&query->scope))
-        return list_run(query, execution, false, row->serial, row->scheduled_ms, row->json, err);
+        return list_run(query, execution, &facts, row->json, err);
     struct buffer one;
     buffer_init(&one, API_ANSWER_MAX);
     buffer_append(&one, row->json.data, row->json.size);
     ended_append_params(row, &one);
     private_params_hide_in_run(&query->jobs, &query->scope, &one, 0);
     const enum status status =
-        one.failed ? error_no_memory(err)
-                   : list_run(query, execution, false, row->serial, row->scheduled_ms, buffer_bytes(&one), err);
+        one.failed ? error_no_memory(err) : list_run(query, execution, &facts, buffer_bytes(&one), err);
     buffer_deinit(&one);
     return status;
 }

@@ -61,6 +61,13 @@ export function joinPlaces(warnings) {
   return [...groups.values()];
 }
 
+/** A job that has ended needs no second warning that the same calendar runs out. */
+export function withoutRepeats(warnings) {
+  const keyOf = ({job_name: job, calendar}) => JSON.stringify([job, calendar]);
+  const ended = new Set(warnings.filter((one) => one.ended).map(keyOf));
+  return warnings.filter((one) => one.ended || !ended.has(keyOf(one)));
+}
+
 /** Lists of problems, in the order of their first ones. Two equal errors without output can be chance, so these need three. */
 export function byCause(problems) {
   const groups = new Map();

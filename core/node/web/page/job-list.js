@@ -10,7 +10,7 @@ export const BY_HEALTH = "health"; // as a group; the others are "tag.KEY"
 
 /** States that need attention, the worst first. */
 export const PROBLEMS = ["failing", "held", "blocked", "missed", "silent", "slow"];
-const STATES = [...PROBLEMS, "ended", "cannot_start", "late", "skipping", "ok", "paused", "disabled"];
+const STATES = [...PROBLEMS, "ended", "cannot_start", "late", "at_risk", "skipping", "ok", "paused", "disabled"];
 
 /** Other shown states last only for a run, and rows must not jump with each run. */
 const stateOf = (job) => (STATES.includes(shownOf(job).state) ? shownOf(job).state : job.health.state);
@@ -122,6 +122,9 @@ function severity(job) {
   if (isUrgent) return STATES.indexOf(stateOf(job));
   return STATES.length + (CALM_STATES.includes(state) ? CALM_STATES.indexOf(state) : CALM_STATES.length);
 }
+
+/** The number of failing steps besides the worst one. */
+export const otherFailures = ({jobs, worst}) => jobs.filter((job) => job !== worst && job.health.state === "failing").length;
 
 /** The steps of each pipeline, parents first. `worst` is the first of its worst steps. */
 function byPipeline(steps) {

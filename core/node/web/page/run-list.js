@@ -1,5 +1,5 @@
 // Folds the successes and the equal failures of frequent jobs, so that they do not hide the other runs. Pure functions.
-import {number, value, when} from "./words.js";
+import {number, plain, value, when} from "./words.js";
 
 const HOUR = 3600000;
 const LEAST = 3; // runs of a folded row
@@ -32,6 +32,13 @@ export function paramWords(runs) {
     const pairs = Object.entries(params).sort((a, b) => rank(a) - rank(b));
     return pairs.map(([name, one]) => `${name}=${value(one)}`).join(", ");
   };
+}
+
+/** The `last_error` that all these runs have, unless the result `words` has it already. */
+export function sharedError(runs, words) {
+  const lines = new Set(runs.map((run) => plain(run.last_error ?? "").trim()));
+  const [line] = lines;
+  return lines.size === 1 && !words.includes(line) ? line : "";
 }
 
 /** "12 runs failed since today 04:00: exit code 1" */

@@ -236,7 +236,10 @@ export function kind(run) {
 export const healthMark = ({state}) => ({ok: "good", disabled: "off", paused: "off", failing: "bad", slow: "slow"})[state] || "miss";
 
 /** The state of a job as the node has decided it. An older node behind the same address sends only the health. */
-export const shownOf = ({health}) => health.shown ?? {state: health.state, reason: health.reason};
+export function shownOf({health}) {
+  const shown = health.shown ?? {state: health.state, reason: health.reason};
+  return shown.at_risk ? {...shown, state: "at_risk"} : shown;
+}
 
 /** The mark, the word and the reason for the state of a job. */
 export function standingOf(job) {

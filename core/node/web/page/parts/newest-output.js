@@ -3,6 +3,7 @@ import {h, useEffect, useMemo, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {Log} from "../log.js";
 import {outputPath, useOutput} from "../output.js";
+import {paramWords} from "../run-list.js";
 import {capital, kind, result, when} from "../words.js";
 import {nothing} from "./output-box.js";
 import {Mark} from "./parts.js";
@@ -55,6 +56,7 @@ export function NewestOutput({runs, problems, now}) {
   const run = runs.find(({status}) => status !== "skipped" && !(isBusy && status === "pending"));
   if (!run || isShownAsProblem(run, problems)) return null;
 
+  const params = paramWords(runs)(run);
   const link = h("a", {href: `#/runs/${run.id}`}, run.hosts ? "Output of each host" : "Whole output");
   return h(
     "section",
@@ -66,6 +68,7 @@ export function NewestOutput({runs, problems, now}) {
       h(Mark, {of: kind(run)}),
       capital(result(run, now)),
       h("span", {className: "quiet"}, `, ${when(Date.parse(run.started_at || run.scheduled_time), now)}`),
+      params && h("span", {className: "params quiet"}, params),
     ),
     !run.hosts && h(OfRun, {key: run.id, id: run.id}),
   );

@@ -1,6 +1,6 @@
 // What the overview shows beside the problems: deadlines, warnings and unusual runs.
-import {h} from "../h.js";
-import {joinPlaces} from "../causes.js";
+import {Fragment, h} from "../h.js";
+import {joinPlaces, withoutRepeats} from "../causes.js";
 import {about, count, plain, some, when} from "../words.js";
 import {act, Action, Mark} from "./parts.js";
 
@@ -54,14 +54,33 @@ export const LaggingCopies = ({copies}) =>
     h("a", {href: "#/host-jobs?lagging=true"}, "See which"),
   );
 
+/** A sentence of the node, with what it has in backticks as code. */
+const withCode = (text) => text.split(/`([^`]+)`/).map((part, i) => (i % 2 ? h("code", {key: i}, part) : part));
+
+function earlyWords({calendar, ended, places, scheduled_time: due}, now) {
+  if (ended) return "has ended";
+  if (calendar) return `its calendar ${calendar} runs out`;
+  return `cannot start${due ? ` ${when(Date.parse(due), now)}` : ""}${places.length > 0 ? ` on ${some(places)}` : ""}`;
+}
+
+function EarlyWarning({warning, now}) {
+  const {job_name: name, cause, alert, calendar} = warning;
+  return h("li", null,
+    h(Mark, {of: "unusual"}),
+    h("a", {href: `#/jobs/${name}`}, name),
+    h("span", null,
+      `${earlyWords(warning, now)}: `,
+      calendar ? withCode(plain(cause)) : plain(cause),
+      alert && `; alert: ${alert.summary}`,
+      calendar && h(Fragment, null, ". ", h("a", {href: `#/settings/calendars/${encodeURIComponent(calendar)}`}, `Open ${calendar}`)),
+    ),
+  );
+}
+
 export const EarlyWarnings = ({warnings, now}) =>
   h("section", {className: "within"},
     h("h2", null, "Early warnings"),
-    h("ul", {className: "lines"},
-      joinPlaces(warnings).map(({job_name: name, summary, cause, alert, places, calendar, ended, scheduled_time: due}) =>
-        h("li", {key: summary}, h(Mark, {of: "unusual"}), h("a", {href: `#/jobs/${name}`}, name), h("span", null, ended ? "has ended: " : calendar ? `its calendar ${calendar} runs out: ` : `cannot start${due ? ` ${when(Date.parse(due), now)}` : ""}${places.length > 0 ? ` on ${some(places)}` : ""}: `, `${plain(cause)}${alert ? `; alert: ${alert.summary}` : ""}`)),
-      ),
-    ),
+    h("ul", {className: "lines"}, joinPlaces(withoutRepeats(warnings)).map((warning) => h(EarlyWarning, {key: warning.summary, warning, now}))),
   );
 
 /** With `job`, a button adds each warning to the job's accepted ones. */

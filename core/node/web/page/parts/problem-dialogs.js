@@ -1,6 +1,7 @@
 // The dialogs "Retry", with the daemon's plan, and "Dismiss".
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {call, useApi} from "../api.js";
+import {subjectOf} from "../causes.js";
 import {now} from "../clock.js";
 import {count, told} from "../words.js";
 import {Field} from "./form.js";
@@ -57,7 +58,8 @@ export function Retry({problem, onClose}) {
     const link = answer.round && problem.blocks.length > 0 ? {href: `#/rounds/${answer.round}`, text: "See the round"} : {href: `#/runs?job=${problem.job_name}`, text: "See the runs"};
     say(`${problem.job_name} runs again.`, link, noted(answer));
   };
-  return h(Ask, {title: `Retry ${told(problem.subject)}?`, action: "Run this plan", isReady, onConfirm: send, onClose},
+  const {name, about} = subjectOf(problem); // the plan has the due times
+  return h(Ask, {title: `Retry ${name}${about && ` (${about})`}?`, action: "Run this plan", isReady, onConfirm: send, onClose},
     h("div", {className: "plan", role: "status"},
       refusal && h("p", {className: "problem"}, `It cannot be retried: ${told(refusal)}`),
       plan?.map((line, i) => h("p", {key: i}, told(line))),

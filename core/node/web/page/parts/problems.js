@@ -26,7 +26,10 @@ export function useProblems(job = "", first = FIRST) {
   return {data, error, more};
 }
 
-export const problemMark = ({health}) => (health ? healthMark({state: health}) : "bad");
+export function problemMark({health, at_risk: isAtRisk = false}) {
+  if (isAtRisk) return "slow";
+  return health ? healthMark({state: health}) : "bad";
+}
 
 /** Where to look: the noun, and the address. */
 function placesOf({kind, job_name: job, notifier, execution, round, blocks, hosts}) {
@@ -67,7 +70,7 @@ function times(problem, now) {
   return sinceWords && problem.count > 1 && sinceWords !== dueWords ? `Since ${sinceWords}, last due ${dueWords}. ` : `Due ${dueWords}. `;
 }
 
-/** What follows the subject and the cause. `isWhole`: with the output, and nothing is cut. `leftOut`: the nouns that need no link. */
+/** What follows the subject and the cause. `isWhole`: with the output, and nothing is cut. `leftOut`: the nouns that need no link, or "alert". */
 export function ProblemFacts({problem, now, isWhole = false, leftOut = []}) {
   const {job_state: state, blocks, subject} = problem;
   const {rest} = leadOf(problem);
@@ -80,7 +83,7 @@ export function ProblemFacts({problem, now, isWhole = false, leftOut = []}) {
       times(problem, now),
       problem.muted_until && `Muted until ${when(Date.parse(problem.muted_until), now)}. `,
       state && `The job is ${state}. `,
-      problem.alert && problem.alert.state !== "muted" && `Alert: ${problem.alert.summary}. `,
+      problem.alert && problem.alert.state !== "muted" && !leftOut.includes("alert") && `Alert: ${problem.alert.summary}. `,
       blocks.length > 0 && h(Fragment, null, "Skipped because of it: ", joined(named.map((name) => h(JobLink, {name}))), named.length < blocks.length && " and more", ". "),
       h("span", {className: "word"}, joined(places.map(([noun, href]) => h("a", {href, "aria-label": `See the ${noun} of ${told(subject)}`}, capital(noun))), " · ")),
     ),
@@ -88,9 +91,9 @@ export function ProblemFacts({problem, now, isWhole = false, leftOut = []}) {
 }
 
 /** The job, and for whom it ran. */
-function Subject({problem}) {
+export function Subject({problem, href = problem.link}) {
   const {name, about} = subjectOf(problem);
-  return h("a", {href: problem.link}, name, about && h(Fragment, null, " ", h("span", {className: "whom"}, about)));
+  return h("a", {href}, name, about && h(Fragment, null, " ", h("span", {className: "whom"}, about)));
 }
 
 /** The first line of a row. The view of the problem has all of a long cause. */

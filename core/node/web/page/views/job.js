@@ -22,6 +22,7 @@ import {ManagedBy} from "../parts/drift.js";
 import {JobMutes, MuteDialog} from "../parts/mutes.js";
 import {isShownAsProblem, NewestOutput} from "../parts/newest-output.js";
 import {EarlyWarnings, RunWarnings} from "../parts/outlook.js";
+import {pipelineMark} from "../parts/pipeline.js";
 import {Pings} from "../parts/ping.js";
 import {CheckDialog} from "../parts/preflight.js";
 import {Join} from "../parts/round.js";
@@ -181,13 +182,21 @@ function DidItRun({name, first, now}) {
 /** Place, limits and alerts. They are shown even if they are defaults. */
 const Summary = ({job: {summary = [], zone_summary: zone = [], sandbox_summary: sandbox = []}}) => h("p", {className: "quiet job-summary"}, summary.concat(zone, sandbox).map((sentence) => h("span", {key: sentence}, `${capital(sentence)}.`)));
 
+/** An option of an executor, with a line for each item of a list and for each variable or header. */
+function optionLines(name, option) {
+  if (Array.isArray(option) && option.length > 0) return option.map(value);
+  if (["env", "headers"].includes(name)) return Object.entries(option).map(([key, text]) => `${key}=${value(text)}`);
+  return [value(option)];
+}
+
 /** The command, request or image, and the other options of the executor. */
 function Work({job}) {
   const {config = {}, executor} = job;
   const main = workOf(job);
   const options = Object.entries(config).filter(([name]) => !main || !["command", "argv", "url", "method"].includes(name));
   const described = useApi(`executors/${executor}?cluster=true`, {topics: [], everyMs: 600000}).data?.config.options || [];
-  const option = ([name, one]) => [described.find((other) => other.name === name)?.label || name, ["env", "headers"].includes(name) && !Array.isArray(one) ? Object.entries(one).map(([key, text]) => h("div", {key}, code(`${key}=${value(text)}`))) : code(value(one))];
+  const label = (name) => described.find((other) => other.name === name)?.label || name;
+  const option = ([name, one]) => [label(name), optionLines(name, one).map((line, i) => h("div", {key: i}, code(line)))];
   return h("section", null,
     h("div", {className: "title"},
       h("h2", null, main ? (executor === "http" ? "Web request" : "Command") : `Runs with ${executor}`),
@@ -266,7 +275,7 @@ const HEADS = {ok: "OK", "no runs": "no run yet", cancelled: "its newest run was
 
 function headWords({word, reason}) {
   if (word === "unusual") return `its newest run ${reason}`;
-  if (word === "late") return reason;
+  if (word === "late" || word === "at risk") return reason;
   return [HEADS[word] ?? word, reason].filter(Boolean).join(/^(for|on) /.test(reason) ? " " : ": ");
 }
 
@@ -292,6 +301,17 @@ function Lead({job, steps, problems, pause, now}) {
 }
 
 const Culprit = ({health: {parent}}) => parent ? h("p", {className: "evidence"}, "See ", h(JobLink, {name: parent})) : null;
+
+/** A step can be OK while the work of its pipeline is not done. `own`: the number of the step's problems. */
+function PipelineProblems({name, own}) {
+  const {data} = useApi(`pipelines/${name}`, {topics: ["job", "round"]});
+  const others = data ? data.problem_count - own : 0;
+  return others > 0 && h("p", {className: "notice"},
+    h(Mark, {of: pipelineMark(data)}),
+    h("strong", null, `Other steps of its pipeline have ${count(others, "problem")}. `),
+    h("a", {href: `#/pipelines/${name}`}, "See the pipeline"),
+  );
+}
 
 const Problems = ({problems, main, hasRounds, more, now}) =>
   problems.length > 0 && h("section", {className: "urgent"},
@@ -413,6 +433,7 @@ export function Job({name: key, tab, query, now}) {
     runWarnings && h(RunWarnings, {warnings: runWarnings, job, now}),
     job.managed_by && h(ManagedBy, {of: job.managed_by, now}),
     h(Problems, {problems, main, hasRounds: isStep(job, steps), more: list.more, now}),
+    isStep(job, steps) && h(PipelineProblems, {name, own: list.data.total}),
     job.handover && h(Handover, {job}),
     job.open_runs?.waiting > OPEN && h("p", null, openRuns(job.open_runs)),
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, isMain: needsApproval, isWatched: job.watched, now})),

@@ -2,7 +2,7 @@
 import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
 import {call, may, server, useApi} from "../api.js";
 import {about, after, canTrigger, capital, coming, count, distance, hasSchedule, number, plain, result, shownOf, standingOf, when, zone, zoneName} from "../words.js";
-import {address, ALL, attentionFirst, BY_HEALTH, countRequest, countStates, DELETED_JOBS, durationOf, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
+import {address, ALL, attentionFirst, BY_HEALTH, countRequest, countStates, DELETED_JOBS, durationOf, grouped, isNarrowed, MOST, otherFailures, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
 import {Action, Button, Confirm, explain, Fold, frozen, Icon, Mark, REFUSAL, runNow, say, useRested, Waiting} from "../parts/parts.js";
@@ -86,12 +86,14 @@ function newestDetail(job, word, now) {
 /** "load: no table", "deploy: waiting for approval" */
 const stepWords = (name, word, detail) => [name, /^(for|on) /.test(detail) ? `${word} ${detail}` : detail].filter(Boolean).join(": ");
 
-/** `step`: the name of the job, if the row is that of its pipeline. `isBrief`: without the reason. */
-function Standing({job, step = "", isBrief = false, now}) {
+/** `step`: the name of the job, if the row is that of its pipeline. `others`: its further failing steps. `isBrief`: without the reason. */
+function Standing({job, step = "", others = 0, isBrief = false, now}) {
   const {mark, word, reason} = standingOf(job);
   const isAlsoRunning = shownOf(job).activity === "running" && word !== "running";
   const own = word === "disabled" ? "" : reason || newestDetail(job, word, now);
-  const detail = isBrief ? "" : step && !["ok", "no runs"].includes(word) ? stepWords(step, word, own) : own;
+  const named = step && !["ok", "no runs"].includes(word) ? stepWords(step, word, own) : own;
+  const more = others > 0 ? `; ${count(others, "more step is", "more steps are")} failing` : "";
+  const detail = isBrief ? "" : named + more;
   return h("td", {className: detail.length > SHORT_DETAIL ? "result explained" : "result"},
     h(Mark, {of: mark}),
     h("b", null, isAlsoRunning && h("span", {role: "img", title: "running", "aria-label": "running"}, h(Mark, {of: "run"})), word),
@@ -201,7 +203,8 @@ function GroupHead({name, jobs, entries = [], isByHealth, isUrgent, isCut, ...ch
 }
 
 /** A whole pipeline, with its worst step. Once it is unfolded, the row of that step has the error. */
-function PipelineRow({entry: {pipeline: {name, step_count: all}, jobs, worst}, isOpen, onTurn, onRun, now, ...choice}) {
+function PipelineRow({entry, isOpen, onTurn, onRun, now, ...choice}) {
+  const {pipeline: {name, step_count: all}, jobs, worst} = entry;
   const first = jobs.find((job) => job.name === name);
   const steps = `${jobs.length < all ? `${number(jobs.length)} of ` : ""}${count(all, "step")}`;
   return h("tr", {className: "pipeline"},
@@ -211,7 +214,7 @@ function PipelineRow({entry: {pipeline: {name, step_count: all}, jobs, worst}, i
       " ",
       h("button", {type: "button", className: "unfold", "aria-expanded": isOpen, "aria-label": `${steps} of ${name}`, onClick: onTurn}, steps),
     ),
-    h(Standing, {job: worst, step: worst.name, isBrief: isOpen, now}),
+    h(Standing, {job: worst, step: worst === first ? "" : worst.name, others: otherFailures(entry), isBrief: isOpen, now}),
     h("td", {className: "recent"}), // the last runs of one step can be green while a set has failed
     h("td", {className: "usual"}),
     h("td", {className: "schedule"}, first && !isOpen && h(Schedule, {job: first})),

@@ -26,11 +26,11 @@ const STRAYS = [
 ];
 const straysOf = (copies) => STRAYS.map(([stages, what, more]) => ({stages, what, more, n: stages.split(",").reduce((sum, stage) => sum + (copies?.stages[stage] || 0), 0)})).filter(({n}) => n > 0);
 
-/** Jobs by health. Those that are ok and still need attention count as `cannotStart`, `ended` or `behind`. */
+/** Jobs by health. Those that are ok and still need attention count as `cannotStart`, `ended`, `atRisk` or `behind`. */
 function countsOf({health, attention, shown = {attention, cannot_start: 0}}) {
   const warned = shown.attention - attention;
-  const {cannot_start: cannotStart, ended = 0} = /** @type {any} */ (shown);
-  return {...health, ok: Math.max(0, health.ok - warned), cannotStart, ended, behind: warned - cannotStart - ended};
+  const {cannot_start: cannotStart, ended = 0, at_risk: atRisk = 0} = /** @type {any} */ (shown);
+  return {...health, ok: Math.max(0, health.ok - warned), cannotStart, ended, atRisk, behind: warned - cannotStart - ended - atRisk};
 }
 
 /** `total`: of problems. `counts`: from countsOf. `hasNotes`: something is no problem, and still not as planned. */
@@ -40,6 +40,7 @@ function headline(total, counts, gone, strays, {approvals = [], run_warnings: wa
   if (counts.cannotStart > 0) return `${count(counts.cannotStart, "job")} cannot start`;
   if (counts.ended > 0) return `${count(counts.ended, "job has", "jobs have")} no due time left`;
   if (counts.behind > 0) return `${count(counts.behind, "job is", "jobs are")} late`;
+  if (counts.atRisk > 0) return `${count(counts.atRisk, "job")} may miss a deadline`;
   if (strays.length > 0) return "Copies on hosts need attention";
   if (approvals.length > 0) return approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval";
   if (warned.length > 0) return count(warned.length, "job has a warning", "jobs have warnings");
@@ -53,8 +54,9 @@ function summary(total, counts, gone, lost, {unusual = [], run_warnings: warned 
     counts.cannotStart > 0 && `${number(counts.cannotStart)} cannot start`,
     counts.ended > 0 && `${count(counts.ended, "has", "have")} no due time left`,
     counts.behind > 0 && are(counts.behind, "late"),
+    counts.atRisk > 0 && `${number(counts.atRisk)} may miss a deadline`,
   ].filter(Boolean).join(", ");
-  const needy = [...PROBLEMS, "cannotStart", "ended", "behind"].reduce((sum, state) => sum + (counts[state] ?? 0), 0); // as in the list of jobs
+  const needy = [...PROBLEMS, "cannotStart", "ended", "behind", "atRisk"].reduce((sum, state) => sum + (counts[state] ?? 0), 0); // as in the list of jobs
   const {ok = 0} = counts;
   const resting = ["paused", "disabled"].filter((state) => counts[state]);
   const sentences = [
@@ -102,14 +104,19 @@ function Troubles({problems, main, more, items, gone, nodes, strays, now}) {
   const [isWhole, setWhole] = useState(false);
   const groups = byCause(problems);
   const isCut = !isWhole && groups.length > FIRST;
+  const lacksNotifier = problems.some(({alert}) => alert?.no_notifier_exists);
   const row = (group) => {
     const [problem] = group;
     if (group.length > 1) return h(ProblemGroup, {key: problem.id, problems: group, isMain: group.includes(main), now});
     const item = problem.execution && items.find(({health}) => health.execution === problem.execution);
-    return h(ProblemRow, {key: problem.id, problem, isMain: problem === main, now}, item && h(Hints, {item}));
+    return h(ProblemRow, {key: problem.id, problem, isMain: problem === main, leftOut: problem.alert?.no_notifier_exists ? ["alert"] : [], now}, item && h(Hints, {item}));
   };
   return h("section", {className: "urgent"},
-    h("div", {className: "title"}, h("h2", null, "Problems"), groups.length > 1 && h(ManyActions, {problems, which: more ? `the first ${problems.length}` : "all"})),
+    h("div", {className: "title"},
+      h("h2", null, "Problems"),
+      lacksNotifier && h("p", {className: "quiet caption"}, "Nobody gets an alert, because there is no ", h("a", {href: "#/settings/notifiers"}, "notifier"), "."),
+      groups.length > 1 && h(ManyActions, {problems, which: more ? `the first ${problems.length}` : "all"}),
+    ),
     h("ul", {className: "troubles"},
       gone.length > problems.filter((one) => one.kind === "node_down").length && h(Gone, {gone, nodes}),
       strays.map((one) => h(Strays, {key: one.stages, ...one})),

@@ -1,10 +1,11 @@
 // All pipelines: how each goes, and when it is due.
 import {Fragment, h} from "../h.js";
-import {coming, count, exactly, number, told, when} from "../words.js";
+import {coming, count, exactly, number, when} from "../words.js";
 import {dueWords, nameOf} from "../graph/steps.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Mark, Title, Waiting} from "../parts/parts.js";
 import {PIPELINE_TOPICS, PipelineActions, pipelineMark, Recent, stateWords} from "../parts/pipeline.js";
+import {Cause, Subject} from "../parts/problems.js";
 
 const NAMED = 8; // steps in a row
 const FIELDS = [
@@ -17,8 +18,14 @@ function stepWords({steps, step_count: all}) {
   return `${count(all, "step")}: ${names.join(", ")}${names.length < all ? ` and ${number(all - names.length)} more` : ""}`;
 }
 
-function Worst({problem: {subject, cause, round, job_id: job, link, since}}) {
-  return h("p", {className: "worst clamp"}, h("a", {href: round ? `#/rounds/${round}?step=${job}` : link}, told(subject)), `: ${told(cause, since)}`);
+/** The list has only the worst problem of each pipeline. */
+function Worst({pipeline: {name, problems: [problem], problem_count: all}}) {
+  const {round, job_id: job, link} = problem;
+  const href = round ? `#/rounds/${round}?step=${job}` : link;
+  return h("div", {className: "worst"},
+    h("p", {className: "clamp"}, h(Subject, {problem, href}), " ", h(Cause, {problem})),
+    all > 1 && h("p", null, h("a", {href: `#/pipelines/${name}`}, count(all - 1, "more problem"))),
+  );
 }
 
 function Row({pipeline, now}) {
@@ -35,7 +42,7 @@ function Row({pipeline, now}) {
       h("p", {className: "quiet"}, newest ? h("a", {href: `#/rounds/${newest.round.id}`}, `${exactly(Date.parse(newest.round.scheduled_time), now)}: ${dueWords(newest)}`) : "No round yet"),
     ),
     h("div", null, next ? h(Fragment, null, h("p", null, `Next: ${when(next, now)}`), h("p", {className: "quiet soon"}, coming(next, now))) : h("p", {className: "quiet"}, "No next due time")),
-    problems.length > 0 && h(Worst, {problem: problems[0]}),
+    problems.length > 0 && h(Worst, {pipeline}),
     h("div", {className: "actions"}, h(PipelineActions, {pipeline})),
   );
 }

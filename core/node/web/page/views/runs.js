@@ -1,7 +1,7 @@
 // The runs of all jobs, the newest first.
 import {Fragment, h} from "../h.js";
 import {duration, isOfJob, kind, notedResult, place, when} from "../words.js";
-import {foldRuns, foldWords, paramWords} from "../run-list.js";
+import {foldRuns, foldWords, paramWords, sharedError} from "../run-list.js";
 import {useFilter, usePages} from "../parts/pages.js";
 import {Table} from "../parts/table.js";
 import {Button, JobLink, Mark, Title, Waiting} from "../parts/parts.js";
@@ -16,6 +16,12 @@ const TITLE_MAX = 500; // characters of a tooltip
 
 const Params = ({text}) => h("span", {className: "params", title: text.slice(0, TITLE_MAX)}, text.slice(0, TITLE_MAX));
 
+/** The result of one run, or of the runs of a folded row, with the line that says why they have failed. */
+function Result({runs, mark, href, words}) {
+  const line = sharedError(runs, words);
+  return h(Fragment, null, h(Mark, {of: mark}), h("a", {href}, words), line && h(Fragment, null, " ", h("code", {className: "cause"}, line)));
+}
+
 /** `paramsOf`: see paramWords; null if the table has no such column. */
 const toRow = (now, hasJob, paramsOf) => (run) => ({
   key: run.id,
@@ -24,7 +30,7 @@ const toRow = (now, hasJob, paramsOf) => (run) => ({
     ...(hasJob ? [h(JobLink, {name: run.job_name})] : []),
     ...(paramsOf ? [paramsOf(run) && h(Params, {text: paramsOf(run)})] : []),
     when(Date.parse(run.scheduled_time), now),
-    h(Fragment, null, h(Mark, {of: run.unusual || run.warning ? "unusual" : kind(run)}), h("a", {href: `#/runs/${run.id}`}, notedResult(run, now))),
+    h(Result, {runs: [run], mark: run.unusual || run.warning ? "unusual" : kind(run), href: `#/runs/${run.id}`, words: notedResult(run, now)}),
     run.duration_ms === null ? "" : duration(run.duration_ms),
     place(run),
   ],
@@ -44,7 +50,7 @@ function toFoldedRow(runs, {param, since, before}, paramsOf, now) {
       h(JobLink, {name}),
       ...(paramsOf ? [params] : []),
       when(Date.parse(newest), now),
-      h(Fragment, null, h(Mark, {of: kind(runs[0])}), h("a", {href: `#/jobs/${name}/runs?${each}`}, foldWords(runs, now))),
+      h(Result, {runs, mark: kind(runs[0]), href: `#/jobs/${name}/runs?${each}`, words: foldWords(runs, now)}),
       status === "skipped" ? "" : `up to ${duration(longest)}`,
       places.size === 1 ? place(runs[0]) : `${places.size} places`,
     ],
