@@ -128,7 +128,7 @@ class Views(PageCase):
                 self.shows(MAIN, action)
                 self.assertNotIn("Disable", self.browser.script(BUTTONS))
             self.browser.press("Retry")
-            self.browser.sees(r"Retry bad .*\?")
+            self.browser.sees(r"Retry bad\?\s+bad \(due ")
             node.post("/api/v1/pauses", {"jobs": ["good"]})
             self.visit("jobs/good", "Paused")
             self.shows(MAIN, "Resume")
