@@ -255,19 +255,23 @@ class OneNode(CtlCase):
         context.load_cert_chain(pem, key)
 
         def serve(server):
-            try:
-                with context.wrap_socket(server.accept()[0], server_side=True) as link:
-                    received.append(link.recv(100))
-            except OSError:
-                received.append(b"")
+            """An unknown certificate can cause a second handshake, with the system's directory of CAs."""
+            while received[-1:] != [b"last"]:
+                try:
+                    with context.wrap_socket(server.accept()[0], server_side=True) as link:
+                        received.append(link.recv(100))
+                except OSError:
+                    received.append(b"")
 
         with socket.create_server(("127.0.0.1", 0)) as server:
+            threading.Thread(target=serve, args=[server], daemon=True).start()
             for options, result in (({}, "cannot_start"), ({"tls": {"ca_file": pem}}, "ok")):
-                threading.Thread(target=serve, args=[server], daemon=True).start()
                 found = check(self.node, webhook={"url": f"https://127.0.0.1:{server.getsockname()[1]}/", **options})
                 self.assertEqual(found["result"], result, found)
-            wait_for(lambda: len(received) == 2, "the end of both connections")
-        self.assertEqual(received, [b"", b""])
+            with ssl.create_default_context(cafile=pem).wrap_socket(socket.create_connection(server.getsockname()), server_hostname="127.0.0.1") as last:
+                last.sendall(b"last")
+                wait_for(lambda: b"last" in received, "the end of all connections")
+        self.assertIn(received, ([b"", b"", b"last"], [b"", b"", b"", b"last"]))
 
 
 class Elsewhere(TestCase):
