@@ -54,14 +54,13 @@ static void bind_list(const struct manifest *manifest, struct bytes list_output,
         texts_add(ret, bound.data);
 }
 
-void shapes_add(struct draft *jobs, const struct manifest *manifest, const struct manifest_item *item,
-                const struct job_document *job)
+/* Links the job to its parents. False: a parent is not among the jobs, so nothing was added. */
+static bool add_links(struct draft *jobs, const struct manifest *manifest, uint64_t serial, const cJSON *parents)
 {
-    const uint64_t serial = (uint64_t)(item - manifest->items) + 1;
-    const cJSON *parents = json_get_given(item->json, "depends_on"), *reference;
+    const cJSON *reference = NULL;
     JOB_FILE_EACH_REFERENCE(reference, parents)
         if (!has_job(jobs, find_parent(manifest, reference)))
-            return;
+            return false;
 
     JOB_FILE_EACH_REFERENCE(reference, parents) {
         const uint64_t parent = find_parent(manifest, reference);
@@ -69,6 +68,16 @@ void shapes_add(struct draft *jobs, const struct manifest *manifest, const struc
         draft_put(jobs, KEY(&parents_table, serial, parent), &link);
         draft_put(jobs, KEY(&children_table, parent, serial), &link);
     }
+    return true;
+}
+
+void shapes_add(struct draft *jobs, const struct manifest *manifest, const struct manifest_item *item,
+                const struct job_document *job)
+{
+    const uint64_t serial = (uint64_t)(item - manifest->items) + 1;
+    const cJSON *parents = json_get_given(item->json, "depends_on");
+    if (parents != NULL && !add_links(jobs, manifest, serial, parents))
+        return;
 
     auto_buffer struct buffer list_output = {.limit = JOB_DOCUMENT_MAX};
     struct job_spec spec = job->spec;

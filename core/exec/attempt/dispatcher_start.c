@@ -27,6 +27,13 @@ void dispatcher_fail_start(struct dispatcher *dispatcher, struct attempt *attemp
                  LOG_STRING("reason", "start() failed for a run that was completed; the completion counts"));
 }
 
+static const char *name_of_call(const struct attempt *attempt)
+{
+    if (attempt_attaches(attempt))
+        return "attach";
+    return attempt->is_found ? "reattach" : "start";
+}
+
 static int32_t start_or_find(const struct dispatcher *dispatcher, const struct attempt *attempt,
                              const struct chronos_run *run, struct chronos_error *err)
 {
@@ -57,9 +64,7 @@ static int32_t start_noted(const struct dispatcher *dispatcher, struct attempt *
 
     const uint64_t token = attempt->token;
     struct plugin_call call = {.component = dispatcher->config.component,
-                               .function = attempt_attaches(attempt) ? "attach"
-                                           : attempt->is_found       ? "reattach"
-                                                                     : "start",
+                               .function = name_of_call(attempt),
                                .job = attempt->job_name,
                                .execution = attempt->execution};
     if (call.component->isolated == NULL)
