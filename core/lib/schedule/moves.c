@@ -29,12 +29,14 @@ struct moves {
 
 static const struct moves *moves_of(const struct schedule *schedule)
 {
-    return (const struct moves *)(const void *)(schedule->members + schedule->count);
+    const void *behind_members = schedule->members + schedule->count;
+    return behind_members;
 }
 
 static struct moves *writable_moves_of(struct schedule *schedule)
 {
-    return (struct moves *)(void *)(schedule->members + schedule->count);
+    void *behind_members = schedule->members + schedule->count;
+    return behind_members;
 }
 
 /* --- setting up --- */
