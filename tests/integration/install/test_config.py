@@ -346,11 +346,10 @@ class PluginFileTest(ConfigCase):
 
     def test_a_plugin_that_refuses_to_start(self):
         path = self.copy("bad_create")
-        self.file.write_text(self.load(path, "      isolation: in_process\nexecutors: {bad: {}}\n"))
-        done = self.chronos("--config", "chronos.yaml", "--http-address", "127.0.0.1:0",
-                            environment={"CHRONOS_STORAGE_MIN_FREE": "0"})
-        self.assertNotEqual(done.returncode, 0, done.stderr)
-        self.assertIn("bad", done.stderr.splitlines()[-1])
+        with Node(self.load(path, "      isolation: in_process\nexecutors: {bad: {}}\n")) as node:
+            problem, = wait_for(lambda: node.get("/api/v1/problems").json["problems"], "the problem")
+            self.assertIn(str(path), problem["cause"])
+            self.assertNotIn("bad", [executor["name"] for executor in node.get("/api/v1/executors").json["executors"]])
 
     def test_the_same_id_twice(self):
         first, second = self.copy("executor_noop"), self.copy("executor_noop", "again.so")
