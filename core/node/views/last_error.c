@@ -38,7 +38,7 @@ static void write_value(struct json_writer *w, struct bytes run, const char *exe
     const struct bytes evidence = evidence_of(run, executor);
     cJSON *text = evidence.size > 0 ? cJSON_ParseWithLength(evidence.data, evidence.size) : NULL;
     struct bytes line = {NULL, 0};
-    if (cJSON_IsString(text))
+    if (text != NULL && cJSON_IsString(text))
         line = last_line_before_note(text->valuestring);
     if (line.size == 0 && other_output != NULL)
         line = last_line_before_note(other_output);
