@@ -45,9 +45,10 @@ static void open_files(struct resident_files *resident, const char *path)
     if (directory == NULL)
         return;
 
+    const int directory_fd = dirfd(directory);
     for (const struct dirent *entry = readdir(directory); entry != NULL; entry = readdir(directory)) {
-        if (resident->count < RESIDENT_FILES_MAX)
-            open_file(resident, dirfd(directory), entry->d_name);
+        if (directory_fd >= 0 && resident->count < RESIDENT_FILES_MAX)
+            open_file(resident, directory_fd, entry->d_name);
     }
     (void)closedir(directory); /* only read */
 }

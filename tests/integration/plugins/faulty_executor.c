@@ -118,7 +118,7 @@ __attribute__((constructor)) static void refuse_second_process(void)
 #define CHECK NULL
 #endif
 
-#define OF_JOB(option, kind, text) .name = option, .type = kind, .help = text, .flags = CHRONOS_OPTION_PER_JOB
+#define OF_JOB(option, kind, text) .name = (option), .type = (kind), .help = (text), .flags = CHRONOS_OPTION_PER_JOB
 static const struct chronos_option options[] = {
     {.name = "directory", .type = CHRONOS_OPTION_STRING, .help = "For the ledger.", .flags = CHRONOS_OPTION_REQUIRED},
     {.name = "own", .type = CHRONOS_OPTION_STRING, .help = "A path that the node's settings name."},

@@ -86,7 +86,7 @@ static void assert_read(const struct params *params, const char *text, const str
 
     uint32_t count = 0;
     for (struct value_set set = {.key = 0}; sets_next(buffer_bytes(&sets), &set); count++) {
-        struct value who;
+        struct value who = {.text = ""};
         assert_true(count < list->count && values_find(set.values, "who", &who));
         assert_string_equal(who.text, list->words[count]);
     }
