@@ -26,6 +26,7 @@ LEFT_OUT = re.compile(r"chronosctl top|node delete|\| install | ID\b|--install|m
 # The commands that show a failure or find nothing, with their exit codes.
 FAILURES = {"pipelines": {"region=us --wait": 4}, "getting-started": {"trigger backup --wait": 4}, "files": {"job diff": 6},
             "hooks": {"retry": 1}, "failures": {"trigger backup --wait": 4, "search": 5}, "preflight": {"job check": 1, "try -f backup.yaml": 4},
+            "fan-out": {"job diff": 6, "trigger customers --wait": 4, "retry customers --wait": 4},  # there is no database
             "notifications": {"notifier test mail --all-nodes": 4}}  # the receiver is no mail server
 # The jobs that a guide takes for granted.
 GRANTED = {"notifications": ["backup"], "placement": ["backup", "report", "cleanup"]}
@@ -74,7 +75,7 @@ class Guides(TestCase):
         for example, here in (
                 (r"login\.microsoftonline\.com", self.address),
                 (r'"host": "(mail\.example\.\w+|smtp\.office365\.com)"', '"host": "127.0.0.1", "port": ' + self.address.split(":")[1]),
-                (r"https://\w+\.example\.\w+", f"http://{self.address}"), (r"\w+\.example\.(com|org)", self.address),
+                (r"https://\w+\.example\.\w+", f"http://{self.address}"), (r"\w+\.example\.(com|org)(:587)?", self.address),
                 (r"--pagerduty ('.*?')", rf"""--webhook http://{self.address} --config '{{"form": "pagerduty", "routing_key": "'\1'"}}'"""),
                 (r"/etc/chronos/secrets|/srv|/var/lib", str(self.folder)), (r"pg_dump|logrotate |systemctl reboot|logger|uptime", "echo "),
                 (r"psql -X.*/shop", "sed s/.*/ana,30/"), (r"--user (root|ann)", ""), ("db-1", "web-1"), ("too many clients", OUTPUT), (r"\$\(git rev-parse.*?\)", "3f09c2a"),
