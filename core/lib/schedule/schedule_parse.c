@@ -254,14 +254,18 @@ enum status schedule_parse_member(const char *written, const struct zone *zone, 
         return error_set(err, STATUS_INVALID, "a time zone is not part of the schedule; use the job's timezone field");
     if (is_iso_interval(text, size))
         return repeat_parse(text, size, zone, &ret->repeat, err);
+
+    const bool is_macro = text[0] == '@';
+    const enum status status = is_macro ? parse_macro(text, size, anchor_ms, options, ret, err)
+                                        : cron_parse(text, size, options.day_match, options.job, &ret->cron, err);
+    if (status == STATUS_OK)
+        return STATUS_OK;
+
     if (text_means_weeks(text, size))
         return refuse_weeks(text, size, err);
     if (means_business_day(text))
         return refuse_business_day(text, size, err);
-    if (text[0] == '@')
-        return parse_macro(text, size, anchor_ms, options, ret, err);
-    const enum status status = cron_parse(text, size, options.day_match, options.job, &ret->cron, err);
-    return status == STATUS_OK ? status : suggest_macro(text, size, status, err);
+    return is_macro ? status : suggest_macro(text, size, status, err);
 }
 
 enum status schedule_parse(const char *const *texts, size_t text_count, const struct zone *zone,
