@@ -65,8 +65,8 @@ class Judge:
         """Not while other work is under way, for which a step is a stall."""
         waits = [run.get("next_attempt_at") for run in runs if run["status"] not in ENDED and run["reason"] != "waiting"]
         if waits and all(waits):
-            left_s = max(instant(until) for until in waits) - self.installation.clock.now()
-            self.installation.clock.step(left_s if left_s > 1 else 0)
+            left_s = [instant(until) - self.installation.clock.now() for until in waits]
+            self.installation.clock.step(max(left_s) if min(left_s) > 1 else 0)  # an earlier retry may have started since the list was read
 
     def settle(self, moment: int, but: Sequence[Expected] = ()) -> None:
         """Waits until all that must be known at this moment is as expected."""
