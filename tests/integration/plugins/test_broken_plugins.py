@@ -53,7 +53,7 @@ class BrokenPlugins(TestCase):
         self.clock.step_until(condition, what, LOOK_S)
 
     def executors(self):
-        return {one["name"] for one in self.node.get("/api/v1/executors").json["executors"]} - {"shell", "http", "smtp", "systemd"}
+        return {one["name"] for one in self.node.get("/api/v1/executors").json["executors"]} - {"shell", "http", "systemd"}
 
     def test_each_fault_is_a_problem(self):
         names = ("good", "removed", "linked", "changed")
