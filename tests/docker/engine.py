@@ -12,6 +12,9 @@ from support.harness import BUILD, wait_for
 
 WORK = Path("/run/test")
 DOCKER = ["docker", "--host", f"unix://{WORK}/docker.sock"]
+# Flags of `docker run` that give `--jobs docker:` one job.
+LABELLED = ["--user", "root", "--network", "host", "--volume", f"{WORK}/docker.sock:/var/run/docker.sock",
+            "--label", "chronos.job-local.hello.schedule=@every 2s", "--label", "chronos.job-local.hello.command=/bin/sh -c 'echo hello from labels'"]
 
 
 def call(*command, text=None, home=WORK / "admin"):

@@ -71,6 +71,11 @@ class Image(unittest.TestCase):
         self.assertIn("hello", self.ctl(token, "job", "list"))
         self.assertNotIn("sign-in/first", self.log())
 
+        call(*DOCKER, "rm", "--force", "chronos")
+        call(*DOCKER, "run", "--detach", "--name", "chronos", *engine.LABELLED, image, "--jobs", "docker:")
+        wait_for(lambda: 'text="hello from labels"' in self.log() or self.state("Running") == "false", "the job of a label")
+        self.assertIn('text="hello from labels"', self.log())
+
 
 if os.environ.get("IN_MACHINE"):
     unittest.main()

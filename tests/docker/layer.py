@@ -4,6 +4,7 @@
 No registry is needed. The bases are BusyBox with musl, a static BusyBox with glibc 2.17, and the unpacked base packages of Debian 13."""
 import http.server
 import os
+import shlex
 import shutil
 import socketserver
 import ssl
@@ -130,6 +131,10 @@ class Layer(unittest.TestCase):
         self.trigger("echo")
         self.assertIn('text="hello from shop"', shell(LOOK))
         self.assertEqual(shell("docker wait shop; docker rm shop"), "0\nshop\n")
+
+        shell(f"docker run --detach --name shop {shlex.join(engine.LABELLED)} shop chronos --jobs docker: --data-dir /data --http-address none")
+        self.logged('text="hello from labels"')
+        shell("docker rm --force shop")
 
         (WORK / "shop/crontab").write_text(ROOT_LINES)
         (WORK / "shop/Dockerfile").write_text("FROM base\n" + ALPINE)
