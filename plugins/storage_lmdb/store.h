@@ -58,12 +58,13 @@ struct store {
     int witness_fd; /* data.mdb, opened but never written: it shows whether a sync failed or the disk is full */
     int dir_fd;
     int32_t role;
-    bool is_cache;           /* the host deletes the store after a power failure */
-    int32_t final;           /* not 0: an error that ended all writing; every later call returns it */
-    bool writing;            /* a write transaction is open */
-    bool lazy_pending;       /* STATE: a commit since the last sync */
-    atomic_bool damage_told; /* the damage was logged already */
-    int64_t readers_checked; /* time on the host's monotonic clock, ns */
+    bool is_cache;                  /* the host deletes the store after a power failure */
+    int32_t final;                  /* not 0: an error that ended all writing; every later call returns it */
+    bool writing;                   /* a write transaction is open */
+    bool lazy_pending;              /* STATE: a commit since the last sync */
+    atomic_bool damage_told;        /* the damage was logged already */
+    int64_t readers_checked;        /* time on the host's monotonic clock, ns */
+    _Atomic uint64_t commits_begun; /* readers load it */
     struct chronos_txn writer;
     uint32_t table_count;
     struct store_table tables[STORE_MAX_TABLES];

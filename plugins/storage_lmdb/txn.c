@@ -61,6 +61,36 @@ static void return_reader(struct chronos_txn *txn)
     (void)pthread_mutex_unlock(&store->reader_lock);
 }
 
+static int take_snapshot(struct store *store, struct chronos_txn *txn)
+{
+    if (txn->handle != NULL) {
+        return mdb_txn_renew(txn->handle);
+    }
+
+    const int rc = mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn->handle);
+    if (rc != 0) {
+        txn->handle = NULL;
+    }
+    return rc;
+}
+
+/* LMDB chooses one of its two header pages, and then copies it without a lock. Each second commit overwrites that page,
+ * so a reader that was delayed in between gets a commit that has not ended, or parts of two. The page is safe if no
+ * commit has begun meanwhile. */
+static int take_whole_snapshot(struct store *store, struct chronos_txn *txn)
+{
+    for (;;) {
+        const uint64_t commits = atomic_load(&store->commits_begun);
+        const int rc = take_snapshot(store, txn);
+        const uint64_t commits_now = atomic_fetch_add(&store->commits_begun, 0); /* a load could pass the copy */
+
+        if (rc != 0 || commits_now == commits) {
+            return rc;
+        }
+        mdb_txn_reset(txn->handle);
+    }
+}
+
 static int32_t begin_read(struct store *store, struct chronos_txn **out, struct chronos_error *err)
 {
     struct chronos_txn *txn = take_reader(store);
@@ -71,14 +101,7 @@ static int32_t begin_read(struct store *store, struct chronos_txn **out, struct 
     }
     txn->store = store;
     txn->flags = CHRONOS_TXN_READ;
-    if (txn->handle != NULL) {
-        rc = mdb_txn_renew(txn->handle);
-    } else {
-        rc = mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn->handle);
-        if (rc != 0) {
-            txn->handle = NULL;
-        }
-    }
+    rc = take_whole_snapshot(store, txn);
     if (rc != 0) {
         return_reader(txn);
         return fault_lmdb(err, rc, "begin a READ transaction");
@@ -186,6 +209,7 @@ int32_t txn_commit(struct chronos_txn *txn, struct chronos_error *err)
         }
         return storage_fault(err, status, 0, "commit: a put or del of this transaction failed; nothing was stored");
     }
+    atomic_fetch_add(&store->commits_begun, 1);
     rc = mdb_txn_commit(txn->handle);
     store->writing = false;
     if (rc != 0) {

@@ -1,12 +1,14 @@
-/* The LMDB backend: damaged pages, and readers of other processes that were killed. */
+/* The LMDB backend: damaged pages, readers of other processes that were killed, and a reader that commits overtake. */
 #include "fixture.h"
 
 #include <fcntl.h>
 #include <lmdb.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -319,6 +321,112 @@ static void test_a_killed_reader(void **state)
     log_release(&caught);
 }
 
+/* --- a reader that commits overtake --- */
+
+/* A protected page stops a thread inside liblmdb: the reader when it copies the header, and the writer when it
+ * publishes its commit in lock.mdb. Each continues when the other one sends it a byte. */
+static struct {
+    char *header, *locks;
+    int to_reader[2], to_writer[2];
+    char seen[2]; /* by two READ transactions, one after the other */
+} race;
+
+static void hand_over(int to, int from)
+{
+    char byte = 0;
+    if (write(to, &byte, 1) != 1 || read(from, &byte, 1) != 1)
+        abort();
+}
+
+static void on_protected_page(int number, siginfo_t *info, void *context)
+{
+    (void)number;
+    (void)context;
+    const uintptr_t offset = (uintptr_t)info->si_addr - (uintptr_t)race.locks;
+    if (offset < PAGE_SIZE) {
+        (void)mprotect(race.locks, PAGE_SIZE, PROT_READ | PROT_WRITE);
+        hand_over(race.to_reader[1], race.to_writer[0]);
+    } else {
+        (void)mprotect(race.header, (size_t)2 * PAGE_SIZE, PROT_READ);
+        hand_over(race.to_writer[1], race.to_reader[0]);
+    }
+}
+
+static char *mapping_of(const char *name)
+{
+    FILE *maps = fopen("/proc/self/maps", "re");
+    char line[4096];
+    void *start = NULL;
+    assert_non_null(maps);
+    while (start == NULL && fgets(line, sizeof line, maps) != NULL) {
+        if (strstr(line, name) != NULL)
+            assert_int_equal(sscanf(line, "%p", &start), 1);
+    }
+    (void)fclose(maps);
+    assert_non_null(start);
+    return start;
+}
+
+/* Returns the letter of the first row, or 0. */
+static char read_letter(const struct place *place)
+{
+    struct store_txn txn;
+    struct error err = {0};
+    struct bytes value;
+    char key[16];
+    char letter = 0;
+    if (store_begin(place->store, CHRONOS_TXN_READ, &txn, &err) != STATUS_OK)
+        return 0;
+    if (store_get(&txn, place->table, key_of(0, key), &value, &err) == STATUS_OK)
+        memcpy(&letter, value.data, 1);
+    store_abort(&txn);
+    return letter;
+}
+
+static void *read_twice(void *place)
+{
+    race.seen[0] = read_letter(place);
+    race.seen[1] = read_letter(place);
+    if (write(race.to_writer[1], "", 1) != 1)
+        abort();
+    return NULL;
+}
+
+static void test_a_reader_that_commits_overtake(void **state)
+{
+    struct place *place = *state;
+    const struct sigaction action = {.sa_sigaction = on_protected_page, .sa_flags = SA_SIGINFO};
+    struct sigaction before;
+    struct store_txn txn;
+    pthread_t reader;
+    char key[16];
+    char byte;
+    race.header = mapping_of("/data.mdb");
+    race.locks = mapping_of("/lock.mdb");
+    assert_int_equal(pipe(race.to_reader), 0);
+    assert_int_equal(pipe(race.to_writer), 0);
+    assert_int_equal(sigaction(SIGSEGV, &action, &before), 0);
+
+    assert_int_equal(mprotect(race.header, (size_t)2 * PAGE_SIZE, PROT_NONE), 0);
+    assert_int_equal(pthread_create(&reader, NULL, read_twice, place), 0);
+    assert_int_equal(read(race.to_writer[0], &byte, 1), 1);
+    assert_int_equal(write_rows(place, 0, 1, 'b'), STATUS_OK);
+
+    assert_int_equal(store_begin(place->store, CHRONOS_TXN_WRITE | CHRONOS_TXN_LAZY, &txn, &place->err), STATUS_OK);
+    assert_int_equal(store_put(&txn, place->table, key_of(0, key), (struct bytes){"c", 1}, 0, &place->err), STATUS_OK);
+    assert_int_equal(mprotect(race.locks, PAGE_SIZE, PROT_READ), 0);
+    assert_int_equal(store_commit(&txn, &place->err), STATUS_OK);
+
+    assert_int_equal(pthread_join(reader, NULL), 0);
+    assert_int_equal(sigaction(SIGSEGV, &before, NULL), 0);
+    assert_int_equal(race.seen[0], 'b');
+    assert_int_equal(race.seen[1], 'b');
+    for (int end = 0; end < 2; end++) {
+        (void)close(race.to_reader[end]);
+        (void)close(race.to_writer[end]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -327,6 +435,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_write_ends_the_process, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_write_to_a_cache, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_killed_reader, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_reader_that_commits_overtake, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
