@@ -39,13 +39,19 @@ def run_nights(node: Node, form: str, customers: int, nights: int) -> None:
         node.create(name="extract", depends_on=["first"], executor="noop", **each)
     node.create(name="load", depends_on=["extract" if form == "items" else "first"], executor="noop")
 
-    def is_over(count: int) -> bool:
-        recent = node.get("/api/v1/pipelines/first").json["recent"]
-        return len(recent) == count and list(recent[0]["counts"]) == ["success"]
+    ended: set[str] = set()  # the due times of the nights
 
-    for night in range(1, nights + 1):
+    def has_ended() -> bool:
+        newest = node.get("/api/v1/pipelines/first").json["recent"][0]
+        is_new = newest["round"]["scheduled_time"] not in ended
+        if not is_new or newest["counts"] != {"success": customers if form == "sets" else 1}:
+            return False
+        ended.add(newest["round"]["scheduled_time"])
+        return True
+
+    for _ in range(nights):
         node.trigger("first")
-        wait_for(lambda night=night: is_over(min(night, 10)), "the end of the night", 600)
+        wait_for(has_ended, "the end of the night", 600)
 
 
 def open_grid(page: Browser, address: str, columns: int) -> tuple[float, float]:
