@@ -22,7 +22,7 @@ void isolated_file_free(struct isolated_file *file); /* after the registry that 
 size_t isolated_file_count(const struct isolated_file *file);
 struct plugin_component *isolated_file_component(struct isolated_file *file, size_t index);
 
-/* For remote.c: `path` is absolute. */
+/* For remote_thread.c: `path` is absolute. */
 const char *isolated_file_sha256(const struct isolated_file *file);
 
 #endif
