@@ -236,8 +236,8 @@ static bool add_labels(cJSON *request, const struct chronos_run *run)
     cJSON *labels = cJSON_AddObjectToObject(request, "Labels");
 
     owner_name(owner);
-    return labels != NULL && add_text(labels, OWNER_LABEL, owner) && add_text(labels, "chronos.job", run->job_name) &&
-           add_text(labels, "chronos.execution", run->execution_id);
+    return labels != NULL && add_text(labels, OWNER_LABEL, owner) && add_text(labels, JOB_LABEL, run->job_name) &&
+           add_text(labels, RUN_LABEL, run->execution_id);
 }
 
 static char *write_request(const struct chronos_run *run)

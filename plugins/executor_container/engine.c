@@ -15,7 +15,7 @@ enum { VERSION_USUAL = 40, VERSION_NEWEST = 52 };
 
 const char *engine_default_socket(void)
 {
-    static const char podman[] = "/run/podman/podman.sock", docker[] = "/var/run/docker.sock";
+    static const char podman[] = "/run/podman/podman.sock", docker[] = DOCKER_SOCKET;
 
     return access(podman, F_OK) != 0 && access(docker, F_OK) == 0 ? docker : podman;
 }

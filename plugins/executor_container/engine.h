@@ -10,15 +10,10 @@
 
 #include <chronos/plugin.h>
 
+#include "names.h"
+
 /* A query for the containers or volumes that have a label: a format for its name and value, which need no escapes. */
 #define ENGINE_LABEL_FILTER "filters=%%7B%%22label%%22%%3A%%5B%%22%s%%3D%s%%22%%5D%%7D"
-
-#define COMPOSE_PROJECT "com.docker.compose.project"
-#define COMPOSE_SERVICE "com.docker.compose.service"
-#define COMPOSE_NUMBER "com.docker.compose.container-number"
-#define COMPOSE_ONE_OFF "com.docker.compose.oneoff" /* "True" for a container of `compose run` */
-#define COMPOSE_HASH "com.docker.compose.config-hash"
-#define COMPOSE_VOLUME "com.docker.compose.volume"
 
 enum { ENGINE_BODY_MAX = 16 << 20, ENGINE_PATH_SIZE = 2000 };
 

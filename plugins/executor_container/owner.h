@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#define OWNER_LABEL "chronos.owner"
+#include "names.h"
 
 enum { OWNER_SIZE = 160, OWNER_FORMAT = 1 };
 

@@ -4,7 +4,7 @@
 
 #include "work.h"
 
-enum { TARGET_NAME_SIZE = 257, TARGET_WORD_SIZE = 48, TARGET_WAIT_S = 60 };
+enum { TARGET_WORD_SIZE = 48, TARGET_WAIT_S = 60 };
 
 /* Of several replicas, the one with the highest value is chosen. */
 enum target_state {

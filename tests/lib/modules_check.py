@@ -2,6 +2,7 @@
 Every include of a header of core/ is a path from core/, and the files that core/README.md names exist.
 The folders of core/node/api keep the order of that file, and no folder of core/ or plugins/ has more than 40 C files.
 The folders of core/state use each other as that file says (state_folders.py).
+A folder of plugins/ includes only the modules that its row in that file lists; without a row, it includes none.
 
     modules_check.py ROOT [--print]
 
@@ -17,6 +18,7 @@ import state_folders
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]*)"', re.MULTILINE)
 ROW = re.compile(r"^\| `([a-z_]+)` \|.*\|([^|\n]*)\|$", re.MULTILINE)
 API_ROW = re.compile(r"^\| `(node/api/[a-z]+)/` \|", re.MULTILINE)
+PLUGIN_ROW = re.compile(r"^\| `\.\./(plugins/[a-z_/]+)/` \|.*\|([^|\n]*)\|$", re.MULTILINE)
 C_FILES_MAX = 40
 
 
@@ -59,6 +61,22 @@ def api_problems(core):
     return lines
 
 
+def plugin_problems(root):
+    """The includes of core/ in plugins/ that the source map does not allow."""
+    core = root / "core"
+    table = {Path(folder): {"base", *re.findall(r"[a-z_]+", cell)} for folder, cell in PLUGIN_ROW.findall((core / "README.md").read_text())}
+    lines = []
+    for file in sorted((root / "plugins").rglob("*.[ch]")):
+        path = file.relative_to(root)
+        for header in (Path(name) for name in INCLUDE.findall(file.read_text()) if (core / name).is_file()):
+            module = module_of(core, header)
+            if module not in table.get(path.parent, ()):
+                lines.append(f"core/README.md does not let {path.parent}/ include {module}: {path}")
+            elif header.name.endswith("_internal.h"):
+                lines.append(f"{path} includes {header}, which is private to {module}")
+    return lines
+
+
 def large_folders(root):
     counts = Counter(path.parent.relative_to(root) for top in ("core", "plugins") for path in (root / top).rglob("*.c"))
     return [f"{folder} has {count} C files; split it, the limit is {C_FILES_MAX}" for folder, count in sorted(counts.items()) if count > C_FILES_MAX]
@@ -98,7 +116,7 @@ def problems(root):
     modules = {path.parent.name for path in core.rglob("CMakeLists.txt")}
     found, wrong = includes(core)
     table = allowed(core / "README.md", modules)
-    lines = wrong + api_problems(core) + state_folders.problems(core) + large_folders(root)
+    lines = wrong + api_problems(core) + state_folders.problems(core) + plugin_problems(root) + large_folders(root)
     lines += [f"core/README.md has no row for {m}" for m in sorted(modules - set(table))]
     lines += [f"core/README.md has a row for {m}, which is no module" for m in sorted(set(table) - modules)]
     for module in sorted(modules & set(table)):

@@ -1,4 +1,4 @@
-"""lint.modules notices each difference between the folders of core/state and the source map."""
+"""lint.modules notices each difference between the folders of core/state or plugins/ and the source map."""
 import subprocess
 import sys
 import tempfile
@@ -75,6 +75,22 @@ class StateFolders(unittest.TestCase):
     def test_refuses_a_declaration_outside_its_feature(self):
         lines = check({"apply/apply_internal.h": "must_use enum status run_begin(void);\n"})
         self.assertEqual(lines, ["state/apply/apply_internal.h declares run_begin: move that to a header of state/runs/"])
+
+
+class Plugins(unittest.TestCase):
+    def includes(self, header, row=""):
+        return check({"../../plugins/one/main.c": f'#include "{header}"\n'}, SOURCE_MAP + row)
+
+    def test_refuses_a_module_unless_its_row_lists_it(self):
+        refused = ["core/README.md does not let plugins/one/ include state: plugins/one/main.c"]
+        self.assertEqual(self.includes("own.h"), [])
+        self.assertEqual(self.includes("state/jobs/jobs.h"), refused)
+        self.assertEqual(self.includes("state/jobs/jobs.h", "| `../plugins/one/` | a program | scheduler |\n"), refused)
+        self.assertEqual(self.includes("state/jobs/jobs.h", "| `../plugins/one/` | a program | state |\n"), [])
+
+    def test_refuses_a_private_header(self):
+        lines = self.includes("state/apply/apply_internal.h", "| `../plugins/one/` | a program | state |\n")
+        self.assertEqual(lines, ["plugins/one/main.c includes state/apply/apply_internal.h, which is private to state"])
 
 
 if __name__ == "__main__":

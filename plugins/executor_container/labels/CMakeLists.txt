@@ -1,7 +1,7 @@
 # The program behind `chronos --jobs docker:`. Unlike a plugin, it uses modules of the core. The daemon finds it in ../lib/chronos.
 add_library(container_labels STATIC collect.c container.c definitions.c report.c)
 target_include_directories(container_labels PUBLIC ${PROJECT_SOURCE_DIR}/plugins)
-target_link_libraries(container_labels PRIVATE chronos_flags PUBLIC chronos_model)
+target_link_libraries(container_labels PRIVATE chronos_flags PUBLIC chronos_model chronos_shell)
 
 add_executable(chronos-docker-jobs main.c ../engine.c ../own_container.c)
 target_link_libraries(chronos-docker-jobs PRIVATE chronos_flags container_labels chronos_sdk PkgConfig::CURL)

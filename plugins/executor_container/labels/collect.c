@@ -30,7 +30,7 @@ static const char *id_of(const struct container *container)
 static struct container *find_own(const struct collection *c)
 {
     const char *id = c->input->mounted_id;
-    char mode[TARGET_SIZE];
+    char mode[TARGET_NAME_SIZE];
     (void)snprintf(mode, sizeof mode, "container:%s", id);
 
     struct container *owner = NULL, *reader = NULL;
@@ -137,7 +137,7 @@ static cJSON *report_labels(struct collection *c, const struct container *contai
     const int earlier_count = cJSON_GetArraySize(c->report.problems);
     cJSON *names = definitions_report(container, c->input->zone, &c->report);
 
-    char command[2 * TARGET_SIZE];
+    char command[2 * TARGET_NAME_SIZE];
     const char *slash = strchr(container->target, '/');
     if (slash != NULL)
         (void)snprintf(command, sizeof command, "docker compose up --detach --no-deps %s", slash + 1);
@@ -163,7 +163,7 @@ static void add_source(struct collection *c, const struct container *container)
     if (container->inherited != NULL) {
         names = report_labels(c, container);
     } else {
-        char subject[TARGET_SIZE + sizeof "image of "];
+        char subject[TARGET_NAME_SIZE + sizeof "image of "];
         (void)snprintf(subject, sizeof subject, "image of %s", container->target);
         report_problem(&c->report, subject,
                        "the engine lacks the image of %s, so its labels are not trusted, and its earlier jobs stay; "
@@ -185,7 +185,7 @@ static void add_source(struct collection *c, const struct container *container)
 /* Returns whether the executor finds a container for this value of `exec` or `start`. */
 static bool has_target(const struct collection *c, const struct container *own, const char *name)
 {
-    char service[2 * TARGET_SIZE];
+    char service[2 * TARGET_NAME_SIZE];
     (void)snprintf(service, sizeof service, "%.*s/%s", (int)strcspn(own->target, "/"), own->target, name);
 
     for (const struct container *one = c->containers; one < c->containers + c->count; one++) {
@@ -263,7 +263,7 @@ static void add_removed_source(struct collection *c, const cJSON *previous)
         return;
     }
 
-    char subject[TARGET_SIZE + sizeof "removal of "];
+    char subject[TARGET_NAME_SIZE + sizeof "removal of "];
     (void)snprintf(subject, sizeof subject, "removal of %s", previous->string);
     report_problem(&c->report, subject,
                    "the container %s was removed, so its jobs do not run; create it again, or dismiss this problem",
@@ -320,7 +320,7 @@ static void report_other_schedulers(struct collection *c)
         if (shared == NULL)
             continue;
 
-        char subject[TARGET_SIZE + sizeof "scheduler "];
+        char subject[TARGET_NAME_SIZE + sizeof "scheduler "];
         (void)snprintf(subject, sizeof subject, "scheduler %s", container_name(one));
         report_problem(&c->report, subject,
                        "%s runs in the container %s and reads the labels of %s too, so jobs may run twice; remove that "

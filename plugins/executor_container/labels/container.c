@@ -12,9 +12,6 @@
 #include "lib/shell/command_uses.h"
 #include "model/jobs_file/content.h"
 
-#define COMPOSE_ONE_OFF "com.docker.compose.oneoff"
-#define COMPOSE_HASH "com.docker.compose.config-hash"
-#define RUN_OF_JOB "chronos.execution"
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 #define TERM "label="
 #define TERM_ENDS ", '\""
@@ -59,7 +56,7 @@ const char *label_other_scheduler(const char *key)
 
 static bool is_of_scheduler(const char *key)
 {
-    if (command_is_among(key, " chronos.owner chronos.job " RUN_OF_JOB " "))
+    if (command_is_among(key, " " OWNER_LABEL " " JOB_LABEL " " RUN_LABEL " "))
         return false; /* The executor puts these on the containers that it creates. */
     return label_without_prefix(key) != NULL || label_other_scheduler(key) != NULL;
 }
@@ -75,7 +72,7 @@ cJSON *image_digests(const cJSON *labels)
 {
     auto_buffer struct buffer text = {.limit = (size_t)CONTAINER_LABELS_MAX * DIGEST_SIZE};
     for (const cJSON *label = cJSON_IsObject(labels) ? labels->child : NULL; label != NULL; label = label->next) {
-        const bool is_mark = command_is_among(label->string, " " COMPOSE_ONE_OFF " " COMPOSE_HASH " " RUN_OF_JOB " ");
+        const bool is_mark = command_is_among(label->string, " " COMPOSE_ONE_OFF " " COMPOSE_HASH " " RUN_LABEL " ");
         if (!is_mark && !is_of_scheduler(label->string))
             continue;
         char digest[DIGEST_SIZE];
@@ -144,8 +141,8 @@ struct container container_read(const cJSON *json, const cJSON *images)
 {
     struct container container = {
         .json = json, .labels = labels_of(json), .inherited = json_get_string(images, json_get_text(json, "ImageID"))};
-    const char *project = json_get_text(container.labels, "com.docker.compose.project");
-    const char *service = json_get_text(container.labels, "com.docker.compose.service");
+    const char *project = json_get_text(container.labels, COMPOSE_PROJECT);
+    const char *service = json_get_text(container.labels, COMPOSE_SERVICE);
 
     /* Compose writes the project and the service into the images that it builds, but these labels only on containers.
      * An image that claims to be a service would otherwise get its commands executed in that service. */
@@ -156,7 +153,7 @@ struct container container_read(const cJSON *json, const cJSON *images)
         (void)snprintf(container.target, sizeof container.target, "%s", container_name(&container));
 
     const bool is_of_run = is_of_compose && json_has_string(container.labels, COMPOSE_ONE_OFF, "True");
-    container.is_one_off = is_of_run || has_own_label(&container, RUN_OF_JOB);
+    container.is_one_off = is_of_run || has_own_label(&container, RUN_LABEL);
     return container;
 }
 

@@ -6,14 +6,16 @@
 
 #include <cjson/cJSON.h>
 
-enum { TARGET_SIZE = 257, CONTAINER_LABELS_MAX = 1000, CONTAINER_LABELS_BYTES_MAX = 128 * 1024 };
+#include "../names.h"
+
+enum { CONTAINER_LABELS_MAX = 1000, CONTAINER_LABELS_BYTES_MAX = 128 * 1024 };
 
 struct container {
     const cJSON *json, *labels;
-    const char *inherited;    /* from image_digests; NULL: the image is unknown, or has not been asked for */
-    char target[TARGET_SIZE]; /* PROJECT/SERVICE or the container's name, as the option `exec` takes it */
-    bool is_one_off;          /* `compose run` or a job has created it */
-    bool is_own;              /* the node runs in it */
+    const char *inherited;         /* from image_digests; NULL: the image is unknown, or has not been asked for */
+    char target[TARGET_NAME_SIZE]; /* PROJECT/SERVICE or the container's name, as the option `exec` takes it */
+    bool is_one_off;               /* `compose run` or a job has created it */
+    bool is_own;                   /* the node runs in it */
 };
 
 /* Parses the body of a response, and changes it. An escaped NUL becomes U+FFFD, so that it cuts no text. Unlike the

@@ -21,7 +21,7 @@ struct reading {
     cJSON *global; /* the keys of labels that name no job, without those of the image */
     cJSON *names;  /* of the reported jobs */
     const char *other_scheduler;
-    char subject[TARGET_SIZE + sizeof "container "];
+    char subject[TARGET_NAME_SIZE + sizeof "container "];
 };
 
 /* --- the labels --- */

@@ -22,7 +22,6 @@
 #include "lib/base/system_clock.h"
 #include "model/jobs_file/labels.h"
 
-#define DOCKER_SOCKET "/var/run/docker.sock"
 #define IMAGE_ID_CHARACTERS "0123456789abcdefsh:"
 
 enum { NODE_SOCKET = 3, POLL_MS = 5000, REQUEST_MS = 10000, LOCK_TRIES = 20, LOCK_PAUSE_MS = 100 };
@@ -87,7 +86,7 @@ static enum status get(struct engine *engine, const char *path, cJSON **ret, str
 static enum status add_image(const struct source *source, struct engine *engine, const char *id, cJSON *images,
                              struct error *err)
 {
-    const bool is_id = id[0] != '\0' && id[strspn(id, IMAGE_ID_CHARACTERS)] == '\0' && strlen(id) < TARGET_SIZE;
+    const bool is_id = id[0] != '\0' && id[strspn(id, IMAGE_ID_CHARACTERS)] == '\0' && strlen(id) < TARGET_NAME_SIZE;
     if (!is_id || json_get(images, id) != NULL)
         return STATUS_OK;
     const char *known = json_get_string(json_get(source->file, "images"), id);
