@@ -3,13 +3,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include "agent/keeper.h"
 #include "agent/machine.h"
 #include "agent/text.h"
 #include "exec/attempt/unit.h"
+#include "exec/isolation/landlock.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
 #include "lib/base/process/service_manager.h"
 #include "lib/base/system_clock.h"
+#include "lib/program/description.h"
 
 /* Timeouts. A host with a lease gives a node less time, so that it can try another before the lease ends. */
 static const struct patience {
@@ -71,10 +76,31 @@ void facts_collect(const struct settings *settings, bool is_paused, struct proto
     list_units(settings->units, ret->units);
 }
 
+/* Returns whether a compiled plugin should be confined, and can read the agent's data for lack of Landlock. */
+static bool exposes_data(const struct settings *settings)
+{
+    /* Under an agent of root, plugins run as the first allowed user, and only root can enter the data directory. */
+    const bool is_root_first = settings->users.count > 0 && strcmp(settings->users.names[0], "root") == 0;
+    const bool runs_as_agent = geteuid() != 0 || is_root_first;
+    if (!runs_as_agent)
+        return false;
+
+    auto_json cJSON *plugins = cJSON_Parse(settings->plugins);
+    for (uint32_t i = 0; i < settings->executors.count; i++) {
+        const cJSON *plugin = json_get(plugins, settings->executors.names[i]);
+        const char *file = json_get_string(plugin, "path");
+        const bool is_compiled = file != NULL && !program_is_description(file);
+        if (is_compiled && !cJSON_IsFalse(json_get(plugin, "confine")))
+            return !landlock_is_available();
+    }
+    return false;
+}
+
 static void state_facts(struct keeper *keeper, struct protocol_facts *ret)
 {
     facts_collect(&keeper->settings, keeper->journal.is_paused, ret);
     ret->syncs_journal = true;
+    ret->exposes_data = exposes_data(&keeper->settings);
     ret->is_booting = keeper->connection.said_booting = keeper->boot.is_booting;
 }
 

@@ -39,14 +39,21 @@ static const struct field hello_fields[] = {
     FIELD(BOOL, protocol_hello, facts.is_booting),
     FIELD(BOOL, protocol_hello, facts.syncs_journal),
     FIELD(RAW, protocol_hello, whole_journal_id),
+    FIELD(BOOL, protocol_hello, facts.exposes_data),
     {0},
 };
 static const struct field facts_fields[] = {
-    FIELD(TEXT, protocol_facts, system),        FIELD(TEXT, protocol_facts, architecture),
-    FIELD(TEXT, protocol_facts, version),       FIELD(TEXT, protocol_facts, executors),
-    FIELD(TEXT, protocol_facts, users),         FIELD(BOOL, protocol_facts, is_paused),
-    FIELD(TEXT, protocol_facts, units),         FIELD(BOOL, protocol_facts, is_booting),
-    FIELD(BOOL, protocol_facts, syncs_journal), {0},
+    FIELD(TEXT, protocol_facts, system),
+    FIELD(TEXT, protocol_facts, architecture),
+    FIELD(TEXT, protocol_facts, version),
+    FIELD(TEXT, protocol_facts, executors),
+    FIELD(TEXT, protocol_facts, users),
+    FIELD(BOOL, protocol_facts, is_paused),
+    FIELD(TEXT, protocol_facts, units),
+    FIELD(BOOL, protocol_facts, is_booting),
+    FIELD(BOOL, protocol_facts, syncs_journal),
+    FIELD(BOOL, protocol_facts, exposes_data),
+    {0},
 };
 static const struct field beat_fields[] = {
     FIELD(NUMBER, protocol_beat, now_boot_ms),

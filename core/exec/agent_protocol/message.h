@@ -95,7 +95,7 @@ struct protocol_facts {
     char system[PROTOCOL_FACT_SIZE], architecture[PROTOCOL_FACT_SIZE], version[PROTOCOL_FACT_SIZE];
     char executors[PROTOCOL_LIST_SIZE], users[PROTOCOL_LIST_SIZE], units[PROTOCOL_LIST_SIZE]; /* with commas */
     bool is_paused;
-    bool is_booting, syncs_journal; /* as in struct host_facts */
+    bool is_booting, syncs_journal, exposes_data; /* as in struct host_facts */
 };
 
 struct protocol_hello {

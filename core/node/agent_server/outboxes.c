@@ -85,6 +85,10 @@ static void describe(const struct agent_server *server, struct agent *agent, str
     memcpy(ret->facts.version, agent->facts.version, PROTOCOL_FACT_SIZE);
     const uint32_t level = cluster_feature_level(server->config.cluster);
     agent->facts_level = 0;
+    if (level >= LEVEL_ALERTS)
+        ret->facts.exposes_data = agent->facts.exposes_data;
+    else if (agent->facts.exposes_data)
+        agent->facts_level = LEVEL_ALERTS;
     if (level >= LEVEL_MACHINES) {
         ret->facts.is_booting = agent->facts.is_booting;
         ret->facts.syncs_journal = agent->facts.syncs_journal;

@@ -66,6 +66,7 @@ static void add_host(struct host_table *table, const struct host_row *host)
                                      .state = host_state_of(host),
                                      .is_draining = host->is_draining != 0,
                                      .is_absent = !host->is_up || host->is_away,
+                                     .exposes_data = host->facts.exposes_data != 0,
                                      .feature_level = (uint32_t)host->facts.feature_level,
                                      .since_ms = host->since_ms,
                                      .change = ++table->changes};

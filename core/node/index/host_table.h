@@ -24,6 +24,7 @@ struct host_entry {
     uint32_t serial;
     enum host_state state;
     bool is_draining, is_absent;
+    bool exposes_data;      /* as in struct host_facts */
     uint32_t feature_level; /* of its agent */
     int64_t since_ms;
     uint64_t change; /* number of its newest change */

@@ -43,6 +43,7 @@ static const struct member_field host_fields[] = {
     INT(70, host_row, facts.is_booting),
     INT(71, host_row, facts.syncs_journal),
     BYTES(90, host_row, clone_boots),
+    INT(91, host_row, facts.exposes_data),
 };
 static const struct member_field token_fields[] = {
     STRING(1, host_token, name),     ID(2, host_token, digest),        TEXTS(3, host_token, names),

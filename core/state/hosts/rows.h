@@ -28,6 +28,8 @@ struct host_facts {
     /* Level 7: */
     int64_t is_booting;    /* 1: late runs wait (lib/base/process/boot.h) */
     int64_t syncs_journal; /* 1: an attempt without a lease is on its disk before it starts */
+    /* Level 9: */
+    int64_t exposes_data; /* 1: a plugin can read the agent's key and data, because the host has no Landlock */
 };
 
 /* The executor that starts `units`. It is in no list of executors, because each agent has it from this level on. */

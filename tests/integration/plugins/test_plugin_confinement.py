@@ -4,6 +4,7 @@
 """The process of a plugin cannot read or change the keys, tokens and data of its node or agent, and can use all other files."""
 import ctypes
 import os
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -12,6 +13,7 @@ from pathlib import Path
 from support.cases.faulty import SOURCES, FaultyCase
 from support.documents import ctl
 from support.harness import wait_for
+from support.members import free_port
 
 CREATE_RULESET, ASK_FOR_VERSION = 444, 1
 LANDLOCK_VERSION = ctypes.CDLL(None).syscall(CREATE_RULESET, None, 0, ASK_FOR_VERSION)
@@ -180,11 +182,15 @@ class WithLandlock(ConfinementCase):
 
 
 class WithoutLandlock(ConfinementCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.wrapper = cls.programs / "without_landlock"
+        subprocess.run(["cc", "-o", cls.wrapper, SOURCES / "without_landlock.c"], check=True)
+
     def filtered_node(self, **more):
-        wrapper = self.programs / "without_landlock"
-        subprocess.run(["cc", "-o", wrapper, SOURCES / "without_landlock.c"], check=True)
         node = self.new_node(**more)
-        node.program, node.arguments = wrapper, [str(node.program)]
+        node.program, node.arguments = self.wrapper, [str(node.program)]
         return node
 
     def begin_filtered(self, **more):
@@ -222,6 +228,32 @@ class WithoutLandlock(ConfinementCase):
         done = ctl("cluster", "status", "--server", self.node.address())
         self.assertEqual(done.returncode, 0)
         self.assertIn("node node-1 has no Landlock, so these unconfined plugins can read its keys and data: faulty;", done.stdout)
+
+    def test_the_status_names_a_host_from_level_9_on(self):
+        node = self.node = self.new_node(entry=", confine: false")
+        node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "8"
+        node.config = node.config.replace("127.0.0.1:0", f"127.0.0.1:{free_port('127.0.0.1')}")
+        self.start(node, level=8)
+        agent = self.agent(node, "web-1", wrapper=[self.wrapper])
+        self.agent(node, "decided", ", confine: false", wrapper=[self.wrapper])
+        if HAS_LANDLOCK:
+            self.agent(node, "confined")
+        if os.geteuid() == 0:
+            self.agent(node, "other-user", wrapper=[self.wrapper], user="nobody")
+        self.assertEqual(self.notes(), [])
+
+        self.assertEqual(node.stop(), 0)
+        del node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
+        self.start(node)
+        wait_for(lambda: all(host["node_id"] for host in node.get("/api/v1/hosts").json["hosts"]) and self.notes(), "the note")
+        self.assertEqual(len(self.notes()), 1, self.notes())
+        self.assertIn("host web-1 has no Landlock, so its unconfined plugins can read the agent's key and data;",
+                      ctl("cluster", "status", "--server", node.address()).stdout)
+
+        settings = agent.data_dir / "agent.yaml"
+        settings.write_text(settings.read_text().replace(f"{self.plugin}", f"{self.plugin}, confine: false"))
+        agent.process.send_signal(signal.SIGHUP)
+        wait_for(lambda: not self.notes(), "the end of the note")
 
     def test_no_note_after_a_decision(self):
         self.begin_filtered(entry=", confine: false")

@@ -50,11 +50,11 @@ class FaultyCase(TestCase):
         wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= level, f"feature level {level}")
         return node
 
-    def agent(self, node, name="web-1", entry=""):
-        agent = Agent(name)
+    def agent(self, node, name="web-1", entry="", wrapper=(), user=USER):
+        agent = Agent(name, wrapper=wrapper)
         agent.data_dir.mkdir(mode=0o700)
         (agent.data_dir / "agent.yaml").touch(0o600)
-        (agent.data_dir / "agent.yaml").write_text(f"users: [{USER}]\nexecutors: [faulty]\nplugins: {{faulty: {{path: {self.plugin}{entry}}}}}\n"
+        (agent.data_dir / "agent.yaml").write_text(f"users: [{user}]\nexecutors: [faulty]\nplugins: {{faulty: {{path: {self.plugin}{entry}}}}}\n"
                                                    f"options: {{faulty: {{directory: {self.directory}}}}}\n")
         wait_for(lambda: node.get("/api/v1/host-key").json["digest"], "the key of the cluster")
         self.enterContext(agent.join(token(node)))

@@ -18,6 +18,7 @@
 #include "node/api/request/pause_reach.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "node/index/host_table.h"
 #include "node/trust/trust.h"
 #include "lib/base/messages/field_errors.h"
 #include "model/read_member.h"
@@ -128,6 +129,36 @@ static void warn_of_unconfined_plugins(const struct cluster_status *status, stru
     }
 }
 
+/* Returns the host that follows `after` by name, among those that the scope sees and that expose their data; or NULL.
+ */
+static const struct host_entry *next_exposed_host(const struct api *api, const char *after)
+{
+    const struct host_entry *host, *next = NULL;
+    for (uint32_t cursor = 0; (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;) {
+        if (!host->exposes_data || !scope_sees_host(&api->caller.scope, host->scopes))
+            continue;
+        if (strcmp(host->name, after) > 0 && (next == NULL || strcmp(host->name, next->name) < 0))
+            next = host;
+    }
+    return next;
+}
+
+static void warn_of_exposed_hosts(const struct api *api, struct warnings *warnings)
+{
+    enum { HOSTS_SHOWN_MAX = 5 };
+    const struct host_entry *host = next_exposed_host(api, "");
+    for (int shown = 0; host != NULL && shown < HOSTS_SHOWN_MAX; shown++) {
+        warnings_add_about(warnings, "plugin_unconfined", "", SUBJECT("host", host->name),
+                           "host %s has no Landlock, so its unconfined plugins can read the agent's key and data; "
+                           "see docs/reference/plugins.md#user-and-files",
+                           host->name);
+        host = next_exposed_host(api, host->name);
+    }
+    if (host != NULL)
+        warnings_add(warnings, "plugin_unconfined", "", "more hosts have unconfined plugins, beginning with %s",
+                     host->name);
+}
+
 /* Messages for people. */
 static void write_warnings(const struct api *api, struct json_writer *w, const struct cluster_status *status,
                            struct state_view *view, const struct scheduler_pause *pauses, uint32_t pause_count)
@@ -137,6 +168,7 @@ static void write_warnings(const struct api *api, struct json_writer *w, const s
     warn_of_drained_nodes(status, view, &warnings);
     consent_warn_of_members(view, status, &warnings);
     warn_of_unconfined_plugins(status, view, &warnings);
+    warn_of_exposed_hosts(api, &warnings);
     warn_of_pauses(&warnings, pauses, pause_count);
     if (pause_count > 0 && scheduler_has_watched_jobs(api->config.scheduler))
         warnings_add(&warnings, "cron_keeps_running", "", "no pause stops the watched lines of cron");
