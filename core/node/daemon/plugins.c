@@ -1,11 +1,15 @@
 #include "node/daemon/plugins.h"
 
 #include <dirent.h>
+#include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "exec/attempt/unit.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
@@ -15,6 +19,7 @@
 #include "lib/plugin/instance.h"
 #include "lib/program/description.h"
 #include "lib/sandbox/sandbox.h"
+#include "lib/shell/command_uses.h"
 #include "node/config/backends.h"
 #include "node/daemon/bus_error.h"
 
@@ -55,6 +60,28 @@ static const char *file_name_of(const char *path)
 {
     const char *slash = strrchr(path, '/');
     return slash != NULL ? slash + 1 : path;
+}
+
+/* Writes the command that validates this configuration. A fault can depend on the user, and nobody logs in as the user
+ * of a service, so the command changes to such a user. */
+static void write_validation(const struct config *config, char out[VALIDATION_SIZE])
+{
+    enum { FIRST_UID_OF_PEOPLE = 1000 };
+    auto_buffer struct buffer line = {.limit = VALIDATION_SIZE - 1};
+    const bool is_service = geteuid() != 0 && geteuid() < FIRST_UID_OF_PEOPLE;
+    const struct passwd *user = is_service ? getpwuid(geteuid()) : NULL;
+    if (user != NULL)
+        buffer_appendf(&line, "runuser -u %s -- ", user->pw_name);
+
+    /* Without a file, the command still checks the settings in the environment. */
+    const char *file = config_file_of(config);
+    auto_free char *path = realpath(file != NULL ? file : "/dev/null", NULL);
+    if (path == NULL)
+        return;
+    buffer_append_string(&line, "chronos config validate -f ");
+    command_append_quoted(&line, path);
+    if (!line.failed)
+        memcpy(out, line.data, line.size + 1);
 }
 
 /* Notes a fault in the third-party plugin at `path`, without which the node can start. The first fault counts. */
@@ -542,6 +569,8 @@ static enum status load_all(const struct config *config, bool is_strict, config_
         plugins_unload(&loading.plugins);
         return err->code;
     }
+    if (loading.plugins.broken_count > 0)
+        write_validation(config, loading.plugins.validation);
     *ret = loading.plugins;
     return STATUS_OK;
 }

@@ -9,7 +9,7 @@
 
 enum { EXECUTORS_MAX = 32, ISOLATED_MAX = CONFIG_LIST_MAX + EXECUTORS_MAX };
 
-enum { BROKEN_PLUGINS_MAX = 16, BROKEN_NAME_SIZE = 96 };
+enum { BROKEN_PLUGINS_MAX = 16, BROKEN_NAME_SIZE = 96, VALIDATION_SIZE = 256 };
 
 /* A third-party executor without which the node has started. */
 struct broken_plugin {
@@ -28,7 +28,8 @@ struct plugins {
     struct plugin_registry *hidden; /* has the shell executor if only programs need it; otherwise NULL */
     struct broken_plugin broken[BROKEN_PLUGINS_MAX]; /* only the log names further ones */
     uint32_t broken_count;
-    uint64_t failed_entries; /* a bit for each entry of plugins.load */
+    char validation[VALIDATION_SIZE]; /* the command that shows their faults; "": none fits */
+    uint64_t failed_entries;          /* a bit for each entry of plugins.load */
 };
 
 /* Loads plugins.load, then storage_<backend>.so, then executor_<id>.so for each member of `executors` that no loaded

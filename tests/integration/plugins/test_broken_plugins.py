@@ -1,5 +1,6 @@
 # ctest: tier=ci once sanitized timeout=300
 """A node starts without a broken third-party executor, and tells a person."""
+import os
 import shutil
 import subprocess
 import tempfile
@@ -55,6 +56,12 @@ class BrokenPlugins(TestCase):
     def executors(self):
         return {one["name"] for one in self.node.get("/api/v1/executors").json["executors"]} - {"shell", "http", "systemd"}
 
+    def follow(self, command, code, text, **variables):
+        """Runs the advice as printed, from another directory."""
+        done = subprocess.run(command, shell=True, cwd="/", env={"PATH": f"{BUILD}/bin:{os.environ['PATH']}:/usr/sbin:/sbin", **variables}, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=DEADLINE_S)
+        self.assertEqual((done.returncode, text in done.stdout), (code, True), done)
+
     def test_each_fault_is_a_problem(self):
         names = ("good", "removed", "linked", "changed")
         for name in names:
@@ -84,18 +91,45 @@ class BrokenPlugins(TestCase):
             problem, = (str(one) for one in self.problems() if f"plugin {file} " in str(one))
             self.assertIn(cause, problem)
             self.assertIn(cause, self.messages())
-        validation = subprocess.run([BUILD / "bin/chronos", "config", "validate", "-f", self.node.work / "chronos.yaml"], env={}, capture_output=True,
-                                    timeout=DEADLINE_S)
-        self.assertEqual(validation.returncode, 78, validation)
+        [command] = {one["command"] for one in self.problems()}
+        self.assertIn(f"Try: {command}", self.messages())
+        self.assertNotIn("dismiss", self.messages())
+        self.follow(command, 78, "No such file")
 
         (self.folder / "linked").unlink()
         for name in names:
             self.program(name)
         (self.folder / "executor_noop.so").chmod(0o644)
+        self.follow(command, 78, "executors.changed.dropped")
         self.configure(files, executors % "")
+        (self.node.work / "chronos.yaml").write_text(self.node.config)
+        self.follow(command, 0, "valid")
         self.restart()
         self.assertEqual(self.node.ended(waiting)["status"], "success")
         self.pass_time_until(lambda: not self.problems() and "recovered" in self.messages(), "the end of the problems")
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_the_advice_sees_what_only_the_user_of_a_service_lacks(self):
+        self.program("private")
+        (self.folder / "private.yaml").chmod(0o600)
+        self.configure(["private.yaml"], "private: {}")
+        self.node.program, self.node.arguments = "setpriv", ["--reuid=daemon", "--regid=daemon", "--clear-groups", str(self.node.program)]
+        shutil.chown(self.node.work, "daemon")
+        self.node.start()
+        self.pass_time_until(self.problems, "the problem")
+        command = self.problems()[0]["command"]
+        self.follow(command, 78, "Permission denied")
+
+        (self.folder / "private.yaml").chmod(0o644)
+        self.follow(command, 0, "valid")
+        self.restart()
+        self.pass_time_until(lambda: not self.problems(), "the end of the problem")
+
+    def test_the_advice_for_a_node_without_a_file(self):
+        self.node.environment["CHRONOS_PLUGINS_LOAD"] = str(self.folder / "executor_gone.so")
+        self.node.start()
+        self.pass_time_until(self.problems, "the problem")
+        self.follow(self.problems()[0]["command"], 78, "executor_gone.so", **self.node.environment)
 
     def test_a_program_that_vanishes_later_gets_an_early_warning(self):
         self.program("nightly")

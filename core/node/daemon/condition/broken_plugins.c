@@ -9,7 +9,7 @@
 
 static struct finding describe(const struct condition_facts *facts, const struct broken_plugin *plugin)
 {
-    static const char advice[] = "; correct that, and restart the node";
+    static const char advice[] = "; correct that, validate the configuration on that node, and restart it";
     struct finding finding = {.kind = SYSTEM_PLUGIN};
     (void)snprintf(finding.subject, sizeof finding.subject, "plugin %s on node %.*s", plugin->name, NODE_NAME_MAX,
                    facts->node);
@@ -29,7 +29,10 @@ void condition_check_plugins(const struct condition_facts *facts, const struct p
 {
     for (uint32_t i = 0; i < plugins->broken_count && has_problems(facts); i++) {
         invariant(findings->count < FINDINGS_MAX);
-        findings->items[findings->count++] = describe(facts, &plugins->broken[i]);
+        struct finding *finding = &findings->items[findings->count++];
+        *finding = describe(facts, &plugins->broken[i]);
+        _Static_assert(sizeof finding->command == sizeof plugins->validation, "the command is copied whole");
+        memcpy(finding->command, plugins->validation, sizeof finding->command);
     }
 }
 
