@@ -136,6 +136,8 @@ void verdict_hint_at_guarded(struct attempt *attempt)
         return;
     if (report->outputs.size > 0)
         return; /* It has begun its work. */
+    if (attempt->is_of_program)
+        return; /* The exit code 1 of an executor always means a failure. */
 
     /* The job of `chronos --jobs` may be a crontab line, which has no fields. A call does not know the last success. */
     const bool has_fields = attempt->check == 0 && attempt->trigger != TRIGGER_NOTIFICATION && !attempt->logs_output;
@@ -169,9 +171,13 @@ static const char *timeout_detail(const struct attempt *attempt, const char *mes
 
     /* Many programs buffer what they write to a pipe, and a signal discards the buffer. */
     const bool was_killed = attempt->report.term_signal != 0 || attempt->report.exit_code > SHELL_SIGNAL_BASE;
-    if (was_killed && !has_output(attempt))
-        return "no output arrived, perhaps because the program buffers it (for Python, set PYTHONUNBUFFERED=1 in env)";
-    return "";
+    if (!was_killed || has_output(attempt))
+        return "";
+
+    const bool has_env = attempt->is_of_shell && !attempt->is_of_program;
+    return has_env
+               ? "no output arrived, perhaps because the program buffers it (for Python, set PYTHONUNBUFFERED=1 in env)"
+               : "no output arrived, perhaps because the program buffers it";
 }
 
 /* A bundled executor marks a message that says where the run hung with this cause (plugins/run_params.h). */

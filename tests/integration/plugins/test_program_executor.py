@@ -292,6 +292,15 @@ class Rules(ProgramCase):
             self.assertRegex(said, f'"result":\\s*"{result}"')
             self.assertTrue(code == 0 or f"--probe says {code}" in said, said)
 
+    def test_a_silent_program_gets_no_hint_for_commands(self):
+        self.write("show", '#!/bin/sh\ngrep -q hang && exec sleep 600\nexit 1\n', 0o755)
+        self.start(more=LISTENS)
+        self.start_agent()
+        for place in ({}, {"placement": {"hosts": ["web-1"]}}):
+            self.assertEqual(self.show(f"fails-{len(place)}", "failed", **place)[0]["error"], "the process exited with code 1")
+        run = self.show("stops", "timeout", config={"word": "hang"}, timeout="1s", retry_policy={"max_attempts": 1})[0]
+        self.assertNotIn("PYTHONUNBUFFERED", run["error"])
+
     def test_the_last_line_is_the_error(self):
         self.write("show", """#!/usr/bin/env python3
 import json, os, sys
