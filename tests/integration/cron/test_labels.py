@@ -120,6 +120,27 @@ class Labels(Case):
         self.engine.containers = [container("db", job("minute") | job("good", timeout="soon"))]
         self.assertIn("timeout", self.await_state(["shop.db.minute", "shop.db.taken"], ["shop.db.good"])["shop.db.good"])
 
+    def test_defaults_further_keys_and_refused_keys(self):
+        labels = job("plain", schedule="0 3 * * *", tty="true", save_folder="/logs", privileged="false")
+        labels |= job("own", timeout="1h", no_overlap="true", user="app", environment='["A=1", "B=2"]')
+        labels |= {"chronos.job-exec.own.timeout": "10m", "chronos.job-exec.own.max-attempts": "3"}
+        refused = ("privileged", "env-from", "volumes-from")
+        for key in refused:
+            labels |= job(key, **{key: "true"})
+        node = self.make(container("db", labels))
+        node.environment |= {"TZ": "Asia/Tokyo"}
+        node.start()
+        problems = self.await_state(["shop.db.own", "shop.db.plain"], [f"shop.db.{key}" for key in refused])
+        for key in refused:
+            self.assertIn(f"{key} is not supported", problems[f"shop.db.{key}"])
+        for note in ("tty has no effect", "save-folder has no effect", "ofelia 0.3"):
+            self.assertRegex(node.log(), f"WARN.*shop.db.plain: .*{note}")
+
+        plain, own = node.job("shop.db.plain"), node.job("shop.db.own")
+        self.assertEqual((plain["schedule"], plain["timezone"], plain["timeout"]), ("0 3 * * *", "Asia/Tokyo", "365d"))
+        self.assertEqual((own["timeout"], own["retry_policy"]["max_attempts"], own["concurrency"], own["config"]["user"], list(own["config"]["environment"])),
+                         ("10m", 3, "forbid", "app", ["A", "B"]))
+
     def test_replicas_one_off_containers_and_filters(self):
         one_off = container("web", job("sync", command="third") | {"com.docker.compose.oneoff": "True"}, 3)
         node = self.make(container("web", job("sync", command="first")), container("web", job("sync", command="second"), 2, State="exited"), one_off,
@@ -316,6 +337,13 @@ class Ini(Case):
         self.assertEqual((done.returncode, [(job["name"], job["enabled"]) for job in json.loads(done.stdout)["jobs"]]), (1, [("odd", False)]))
         for text in ("a.ini:1: .*Swarm", '"hue"', "ofelia 0.3"):
             self.assertRegex(done.stderr, text)
+
+    def test_a_command_for_an_existing_container_has_a_warning(self):
+        node = self.make()
+        (node.work / "a.ini").write_text('[job-run "a"]\nschedule = @daily\ncontainer = report\ncommand = date\n')
+        done = self.ctl("migrate", "ofelia", "a.ini", "-o", "json")
+        self.assertEqual(json.loads(done.stdout)["jobs"][0]["container"], {"start": "report"})
+        self.assertIn("command has no effect", done.stderr)
 
     def test_a_slip_spoils_only_its_job_and_is_named(self):
         node = self.make()

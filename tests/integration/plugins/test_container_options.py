@@ -2,6 +2,7 @@
 """The options `start`, `exec` and `volumes` when a job is saved. test_container.py and tests/docker run such jobs."""
 import unittest
 
+from support.cases.owners import guarded
 from support.harness import Node, TestCase
 
 CONFIG = "executors: {container: {socket: /nonexistent/engine.sock}}\n"
@@ -26,6 +27,16 @@ class Options(TestCase):
         for other in ({"image": "alpine"}, {"exec": "app"}, {"args": ["true"]}, {"environment": {"A": "b"}}, {"user": "root"}, {"memory": "1GiB"}):
             self.problem(save(node, {"start": "backup", **other}), 422, "INVALID", contains="cannot be combined with start")
         self.problem(save(node, {"start": "${param:name}"}, params={"name": {"default": "a"}}), 422, "INVALID", field="/config/start")
+
+    def test_only_an_administrator_reaches_containers_and_volumes(self):
+        node = guarded()
+        node.config = node.config.partition("executors:")[0] + CONFIG
+        self.enterContext(node)
+        editor = node.post("/api/v1/tokens", {"name": "editor", "role": "editor"}).json["token"]
+        node.headers = {"Authorization": f"Bearer {editor}"}
+        self.assertLess(save(node, {"image": "alpine"}).status, 300)
+        for config, option in NEW:
+            self.problem(save(node, config), 403, "FORBIDDEN", contains=option)
 
     def test_feature_level_8_has_only_the_released_forms(self):
         node = self.enterContext(Node(CONFIG, environment={"CHRONOS_TEST_FEATURE_LEVEL": "8"}))
