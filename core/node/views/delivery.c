@@ -356,7 +356,7 @@ enum status delivery_describe_of_job(struct state_view *view, uint64_t job, cons
         return STATUS_OK;
     }
 
-    /* Finds who would be told if all notifiers could send. */
+    /* Finds the recipients as if all notifiers could send. */
     for (uint32_t i = 0; i < recipients.count; i++)
         recipients.items[i].can_send = true;
     const struct recipient_set unable = recipients_of_failure(&recipients, &spec.rules, row.document);

@@ -14,7 +14,7 @@ must_use enum status delivery_write_of_warning(const struct health_reader *reade
                                                struct error *err);
 
 /* Appends a sentence such as "a failure alerts ops, mail". It names only notifiers in the scope. *ret_is_covered: some
- * notifier is told (recipients.h). */
+ * notifier gets a message (recipients.h). */
 must_use enum status delivery_describe_of_job(struct state_view *view, uint64_t job, const struct scope *scope,
                                               struct buffer *out, bool *ret_is_covered, struct error *err);
 

@@ -1,5 +1,5 @@
-/* Answers "who is told if this job fails now?". A notifier is told if it chooses the job, sends the event, and can
- * send. A threshold, a mute and a pause only delay a message, so they do not count. Any thread.
+/* Finds the notifiers that get a message if a job fails now. A notifier gets one if it chooses the job, sends the
+ * event, and can send. A threshold, a mute and a pause only delay a message, so they do not count. Any thread.
  *
  *   TRY(recipients_load(view, RECIPIENTS_NOW, &recipients, err));
  *   const struct recipient_set told = recipients_of_failure(&recipients, &spec.rules, row.document);
@@ -75,7 +75,7 @@ static inline bool recipient_set_is_empty(struct recipient_set set)
     return !recipient_sets_meet(set, set);
 }
 
-/* Returns the notifiers that are told of a failure of the job with these rules and this stored document. It is the
+/* Returns the notifiers that get a failure of the job with these rules and this stored document. It is the
  * common part of the next two sets, which callers with many jobs compute separately. */
 struct recipient_set recipients_of_failure(const struct recipients *recipients, const struct job_rules *job,
                                            struct bytes document);

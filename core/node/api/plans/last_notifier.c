@@ -24,7 +24,7 @@ struct comparison {
     struct map changed_jobs; /* serial: its item */
 };
 
-/* Finds who is told of a failure of the job in the state of the view. NOT_FOUND: the plan deletes or disables it. */
+/* Finds the recipients of a failure of the job in the state of the view. NOT_FOUND: the plan deletes or disables it. */
 static enum status find_recipients(const struct comparison *c, const struct recipients *recipients, uint64_t serial,
                                    char ret_name[JOB_NAME_TEXT_SIZE], struct recipient_set *ret)
 {
