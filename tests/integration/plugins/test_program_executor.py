@@ -225,6 +225,18 @@ class Rules(ProgramCase):
         self.assertIn("bad", message["subject"])
         self.assertNotIn("CHRONOS_EVENT", output)
 
+    def test_the_flag_user_says_that_it_sets_an_option(self):
+        self.start("{show: {}, redis-pop: {}, shell: {}}")
+        create = ("job", "create", "--schedule", "@manually", "--name")
+        warning = 'warning: --user sets the option "user" of the executor show, and not the job\'s system user; .* --run-as'
+        self.assertRegex(self.ctl(*create, "own", "--executor", "show", "--user", "reader"), warning)
+        self.assertRegex(self.ctl("job", "update", "own", "--user", "daemon"), warning)
+        self.assertEqual(self.node.get("/api/v1/jobs/own").json["config"]["user"], "daemon")
+
+        self.assertNotIn("--run-as", self.ctl("job", "update", "own", "--config", '{"user": "reader"}'))
+        self.assertNotIn("--run-as", self.ctl("job", "update", "own", "--user", "reader", "--run-as", ""))
+        self.assertNotIn("--user sets", self.ctl(*create, "plain", "--command", "true", "--user", USER))
+
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_users(self):
         self.start("{show: {}, redis-pop: {}, shell: {allowed_users: [nobody]}}", LISTENS)

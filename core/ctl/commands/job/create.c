@@ -87,6 +87,7 @@ int create_job(struct invocation *invocation, const char *prefix, const cJSON *j
         show_warnings(prefix, json_get(created, "warnings"));
     else
         show_warnings_as_flags(NULL, created);
+    warn_of_user_flag(invocation, prefix, created);
     locks_warn_of_typos(invocation, created);
 
     auto_json cJSON *overview = NULL;

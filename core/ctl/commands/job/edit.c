@@ -383,7 +383,9 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
     if (code != EXIT_CODE_OK || is_unchanged)
         return code;
     const bool has_several = invocation->arguments.operand_count > 1;
-    show_warnings_as_flags(has_several ? json_get_string(answer, "name") : NULL, answer);
+    const char *prefix = has_several ? json_get_string(answer, "name") : NULL;
+    show_warnings_as_flags(prefix, answer);
+    warn_of_user_flag(invocation, prefix, answer);
     job_flags_hint_at_items(&invocation->arguments, answer);
     locks_warn_of_typos(invocation, answer);
     if (!dry_run && arguments_switch(&invocation->arguments, "force", false))

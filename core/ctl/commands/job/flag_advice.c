@@ -1,11 +1,14 @@
-/* Replaces the `fix` of a piece of advice in its sentence, if that fix is a setting. */
+/* Replaces the `fix` of a piece of advice in its sentence, if that fix is a setting, and warns of a misleading flag. */
 #include "ctl/commands/job/flag_advice.h"
 
 #include <string.h>
 
+#include "ctl/client/rest.h"
 #include "ctl/commands/job/jobs.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/user_option.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/messages/warnings.h"
 
@@ -79,4 +82,35 @@ void show_warnings_as_flags(const char *prefix, const cJSON *response)
         (void)cJSON_AddItemToArray(sentences, cJSON_CreateString(is_rewritten ? text.data : reader.text));
     }
     show_warnings(prefix, sentences);
+}
+
+/* --- --user --- */
+
+/* Returns whether the option `user` of this executor chooses the user that the command runs as. */
+static bool runs_as_user_option(const char *executor)
+{
+    return strcmp(executor, "shell") == 0 || strcmp(executor, "container") == 0 || strcmp(executor, "kubernetes") == 0;
+}
+
+static bool has_run_as_option(struct invocation *invocation, const char *executor)
+{
+    auto_json cJSON *described = rest_peek(invocation, "executors", executor, "?cluster=true");
+    const cJSON *option;
+    cJSON_ArrayForEach(option, json_get(json_get(described, "config"), "options"))
+        if (json_has_string(option, "name", RUN_AS_OPTION))
+            return true;
+    return false;
+}
+
+void warn_of_user_flag(struct invocation *invocation, const char *prefix, const cJSON *job)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const char *executor = json_get_text(job, "executor");
+    const bool may_mean_system_user = arguments_has(arguments, "user") && !arguments_has(arguments, "run-as");
+    if (!may_mean_system_user || runs_as_user_option(executor))
+        return;
+
+    const bool is_program = has_run_as_option(invocation, executor);
+    complain(prefix, "warning: --user sets the option \"user\" of the executor %s, and not the job's system user%s",
+             executor, is_program ? "; to choose the system user, use --run-as instead" : "");
 }

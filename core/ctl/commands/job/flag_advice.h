@@ -4,7 +4,12 @@
 
 #include <cjson/cJSON.h>
 
+struct invocation;
+
 /* As show_warnings, for the response to a job that came from flags. `prefix` may be NULL. */
 void show_warnings_as_flags(const char *prefix, const cJSON *response);
+
+/* Warns if --user has set an option of the saved job that does not choose its system user. `prefix` may be NULL. */
+void warn_of_user_flag(struct invocation *invocation, const char *prefix, const cJSON *job);
 
 #endif
