@@ -27,6 +27,7 @@
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/output.h"
 #include "lib/base/json_get.h"
+#include "lib/base/limits.h"
 
 enum {
     LIST_DEFAULT = 50,
@@ -468,6 +469,22 @@ static void cell_attempt_time(struct cell *cell)
         cell_string(cell);
 }
 
+/* Explains a gap in the numbers of the attempts, if there is one. */
+static void explain_attempt_gap(struct invocation *invocation, const cJSON *attempts)
+{
+    const int count = cJSON_GetArraySize(attempts);
+    const int64_t first = json_get_int(attempts->child, "attempt", 1);
+    const int64_t last = json_get_int(cJSON_GetArrayItem(attempts, count - 1), "attempt", 1);
+    if (last - first < count)
+        return;
+
+    if (count >= ATTEMPTS_KEPT)
+        buffer_appendf(&invocation->out, "A run keeps only its first attempt and the last %d.\n", count - 1);
+    else
+        buffer_append_string(&invocation->out,
+                             "A missing attempt did not start, because the run returned to the queue.\n");
+}
+
 static void append_attempts(struct invocation *invocation, const cJSON *attempts)
 {
     static const struct column columns[] = {
@@ -485,6 +502,8 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
             &invocation->out,
             "Earlier attempts did not start: the run returned to the queue, for example because of a pause or a "
             "restart.\n");
+    if (invocation->for_people)
+        explain_attempt_gap(invocation, attempts);
 }
 
 /* One line for each parameter, output or option. With `run`, the list has its inputs. */

@@ -190,6 +190,13 @@ class People(CtlCase):
         self.assertNotIn("; then", self.seen("job", "get", "often"))
         self.assertRegex(self.seen("forecast"), "too often.*\nJOB +RUNS +DURATION")
 
+    def test_a_gap_in_the_attempts_is_explained(self):
+        for count, note in ((10, []), (12, ["A run keeps only its first attempt and the last 9."])):
+            self.node.create(name=f"tries-{count}", schedule="@manually", command="false",
+                             retry_policy={"max_attempts": count, "initial_interval": "100ms", "max_interval": "100ms"})
+            run = self.node.ended(self.node.trigger(f"tries-{count}")["id"])["id"]
+            self.assertEqual(re.findall("(?m)^A (?:run|missing) .*", self.seen("run", "get", run)), note)
+
     def test_the_actual_cause_is_said_once(self):
         self.node.create(name="a", schedule="@every 1s", command="true", placement={"node": "db"})
         wait_for(lambda: all(words in self.out("status") for words in ("each node is down", "and the name db")), "both problems")

@@ -6,9 +6,10 @@ import signal
 import unittest
 
 from support.cases.faulty import NOT_ENDED, FaultyCase
-from support.documents import ctl
+from support.documents import CTL, ctl
 from support.harness import DEADLINE_S, ENDED, wait_for
 from support.members import QuickCluster
+from support.terminal import run_on_terminal
 
 FIRST_SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
 SEEDS = int(os.environ.get("CHRONOS_TEST_SEEDS", "1"))
@@ -47,6 +48,7 @@ class OneNode(FaultyCase):
         self.gate.touch()
         self.assertEqual([self.status(run) for run in (orders, users, node.trigger("later")["id"])], ["success"] * 3)
         self.assertRegex(ctl("status", "--server", node.address()).stdout, r"orders was interrupted .* lost the run \(plugin .*signal 6")
+        self.assertRegex(run_on_terminal([CTL, "job", "get", "guilty", "--server", node.address()], env={"TERM": "xterm"}).stdout, r"Quarantined +its executor")
         self.assertEqual([job_of(node, name)["enabled"] for name in ("orders", "users", "later", "guilty")], [True, True, True, False])
 
         alone = self.pids("orders")[1:] + self.pids("users")[1:] + self.pids("guilty")[1:]

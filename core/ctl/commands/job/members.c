@@ -204,6 +204,8 @@ void append_member(struct invocation *invocation, const cJSON *member)
         append_managed_by(invocation, member, &text);
     else if (strcmp(member->string, "waits_for") == 0)
         append_lock_wait(member, &text);
+    else if (strcmp(member->string, "quarantined") == 0 && invocation->for_people)
+        buffer_append_string(&text, json_get_text(member, "detail"));
     else if (string != NULL)
         buffer_append_string(&text, string);
     else if (!cJSON_IsNull(member))
