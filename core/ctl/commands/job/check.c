@@ -123,6 +123,8 @@ static bool may_have(const cJSON *list, const char *name)
 
 static bool allows(const cJSON *job, const cJSON *host)
 {
+    if (json_get_text(host, "version")[0] == '\0')
+        return true; /* Its agent has never connected, so agent.yaml is unknown. check_places names that host. */
     if (unit_of(job) != NULL)
         return may_have(json_get(host, "units"), unit_of(job));
     const char *user = json_get_string(json_get(job, "config"), "user");
