@@ -172,11 +172,13 @@ class Nodes(TestCase):
         with Node() as node:
             for name in ["script"] + [f"script-{number}" for number in range(HOLDS_PER_ENTRY)]:
                 node.create(name=name, schedule="@daily", command="true")
+            node.create(name="pinned", schedule="@daily", command="true", placement={"node": "node-1"})
             self.assertEqual(node.stop(), 0)
             node.config = "executors: {shell: false}\n"
             node.start()
             self.assertEqual(becomes(node, "script", "held")["reason"], 'no node has the executor "shell"')
-            wait_for(lambda: len(names(node, "health=held")) == HOLDS_PER_ENTRY + 1, "all jobs to be held")
+            self.assertIn('its node node-1 lacks the executor "shell"', becomes(node, "pinned", "held")["reason"])
+            wait_for(lambda: len(names(node, "health=held")) == HOLDS_PER_ENTRY + 2, "all jobs to be held")
             self.assertEqual(node.stop(), 0)
             node.config = None
             node.start()

@@ -174,6 +174,15 @@ bool demand_is_for_all(const struct demand *demand)
     return demand->head.placement == PLACEMENT_ALL;
 }
 
+bool demand_names_node(const struct demand *demand)
+{
+    const struct demand_parts parts = parts_of(demand);
+    for (const char *tag = texts_next(parts.tags, NULL); tag != NULL; tag = texts_next(parts.tags, tag))
+        if (tag_named_node(tag) != NULL)
+            return true;
+    return false;
+}
+
 const char *demand_executor(const struct demand *demand)
 {
     return parts_of(demand).executor;

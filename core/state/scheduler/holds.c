@@ -137,6 +137,16 @@ static bool lacks_node(const struct scheduler *s, const struct job *job, uint32_
     const uint32_t fitting = with_keys != 0 ? with_keys : demand_nodes(s, job->demand);
     if ((fitting & usable_nodes(s, is_held)) != 0 || (s->holds.known == 0 && !is_held))
         return false;
+
+    const bool named_node_is_unfit = fitting == 0 && demand_names_node(job->demand);
+    const struct node *node = named_node_is_unfit ? demand_find_node_without_executor(s, job->demand) : NULL;
+    if (node != NULL) {
+        (void)snprintf(why, ERROR_TEXT_SIZE,
+                       "its node %s lacks the executor \"%s\"; enable or repair that executor there", node->name,
+                       demand_executor(job->demand));
+        return true;
+    }
+
     int size = snprintf(why, ERROR_TEXT_SIZE, "%s has %s", fitting != 0 ? "no running node" : "no node",
                         fitting != demand_nodes(s, job->demand) ? "the keys of its secrets and " : "");
     demand_describe(job->demand, why + size, ERROR_TEXT_SIZE - (size_t)size);

@@ -867,6 +867,7 @@ void demands_deinit(struct scheduler *s); /* also frees what refers to demands: 
 /* A new reference; NULL: no memory. job NULL: deleted. */
 struct demand *demand_of_run(struct scheduler *s, const struct job *job, const struct open_run *row);
 bool demand_is_for_all(const struct demand *demand);
+bool demand_names_node(const struct demand *demand); /* with `placement.node` */
 void demand_describe(const struct demand *demand, char *out,
                      size_t size); /* the executor "shell" and the tag gpu=yes */
 /* From now on the run only needs that node. */
