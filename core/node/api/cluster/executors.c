@@ -1,6 +1,7 @@
 /* /executors: the executors that jobs can name on this node, and the config that each takes. Those that only notifiers
  * use are in no list, but have a page of their own. */
 #include <stdio.h>
+#include <string.h>
 
 #include "exec/attempt/unit.h"
 #include "lib/plugin/absence.h"
@@ -16,7 +17,7 @@ enum { EXECUTOR_ANSWER_MAX = 1 << 20, PAGE_KIND = 'x' };
 
 bool executor_is_listed(const char *name)
 {
-    return __builtin_strcmp(name, "smtp") != 0;
+    return strcmp(name, "smtp") != 0;
 }
 
 static void write_health(struct json_writer *w, const struct api *api, const struct plugin_component *component)
