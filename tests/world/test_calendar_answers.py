@@ -45,6 +45,18 @@ class HeldRuns(CalendarCase):
         self.assertEqual(self.starts("repair"), [])
         self.assertIn("catchup_window ended", self.node.executions("repair")[0]["error"])
 
+    def test_the_forecast_knows_end_at(self):
+        self.job("first", "sleep 60", schedule=AT_20)
+        self.node.trigger("first")  # for its usual duration
+        self.step_to(70)
+        self.hours((180, 600))
+        self.api("PATCH", "/jobs/first", {"schedule": "30 37 0 * * *"})
+        for name, end in ("cut", 600), ("kept", 605):
+            self.job(name, depends_on=["first"], exclude=["office"], end_at=rfc3339(START + end))
+        self.assertEqual([run["name"] for run in self.api("GET", f"/forecast?until={rfc3339(START + 700)}")["runs"]], ["first", "kept"])
+        self.step_to(700)
+        self.assertEqual((self.seconds("cut"), self.seconds("kept")), ([], [150]))
+
     def test_the_alert_keeps_a_long_error_whole(self):
         self.hours((30, 600))
         self.node.create(name="silent", schedule=AT_20, command="false", exclude=["office"], retry_policy={"max_attempts": 2, "initial_interval": "20s"})
@@ -92,6 +104,12 @@ class Answers(CtlCase):
         for name, day, direction, end, last in (("first", "1", "next", "2035-04-02", "2035-03-01"), ("last", "L", "previous", "2035-03-31", "2035-03-30")):
             self.create(name, f"0 7 {day} * *", "--exclude", "closed", "--on-excluded", direction)
             self.assertIn(f"last due time before end_at is {last} 07:00", self.ctl("job", "update", name, "--end-at", end)[1])
+
+    def test_explain_says_that_a_time_has_moved_beyond_end_at(self):
+        self.out("calendar", "set", "closed", "SAT,SUN")
+        self.create("first", "0 7 1 * *", "--exclude", "closed", "--on-excluded", "next", "--end-at", "2035-04-02")
+        answer = self.node.get("/api/v1/jobs/first/explain?at=2035-04-01T07:00:00Z").json["answers"][0]
+        self.assertRegex(answer["detail"], r"has moved to .*04-02.*\(end_at\), so it gets no run")
 
     def test_a_backfill_says_that_it_cannot_run_in_parallel(self):
         backfill = ("job", "backfill", "daily", "--since", "2034-12-01", "--until", "2034-12-09", "--parallel", "4")

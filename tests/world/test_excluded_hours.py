@@ -131,6 +131,44 @@ class ExcludedHours(CalendarCase):
         self.assert_each(self.results, [("skipped", "missed")])
         self.assert_each(lambda name: len(self.problems(name)), 1)
 
+    def test_it_is_missed_if_the_hours_last_until_end_at(self):
+        self.hours((60, 600))
+        self.jobs(end_at=rfc3339(START + 600))
+        self.outage(200)
+        self.step_to(610)
+        self.assert_each(self.seconds, [])
+        self.assert_each(self.results, [("skipped", "missed")])
+        self.assert_each(self.events, ["missed"])
+        self.assertIn("before end_at", self.node.executions("node")[0]["error"])
+
+    def test_it_starts_if_the_hours_end_before_end_at(self):
+        self.hours((60, 600))
+        self.jobs(end_at=rfc3339(START + 605))
+        self.outage(200)
+        self.step_to(610)
+        self.assert_each(self.results, [("success", None)])
+
+    def test_no_retry_or_step_waits_beyond_end_at(self):
+        self.hours((30, 300))
+        self.job("first", "sleep 20", schedule=AT_20)
+        self.job("step", depends_on=["first"], exclude=["office"], end_at=rfc3339(START + 100))
+        self.jobs(retry_policy=RETRY, end_at=rfc3339(START + 100))
+        self.broken.touch()
+        self.step_to(310)
+        self.assert_each(self.seconds, [20])
+        self.assert_each(lambda name: [status for status, _ in self.results(name)], ["failed"])
+        self.assert_each(lambda name: (len(self.problems(name)), self.events(name).count("failed")), (1, 1))
+        self.assertEqual((self.results("step"), len(self.problems("step")), len(self.events("step"))), ([("skipped", "missed")], 1, 1))
+
+    def test_a_call_and_a_backfill_start_in_the_hours(self):
+        self.hours((0, 600))
+        self.job("called", schedule="@manually", exclude=["office"])
+        self.job("filled", schedule="0 7 * * *", exclude=["office"])
+        self.api("POST", "/jobs/called/calls", {})
+        self.api("POST", "/jobs/filled/backfill", {"from": "2034-12-01T00:00:00Z", "to": "2034-12-02T00:00:00Z"})
+        self.step_to(10)
+        self.assertEqual([self.results(name) for name in ("called", "filled")], [[("success", None)]] * 2)
+
     def test_an_edit_of_the_calendar_ends_the_wait(self):
         self.hours((60, 600))
         self.jobs()

@@ -2,6 +2,7 @@
  * (state/scheduler/calendars/hours.c). */
 #include "agent/autonomous/copies_internal.h"
 #include "state/jobs/missed.h"
+#include "state/runs/excluded_hours.h"
 
 /* Time in a pause does not count. */
 static int64_t window_end_ms(const struct copies *copies, const struct copy *copy, const struct due_run *run)
@@ -47,5 +48,6 @@ enum reason hours_classify(const struct copies *copies, const struct copy *copy,
         return REASON_SUPERSEDED;
 
     *next_ms = time_min(*next_ms, expires_ms);
-    return run->is_held && until_ms == INT64_MAX ? REASON_MISSED : REASON_NONE;
+    const bool is_missed = run->is_held && hours_allow_no_start(until_ms, copy->job->spec.rules.end_ms);
+    return is_missed ? REASON_MISSED : REASON_NONE;
 }

@@ -4,6 +4,7 @@
 #include "lib/schedule/walk.h"
 #include "node/forecast/simulate_internal.h"
 #include "state/policy/policy.h"
+#include "state/runs/excluded_hours.h"
 #include "state/scheduler/deadlines.h"
 
 void forecast_set_event(struct forecast_simulation *s, struct forecast_event *event, int64_t at_ms)
@@ -172,12 +173,18 @@ static bool is_in_excluded_hours(const struct forecast_simulation *s, const stru
            forecast_job_is_held(run->event.job, run->round.due_ms, s->now_ms, &ignored);
 }
 
-/* Returns when a run that excluded hours hold ends without a start, as in judge_end (scheduler/calendars/hours.c). */
+/* Returns when a run that excluded hours hold ends without a start, as in classify_end (scheduler/calendars/hours.c).
+ */
 static int64_t held_run_expires_ms(const struct forecast_simulation *s, const struct forecast_run *run)
 {
     const struct forecast_job *job = run->event.job;
     const bool has_newer_run = job->last_run->round.due_ms > run->round.due_ms;
     if (has_newer_run && !job->keeps_held_runs)
+        return s->now_ms;
+
+    int64_t until_ms;
+    const bool is_held = forecast_job_is_held(run->event.job, run->round.due_ms, s->now_ms, &until_ms);
+    if (is_held && hours_allow_no_start(until_ms, job->end_ms))
         return s->now_ms;
 
     const bool has_window = job->catchup_window_ms > 0 && !run->is_step && !run->round.is_triggered;

@@ -643,6 +643,11 @@ static bool say_moved_away(const struct explain_context *e, const struct era *er
     else
         verdict_say(verdict, "The calendar \"%s\" excludes this due time, so it has moved to %s (on_excluded).",
                     calendar, verdict_when(e, due_time_ms, text));
+
+    if (era->end_ms > 0 && due_time_ms >= era->end_ms)
+        verdict_say(verdict, "The job has ended by then (end_at), so it gets no run.");
+    else if (due_time_ms != 0 && due_time_ms < era->start_ms)
+        verdict_say(verdict, "The job has not started by then (start_at), so it gets no run.");
     return true;
 }
 

@@ -15,10 +15,16 @@ struct held_run {
     int64_t until_ms; /* as in struct run_hours; 0: the hours allow a start */
     uint32_t waits;   /* likewise */
     /* NONE: the run stays open. SUPERSEDED: it gives way to a newer due time. CATCHUP_WINDOW. MISSED: no allowed time
-     * follows. */
+     * follows before `end_at`. */
     enum reason end;
 };
 void excluded_hours_encode(const struct held_run *items, uint32_t count, struct buffer *out);
+
+/* Whether hours that hold a run until this time leave it no allowed time. `end_ms` is the job's `end_at`, or 0. */
+static inline bool hours_allow_no_start(int64_t until_ms, int64_t end_ms)
+{
+    return until_ms == INT64_MAX || (end_ms > 0 && until_ms >= end_ms);
+}
 
 /* Returns how many attempts the run has still to start: 0 or 1, or on all hosts one for each pending host. */
 uint32_t run_pending_starts(const struct open_run *run);

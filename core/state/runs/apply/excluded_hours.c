@@ -124,25 +124,27 @@ static enum status note_hold(struct apply *a, struct open_run *run, const struct
     return is_news ? report_failure(a, run) : STATUS_OK;
 }
 
-static const char *describe_skip(enum reason reason)
+static const char *describe_skip(const struct held_run *item)
 {
-    if (reason == REASON_MISSED)
+    if (item->end == REASON_MISSED && item->until_ms != INT64_MAX)
+        return "its calendars allow no start before end_at";
+    if (item->end == REASON_MISSED)
         return "its calendars allow no later start";
-    if (reason == REASON_CATCHUP_WINDOW)
+    if (item->end == REASON_CATCHUP_WINDOW)
         return "its catchup_window ended while it was waiting for the end of the excluded hours";
     return "it was waiting for the end of the excluded hours";
 }
 
 /* Hosts that have begun finish their attempts. */
-static enum status end_run(struct apply *a, struct open_run *run, enum reason reason)
+static enum status end_run(struct apply *a, struct open_run *run, const struct held_run *item)
 {
     if (is_under_way(run))
-        return rollout_stop_held(a, &run->execution, reason);
+        return rollout_stop_held(a, &run->execution, item->end);
 
-    const struct run_result result = policy_give_up(run_last_outcome(run), reason);
+    const struct run_result result = policy_give_up(run_last_outcome(run), item->end);
     struct run_end end = plain_end(a, result.status, result.reason);
     if (result.status == RUN_SKIPPED)
-        end.error = describe_skip(reason);
+        end.error = describe_skip(item);
 
     struct job_marks marks;
     TRY(need_marks(a, run->serial, &marks));
@@ -162,7 +164,7 @@ static enum status follow_item(struct apply *a, const struct held_run *item)
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
     }
-    return item->end != REASON_NONE ? end_run(a, &run, item->end) : note_hold(a, &run, item);
+    return item->end != REASON_NONE ? end_run(a, &run, item) : note_hold(a, &run, item);
 }
 
 enum status apply_excluded_hours(struct apply *a)

@@ -198,7 +198,7 @@ static void classify_end(struct scheduler *s, const struct run *run, struct verd
         verdict->end = REASON_CATCHUP_WINDOW;
     else if (replaced_ms <= s->wall_ms)
         verdict->end = REASON_SUPERSEDED;
-    else if (verdict->until_ms == INT64_MAX)
+    else if (hours_allow_no_start(verdict->until_ms, run->job->rules->given.end_ms))
         verdict->end = REASON_MISSED;
 
     verdict->holds |= verdict->end != REASON_NONE;
