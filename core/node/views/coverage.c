@@ -42,25 +42,12 @@ static void warn_of_needless_names(const struct recipients *recipients, const st
                          recipients->items[i].name);
 }
 
-enum status coverage_warn_of_job(const struct state *state, const struct job_rules *job, struct bytes document,
-                                 struct warnings *warnings, struct error *err)
+static void warn_of_fields(const struct recipients *recipients, struct covered_job job, struct warnings *warnings)
 {
-    const int64_t asked = asked_events(job);
-    if (asked == 0 && job->notify.size == 0)
-        return STATUS_OK;
-
-    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
-    struct recipients recipients;
-    TRY(state_view_begin(state, &view, err));
-    TRY(recipients_load(&view, RECIPIENTS_AS_CONFIGURED, &recipients, err));
-    if (recipients.count == 0)
-        return STATUS_OK;
-
-    warn_of_needless_names(&recipients, job, warnings);
-
-    const struct recipient_set choosing = recipients_choosing(&recipients, job, document);
+    const int64_t asked = asked_events(job.rules);
+    const struct recipient_set choosing = recipients_choosing(recipients, job.rules, job.document);
     for (int i = 0; i < COVERAGE_FIELDS; i++) {
-        const struct recipient_set sending = recipients_sending(&recipients, fields[i].troubles);
+        const struct recipient_set sending = recipients_sending(recipients, fields[i].troubles);
         if ((fields[i].troubles & asked) == 0 || recipient_sets_meet(choosing, sending))
             continue;
 
@@ -69,7 +56,6 @@ enum status coverage_warn_of_job(const struct state *state, const struct job_rul
                      "alerts nobody, because no notifier sends %s for this job; add that to the events of a notifier",
                      fields[i].events);
     }
-    return STATUS_OK;
 }
 
 void coverage_warn_of_lost_job(struct warnings *warnings)
@@ -79,22 +65,36 @@ void coverage_warn_of_lost_job(struct warnings *warnings)
                  "event failed, or name one in notify");
 }
 
-enum status coverage_warn_of_edit(const struct state *state, const struct job_rules *before,
-                                  struct bytes document_before, const struct job_rules *after,
-                                  struct bytes document_after, struct warnings *warnings, struct error *err)
+/* Whether the same notifiers choose both. */
+static bool keeps_notifiers(struct covered_job before, struct covered_job after)
 {
-    const bool keeps_tags =
-        texts_equal(document_member(document_before, "tags"), document_member(document_after, "tags"));
-    if (keeps_tags && texts_equal(before->notify, after->notify))
+    return texts_equal(before.rules->notify, after.rules->notify) &&
+           texts_equal(document_member(before.document, "tags"), document_member(after.document, "tags"));
+}
+
+static bool alerts_of_failure(const struct recipients *recipients, struct covered_job job)
+{
+    return !recipient_set_is_empty(recipients_of_failure(recipients, job.rules, job.document));
+}
+
+enum status coverage_warn_of_job(const struct state *state, struct covered_job job, const struct covered_job *before,
+                                 struct warnings *warnings, struct error *err)
+{
+    const bool has_fields = asked_events(job.rules) != 0 || job.rules->notify.size > 0;
+    const bool may_lose_notifier = before != NULL && !keeps_notifiers(*before, job);
+    if (!has_fields && !may_lose_notifier)
         return STATUS_OK;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
     struct recipients recipients;
     TRY(state_view_begin(state, &view, err));
     TRY(recipients_load(&view, RECIPIENTS_AS_CONFIGURED, &recipients, err));
+    if (recipients.count == 0)
+        return STATUS_OK;
 
-    const bool had_notifier = !recipient_set_is_empty(recipients_of_failure(&recipients, before, document_before));
-    if (had_notifier && recipient_set_is_empty(recipients_of_failure(&recipients, after, document_after)))
+    warn_of_needless_names(&recipients, job.rules, warnings);
+    warn_of_fields(&recipients, job, warnings);
+    if (may_lose_notifier && alerts_of_failure(&recipients, *before) && !alerts_of_failure(&recipients, job))
         coverage_warn_of_lost_job(warnings);
     return STATUS_OK;
 }

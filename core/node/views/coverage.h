@@ -7,14 +7,15 @@
 #include "model/scope.h"
 #include "node/views/recipients.h"
 
-/* For a job that is being saved, if notifiers exist. It begins a view of its own if the job has such a field. */
-must_use enum status coverage_warn_of_job(const struct state *state, const struct job_rules *job, struct bytes document,
-                                          struct warnings *warnings, struct error *err);
-/* Warns if the edit of an enabled job takes its last notifier from it. It begins a view of its own if the tags or
- * `notify` differ. */
-must_use enum status coverage_warn_of_edit(const struct state *state, const struct job_rules *before,
-                                           struct bytes document_before, const struct job_rules *after,
-                                           struct bytes document_after, struct warnings *warnings, struct error *err);
+struct covered_job {
+    const struct job_rules *rules;
+    struct bytes document;
+};
+/* For a job that is being saved, if notifiers exist. With `before`, it also warns if the edit takes the last notifier
+ * from the job. It begins a view of its own if the job has such a field, or if the tags or `notify` differ. */
+must_use enum status coverage_warn_of_job(const struct state *state, struct covered_job job,
+                                          const struct covered_job *before, struct warnings *warnings,
+                                          struct error *err);
 void coverage_warn_of_lost_job(struct warnings *warnings);
 
 /* The jobs that lose their last notifier for an event. */

@@ -255,15 +255,15 @@ static enum status check_team_limits(const struct edit *edit, const struct job_c
 static enum status warn_of_coverage(struct edit *edit, const struct job_current *present,
                                     const struct job_document *job, struct error *err)
 {
-    const struct bytes document = buffer_bytes(&job->text);
-    TRY(coverage_warn_of_job(edit_state(edit), &job->spec.rules, document, &edit->warnings, err));
+    const struct covered_job saved = {&job->spec.rules, buffer_bytes(&job->text)};
 
     /* A plan looks at its finished draft instead, because it may change the notifiers too. */
     const bool is_single_edit = present != NULL && edit->change.part == NULL;
     if (!is_single_edit || !job->spec.enabled)
-        return STATUS_OK;
-    return coverage_warn_of_edit(edit_state(edit), &present->spec.rules, present->row.document, &job->spec.rules,
-                                 document, &edit->warnings, err);
+        return coverage_warn_of_job(edit_state(edit), saved, NULL, &edit->warnings, err);
+
+    const struct covered_job before = {&present->spec.rules, present->row.document};
+    return coverage_warn_of_job(edit_state(edit), saved, &before, &edit->warnings, err);
 }
 
 static void warn_of_place(struct edit *edit, const struct job_current *present, const struct job_document *job,
