@@ -8,6 +8,7 @@ from support.world import START
 
 from support.world_cases import on_call
 from support.ctl import DONE, REFUSED
+from support.harness import Receiver
 from support.world_cases.problems import DAY_S
 
 
@@ -37,6 +38,11 @@ class RunsOut(Case):
     def sent(self, notifier="chat"):
         self.node.clock.step(120)
         return [(event["about"], event["reason"]) for event in self.events(notifier) if event["event"] == "early_warning"]
+
+    def seen_by(self, team):
+        token = self.api("POST", "/tokens", {"name": f"{team}-{self.node.clock.now():.0f}", "role": "viewer", "tags": {"team": team}})["token"]
+        attention = self.node.request("GET", "/api/v1/attention", None, {"Authorization": f"Bearer {token}"}).json
+        return [one["job_name"] for one in attention.get("early_warnings", [])]
 
     def test_one_warning_for_all_jobs_and_its_advice(self):
         self.out("calendar", "set", "holidays", "2035-01-02", "2035-04-01")
@@ -80,6 +86,68 @@ class RunsOut(Case):
         self.assertEqual(self.warnings(), [("a", "holidays", False)])
         self.notifier("team", on=["recommended"], tags={"team": "b"})
         self.assertEqual(self.sent("team"), [("holidays", "calendar")])
+
+    def test_each_notifier_and_team_gets_one_warning(self):
+        self.out("calendar", "set", "holidays", "2035-01-02", "2035-02-01")
+        for team in "abcd":
+            self.api("PUT", f"/teams/{team}", {"tags": {"team": team}})
+        for team in "abd":
+            self.notifier(team, on=["recommended"], tags={"team": team})
+        self.notifier("report", on=["report"], report_at="02:00")
+        for name in "a1", "a2", "b1", "b2", "c1", "c2":
+            self.create(name, exclude=["holidays"], tags={"team": name[0]})
+        self.create("d1", tags={"team": "d"})
+
+        def counts():
+            return [len(self.sent(notifier)) for notifier in ("chat", "a", "b", "d")]
+
+        self.assertEqual((counts(), len(self.warnings())), ([1, 1, 1, 0], 1))
+        self.assertEqual([event["job"] for event in self.events("b")], ["b1"])
+        self.assertEqual(self.api("GET", "/attention")["early_warnings"][0]["alert"]["state"], "delivered")
+        self.assertEqual([self.seen_by(team) for team in "abcd"], [["a1"], ["b1"], ["c1"], []])
+        self.node.clock.step(2 * 3600)
+        self.assertEqual(str([event["report"] for event in self.events("report")]).count("runs out"), 1)
+
+        self.out("job", "delete", "a1")
+        self.out("job", "disable", "b1")
+        self.out("calendar", "set", "holidays", "--add", "2035-01-20")
+        self.restart()
+        self.out("job", "update", "d1", "--exclude", "holidays")
+        self.assertEqual((counts(), [self.seen_by(team) for team in "abcd"]), ([1, 1, 1, 1], [["a2"], ["b2"], ["c1"], ["d1"]]))
+
+        self.out("calendar", "set", "holidays", "--add", "2035-02-02")
+        self.assertEqual(counts(), [2, 2, 2, 2])
+
+    def test_each_calendar_of_a_job_gets_its_warning_and_again_after_it_was_extended(self):
+        for name in "north", "south":
+            self.out("calendar", "set", name, "2035-01-02", "2035-02-01")
+        self.create("a", exclude=["north", "south"])
+        self.assertEqual(sorted(self.sent()), [("north", "calendar"), ("south", "calendar")])
+        self.out("calendar", "set", "north", "--add", "2035-12-25")
+        self.assertEqual((self.warnings(), len(self.sent())), ([("a", "south", False)], 2))
+        self.out("calendar", "set", "north", "2035-01-02", "2035-02-01")
+        self.assertEqual(self.sent()[2:], [("north", "calendar")])
+
+    def test_a_paused_or_muted_job_withholds_no_warning_of_another(self):
+        self.out("calendar", "set", "holidays", "01-02")
+        for name in "abc":
+            self.create(name, exclude=["holidays"])
+        self.out("job", "pause", "a")
+        self.mute(job="b")
+        self.out("calendar", "set", "holidays", "2035-01-02", "2035-02-01")
+        self.assertEqual(len(self.sent()), 1)
+        self.out("job", "resume", "a")
+        self.on_day(1)
+        self.assertEqual((len(self.sent()), self.warnings()), (1, [("a", "holidays", False)]))
+
+    def test_a_warning_that_was_not_delivered_is_sent_again(self):
+        statuses = [400]
+        hook = self.enterContext(Receiver(lambda path, nth: (statuses.pop() if statuses else 200, {}, b"")))
+        self.notifier("chat", on=["early_warning"], webhook={"url": hook.url})
+        self.out("calendar", "set", "holidays", "2035-01-02", "2035-02-01")
+        self.create("a", exclude=["holidays"])
+        self.node.clock.step(3 * 3600)
+        self.assertEqual([b"runs out" in body for _, _, _, body in hook.received], [True, True])
 
     def test_a_single_date_a_freeze_and_yearly_days_are_quiet(self):
         for name, entry in ("once", "2035-01-20"), ("freeze", "2035-01-10/2035-01-20"), ("yearly", "01-20"):

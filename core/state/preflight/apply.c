@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "state/health/apply/health_internal.h"
-#include "state/preflight/preflight.h"
+#include "state/preflight/calendar_alerts.h"
 
 static enum status tell(struct apply *a, uint64_t job, uint64_t notifier, const struct early_warning *warning)
 {
@@ -24,6 +24,7 @@ static enum status tell(struct apply *a, uint64_t job, uint64_t notifier, const 
                               .error = texts_one(warning->cause)};
     if (warning->kind == EARLY_WARNING_CALENDAR) {
         event.reason = REASON_CALENDAR;
+        event.alert_kind = ALERT_KIND_CALENDAR;
         event.about = texts_one(warning->place);
         event.nodes = NO_BYTES;
     }
@@ -39,7 +40,7 @@ enum status early_warning_find_newest(struct apply *a, uint64_t job, struct earl
     struct rows rows = apply_rows(a, KEY(&early_warnings_table, job));
     *ret = (struct early_warning){.since_ms = 0};
     while (rows_next(&rows, &warning)) {
-        const bool is_sent = warning.job_version == spec.version && warning.kind != EARLY_WARNING_ENDED;
+        const bool is_sent = warning.job_version == spec.version && warning.kind == EARLY_WARNING_CANNOT_START;
         if (is_sent && warning.since_ms > ret->since_ms)
             *ret = warning;
     }
@@ -47,11 +48,49 @@ enum status early_warning_find_newest(struct apply *a, uint64_t job, struct earl
     return ret->since_ms != 0 ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
-enum status early_warning_tell(struct apply *a, uint64_t job, uint64_t notifier)
+/* Adds the event unless the notifier has got one about this calendar, by any job. Sets *ret_is_added only then. */
+static enum status add_calendar_event(struct apply *a, uint64_t job, uint64_t notifier,
+                                      const struct early_warning *warning, bool *ret_is_added)
 {
+    const uint64_t serial = calendar_alert_of_warning(warning);
+    struct alert_row alert;
+    TRY(or_absent(load_alert(a, notifier, serial, &alert)));
+    if (alert.delivered.troubles != 0 || !id_is_zero(&alert.message))
+        return STATUS_OK;
+
+    bool is_queued = false;
+    TRY(calendar_alert_is_queued(&a->view, notifier, serial, &is_queued, a->err));
+    if (is_queued)
+        return STATUS_OK;
+
+    *ret_is_added = true;
+    return tell(a, job, notifier, warning);
+}
+
+static enum status add_calendar_events(struct apply *a, uint64_t job, uint64_t notifier)
+{
+    struct job_spec spec;
+    TRY(load_spec(a, job, &spec));
+
+    bool is_added = false;
+    enum status status = STATUS_OK;
+    struct early_warning warning;
+    struct rows rows = apply_rows(a, KEY(&early_warnings_table, job));
+    while (status == STATUS_OK && rows_next(&rows, &warning))
+        if (warning.job_version == spec.version && warning.kind == EARLY_WARNING_CALENDAR)
+            status = add_calendar_event(a, job, notifier, &warning, &is_added);
+    TRY(rows_end(&rows, status));
+    return is_added ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+enum status early_warning_tell(struct apply *a, uint64_t subject, uint64_t notifier)
+{
+    if (alert_subject_kind(subject) == ALERT_KIND_CALENDAR && has_rule(a, RULE_BUSINESS_CALENDAR))
+        return add_calendar_events(a, alert_subject_job(subject), notifier);
+
     struct early_warning newest;
-    TRY(early_warning_find_newest(a, job, &newest));
-    return tell(a, job, notifier, &newest);
+    TRY(early_warning_find_newest(a, subject, &newest));
+    return tell(a, subject, notifier, &newest);
 }
 
 static enum status end_warnings(struct apply *a, uint64_t job, const struct row_key *prefix)
@@ -102,7 +141,7 @@ static enum status set_warning(struct apply *a, const struct job_spec *job, stru
         return apply_refuse(a, STATUS_TOO_MANY);
 
     warning.since_ms = is_new ? a->wall_ms : before.since_ms;
-    if (has_rule(a, RULE_OWED_WARNINGS) && warning.kind != EARLY_WARNING_ENDED)
+    if (has_rule(a, RULE_OWED_WARNINGS) && warning.kind == EARLY_WARNING_CANNOT_START)
         TRY(owe_if_news(a, job->serial, &warning));
     TRY(apply_put(a, key, &warning));
     if (has_rule(a, RULE_OWED_WARNINGS)) {
@@ -119,9 +158,13 @@ enum status apply_preflight(struct apply *a)
     const uint8_t item = take_u8(&a->body);
     const uint64_t serial = take_u64(&a->body);
     const struct bytes row = take_blob(&a->body);
-    const bool is_known = item == PREFLIGHT_WARNING || item == PREFLIGHT_SCRIPT;
+    const bool ends_alert =
+        item == PREFLIGHT_CALENDAR_ALERT && alert_is_of_calendar(serial) && has_rule(a, RULE_BUSINESS_CALENDAR);
+    const bool is_known = item == PREFLIGHT_WARNING || item == PREFLIGHT_SCRIPT || ends_alert;
     if (!reader_done(&a->body) || !is_known)
         return apply_malformed(a);
+    if (ends_alert)
+        return alerts_delete_warning(a, EVENT_EARLY_WARNING, serial);
 
     struct job_spec job;
     const enum status status = load_spec(a, serial, &job);

@@ -43,11 +43,13 @@ void script_change_encode(uint64_t job, const struct script_change *change, stru
 
 /* --- apply.c --- */
 
-enum preflight_item { PREFLIGHT_WARNING = 1, PREFLIGHT_SCRIPT = 2 }; /* in the log */
+/* In the log. The last one needs feature level 9. */
+enum preflight_item { PREFLIGHT_WARNING = 1, PREFLIGHT_SCRIPT = 2, PREFLIGHT_CALENDAR_ALERT = 3 };
 struct apply;
-/* Adds the event about the job's newest warning for this notifier. NOT_FOUND: its present version has none. */
-must_use enum status early_warning_tell(struct apply *a, uint64_t job, uint64_t notifier);
-/* The warning that a message names. NOT_FOUND: the job's present version has none. */
+/* Adds for this notifier the event about the job's newest warning, or with ALERT_KIND_CALENDAR in the alert_subject
+ * those about its calendars. NOT_FOUND: its present version has none to send. */
+must_use enum status early_warning_tell(struct apply *a, uint64_t subject, uint64_t notifier);
+/* The newest warning that the job cannot start. NOT_FOUND: the job's present version has none. */
 must_use enum status early_warning_find_newest(struct apply *a, uint64_t job, struct early_warning *ret);
 must_use enum status preflight_forget_job(struct apply *a, uint64_t job);
 

@@ -4,6 +4,7 @@
 
 #include "lib/base/codec.h"
 #include "state/health/delivery.h"
+#include "state/preflight/calendar_alerts.h"
 #include "state/problems/system.h"
 #include "state/scheduler/hosts_internal.h"
 #include "state/tables.h"
@@ -64,6 +65,8 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
     struct row_key parsed;
     if (!key_parse(&alerts_table, key, &parsed))
         return STATUS_CORRUPT;
+    if (alert_is_of_calendar(key_number(&parsed, 1)))
+        return STATUS_OK; /* calendar_warnings_search has the jobs looked at */
     for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++)
         if ((key_number(&parsed, 1) & job_event_type(kind)->key_bit) != 0)
             return warning_changed(s, kind, alert_subject_job(key_number(&parsed, 1)));

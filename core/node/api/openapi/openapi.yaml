@@ -3218,7 +3218,7 @@ types:
     job_name: text
     host?: text
     node_id?: text
-    calendar?: text - the calendar that runs out, instead of a machine. One of its jobs has the warning for all of them
+    calendar?: text - the calendar that runs out, instead of a machine. The list names it once, with one of its jobs in the token's scope
     ended?: boolean - that calendar leaves the job no due time
     since: time
     scheduled_time: time or null - the next due time

@@ -9,7 +9,7 @@
 #include "lib/schedule/zone.h"
 #include "node/api/preflight/preflight.h"
 #include "node/views/delivery.h"
-#include "state/preflight/preflight.h"
+#include "state/preflight/calendar_alerts.h"
 
 enum { DAY_MS = 24 * 3600 * 1000, LISTED_MAX = 100, SUMMARY_BYTES_MAX = 2048 };
 
@@ -195,6 +195,7 @@ struct listing {
     uint64_t job; /* 0: all */
     struct buffer *out;
     int count;
+    struct listed_calendars calendars;
     enum status status;
     struct error *err;
 };
@@ -205,6 +206,8 @@ static bool list_warning(void *arg, const struct job_spec *job, const struct ear
     if (listing->job != 0 && listing->job != job->serial)
         return true;
     if (!scope_has_job(listing->view, job->serial, listing->reader->scope))
+        return true;
+    if (!listed_calendars_add(&listing->calendars, warning))
         return true;
 
     char id[ID_TEXT_SIZE];

@@ -4,8 +4,6 @@
 #include "state/level.h"
 #include "state/scheduler/index/calendar_warnings.h"
 
-enum { JOBS_PER_LOOK = 1000 }; /* more jobs with calendars are searched less often */
-
 static void on_proposed(void *arg, uint64_t token, const struct outcome *outcome)
 {
     struct calendar_watch *watch = arg;
@@ -14,17 +12,12 @@ static void on_proposed(void *arg, uint64_t token, const struct outcome *outcome
     watch->in_flight--;
 }
 
-static void propose(void *arg, uint64_t job, const struct early_warning *warning)
+static void propose(void *arg, struct bytes command)
 {
     struct calendar_watch *watch = arg;
-    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
-    early_warning_encode(job, warning, &command);
-    if (command.failed != STATUS_OK)
-        return;
-
     struct error ignored; /* the next search finds the same difference */
-    const enum status status = cluster_propose(watch->cluster, PROPOSE_CLIENT, buffer_bytes(&command),
-                                               (struct waiter){on_proposed, watch, 0}, &ignored);
+    const enum status status =
+        cluster_propose(watch->cluster, PROPOSE_CLIENT, command, (struct waiter){on_proposed, watch, 0}, &ignored);
     watch->in_flight += status == STATUS_OK;
 }
 
@@ -40,9 +33,13 @@ enum status calendar_watch_look(struct calendar_watch *watch, struct cluster *cl
     }
 
     watch->cluster = cluster;
-    struct calendar_warning_search search = {
-        .view = facts->view, .now_ms = facts->now_ms, .propose = propose, .arg = watch};
+    struct calendar_warning_search search = {.view = facts->view,
+                                             .now_ms = facts->now_ms,
+                                             .propose = propose,
+                                             .arg = watch,
+                                             .job_cursor = watch->job_cursor};
     TRY(calendar_warnings_search(facts->scheduler, &search, err));
-    watch->pause_looks = search.job_count / JOBS_PER_LOOK;
+    watch->job_cursor = search.job_cursor;
+    watch->pause_looks = search.work / CALENDAR_WARNING_WORK_MAX;
     return STATUS_OK;
 }

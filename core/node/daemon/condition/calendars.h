@@ -9,6 +9,7 @@ struct calendar_watch {
     struct cluster *cluster;
     uint32_t in_flight;   /* proposals */
     uint32_t pause_looks; /* until the next search */
+    uint32_t job_cursor;  /* at which it continues */
 };
 
 /* Call it at each look. */

@@ -15,7 +15,7 @@
 #include "state/homes/homes.h"
 #include "state/hosts/read.h"
 #include "state/jobs/selection.h"
-#include "state/preflight/preflight.h"
+#include "state/preflight/calendar_alerts.h"
 #include "state/sources/record.h"
 #include "state/tables.h"
 #include "state/trends/trends.h"
@@ -184,6 +184,7 @@ static enum status add_problems_of(struct report *report, uint64_t serial)
 /* As in `chronosctl status`, the places with the same job and cause share a line. */
 struct warning_line {
     struct report *report;
+    struct listed_calendars *calendars;
     uint64_t serial;
     struct early_warning first;
     char job[JOB_NAME_TEXT_SIZE];
@@ -203,7 +204,7 @@ static enum status end_warning_line(struct warning_line *line)
         return error_no_memory(line->report->r->err);
 
     const enum status status = find_covered(line->report, line->serial);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK && listed_calendars_add(line->calendars, &line->first))
         add_line(line->report, SECTION_WARNED, "%s", text.data);
     return or_absent(status);
 }
@@ -218,14 +219,16 @@ static bool visit_warning(void *arg, const struct job_spec *job, const struct ea
 
     struct report *report = line->report;
     report->status = end_warning_line(line);
-    *line = (struct warning_line){.report = report, .serial = job->serial, .first = *warning, .places = 1};
+    *line = (struct warning_line){
+        .report = report, .calendars = line->calendars, .serial = job->serial, .first = *warning, .places = 1};
     (void)stpcpy(line->job, job->name);
     return report->status == STATUS_OK;
 }
 
 static enum status add_warnings(struct report *report)
 {
-    struct warning_line line = {.report = report};
+    struct listed_calendars calendars = {.count = 0};
+    struct warning_line line = {.report = report, .calendars = &calendars};
     TRY(state_walk_early_warnings(report->r->view, visit_warning, &line, report->r->err));
     TRY(report->status);
     return end_warning_line(&line);

@@ -1,7 +1,7 @@
 /* Apply's side of the delivery of early warnings and of the warnings of successes. The leader finds a warning that a
  * notifier has not delivered, and proposes OWE. That adds the event, and its message writes the row of `alerts`. */
 #include "state/health/apply/health_internal.h"
-#include "state/preflight/preflight.h"
+#include "state/preflight/calendar_alerts.h"
 #include "state/rows/members.h"
 #include "state/warnings/apply_internal.h"
 
@@ -48,11 +48,16 @@ enum status owe_warning(struct apply *a, const struct owed *owed, enum job_event
 
 /* --- messages --- */
 
+static bool is_about_calendar(const struct event_row *event)
+{
+    return event->kind == EVENT_EARLY_WARNING && event->alert_kind == ALERT_KIND_CALENDAR;
+}
+
 /* Finds whether the cause of an early warning has changed while its event waited for a message. */
 static enum status find_if_outdated(struct apply *a, const struct event_row *event, bool *ret)
 {
     *ret = false;
-    if (event->kind != EVENT_EARLY_WARNING)
+    if (event->kind != EVENT_EARLY_WARNING || is_about_calendar(event))
         return STATUS_OK;
 
     struct early_warning newest;
@@ -67,12 +72,15 @@ enum status alert_send_warning(struct apply *a, uint64_t notifier, const struct 
     if (!has_rule(a, sources[kind].rule))
         return STATUS_OK;
 
-    bool has_owner = false;
-    TRY(rows_exist(&a->view, KEY(sources[kind].owners, event->serial), &has_owner, a->err));
+    bool has_owner = true;
+    uint64_t serial = alert_serial(kind, alert_subject((uint64_t)event->serial, event->alert_kind));
+    if (is_about_calendar(event))
+        serial = calendar_alert_of_event(event);
+    else
+        TRY(rows_exist(&a->view, KEY(sources[kind].owners, event->serial), &has_owner, a->err));
     if (!has_owner)
         return STATUS_OK;
 
-    const uint64_t serial = alert_serial(kind, alert_subject((uint64_t)event->serial, event->alert_kind));
     char key[JOB_NAME_TEXT_SIZE];
     bool is_first = false;
     struct event_row of_warning = *event;

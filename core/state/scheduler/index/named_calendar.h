@@ -2,15 +2,20 @@
 #ifndef CHRONOS_STATE_SCHEDULER_INDEX_NAMED_CALENDAR_H
 #define CHRONOS_STATE_SCHEDULER_INDEX_NAMED_CALENDAR_H
 
+#include "lib/base/limits.h"
 #include "lib/schedule/calendar.h"
 #include "lib/schedule/calendar_end.h"
+
+/* Who learns of a calendar's end. Positions are those in the scheduler's `notifiers` and `teams`. */
+struct calendar_audience {
+    bool has_job;
+    bool notifiers[NOTIFIERS_MAX], teams[TEAMS_MAX];
+};
 
 struct named_calendar {
     struct calendar *calendar;
     struct calendar_end end;
-    /* During calendar_warnings_search: the serial of the job that is to have the warning about the end, or 0. */
-    uint64_t carrier;
-    int carrier_rank;
+    struct calendar_audience warned; /* during calendar_warnings_search: by the jobs that it has read so far */
     char name[];
 };
 

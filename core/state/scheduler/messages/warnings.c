@@ -1,7 +1,7 @@
 #include "state/scheduler/messages/warnings.h"
 
 #include "lib/base/time_order.h"
-#include "state/preflight/preflight.h"
+#include "state/preflight/calendar_alerts.h"
 #include "state/scheduler/messages/withhold.h"
 #include "state/warnings/warnings.h"
 
@@ -47,18 +47,24 @@ enum status run_warning_changed(struct scheduler *s, uint64_t serial, struct byt
 
 /* --- one warning --- */
 
-/* Notes when the notifier may send a warning, unless it has done so. `host` is NULL for a warning on a node, and
- * `spacing_ms` is the least time between two messages of the alert. */
-static enum status add_warning(struct search *search, uint64_t subject, const char *host, int64_t spacing_ms)
+/* Notes when the notifier may send a warning, unless it has done so. `serial` names the row of `alerts`, `host` is NULL
+ * for a warning on a node, and `spacing_ms` is the least time between two messages of the alert. */
+static enum status add_warning(struct search *search, uint64_t serial, const char *host, int64_t spacing_ms)
 {
     const struct rules *notifier = search->notifier;
     if ((notifier->given.tells >> search->kind & 1) == 0)
         return STATUS_OK;
 
     struct alert_row alert;
-    const uint64_t serial = subject | job_event_type(search->kind)->key_bit;
     TRY(row_get_or_zeros(&search->view, KEY(&alerts_table, notifier->job->serial, serial), &alert, &search->ignored));
     if (alert.delivered.troubles != 0 || !id_is_zero(&alert.message))
+        return STATUS_OK;
+
+    /* Another job may have caused the event about the same calendar. */
+    bool is_queued = false;
+    if (alert_is_of_calendar(serial) && notifier_chooses(search->s, notifier, search->job))
+        TRY(calendar_alert_is_queued(&search->view, notifier->job->serial, serial, &is_queued, &search->ignored));
+    if (is_queued)
         return STATUS_OK;
 
     const struct mute *mute = mute_of_host(&search->mutes, host);
@@ -72,7 +78,7 @@ static enum status add_warning(struct search *search, uint64_t subject, const ch
 
     if (due_ms < search->due_ms) {
         search->due_ms = due_ms;
-        search->subject = subject;
+        search->subject = alert_subject(search->job, alert_subject_kind(serial));
     }
     return STATUS_OK;
 }
@@ -92,8 +98,10 @@ static enum status add_early_warnings(struct search *search)
     while (status == STATUS_OK && rows_next(&rows, &warning)) {
         has_warning = true;
         const bool is_current = job->enabled && warning.job_version == job->version;
-        if (is_current && warning.kind != EARLY_WARNING_ENDED)
-            status = add_warning(search, search->job, warning.host != 0 ? warning.place : NULL, 0);
+        if (is_current && warning.kind == EARLY_WARNING_CANNOT_START)
+            status = add_warning(search, search->job | ALERT_OF_WARNING, warning.host != 0 ? warning.place : NULL, 0);
+        if (is_current && warning.kind == EARLY_WARNING_CALENDAR)
+            status = add_warning(search, calendar_alert_of_warning(&warning), NULL, 0);
     }
     TRY(rows_end(&rows, status));
     return has_warning ? STATUS_OK : STATUS_NOT_FOUND;
@@ -109,7 +117,7 @@ static enum status add_run_warnings(struct search *search)
     struct rows rows = rows_of(&search->view, KEY(&run_warnings_table, search->job), &search->ignored);
     while (status == STATUS_OK && rows_next(&rows, &warning))
         if (!warning.breaks_silence || !sends_output)
-            status = add_warning(search, alert_subject(search->job, warning.alert_kind),
+            status = add_warning(search, alert_subject(search->job, warning.alert_kind) | ALERT_OF_RUN_WARNING,
                                  warning.is_on_host ? warning.place : NULL, DAY_MS);
     return rows_end(&rows, status);
 }
