@@ -56,6 +56,14 @@ class BusinessDays(CalendarCase):
         self.assertRegex(self.explain("node", at("01-02"))["detail"], "has moved here from .*01-01")
         self.assertEqual((self.api("GET", "/jobs/node/missed")["missed"], self.problems()), ([], []))
 
+    def test_a_run_that_an_agent_reports_before_the_leader_decides_has_its_original_time(self):
+        self.holidays("01-01")
+        self.jobs("0 7 1 * *", "next", ["autonomous"])
+        self.fleet.agents["db-1"].skew(1)
+        self.go_to(at("01-02"))
+        [run] = self.node.executions("autonomous")
+        self.assertEqual((run["status"], run.get("moved_from")), ("success", at("01-01")))
+
     def test_times_that_meet_give_one_run_and_one_without_a_day_is_skipped(self):
         self.holidays("2035-03-01/2035-04-05")
         self.job("daily", schedule="0 7 * * *", exclude=["closed"], on_excluded="previous")
@@ -134,6 +142,24 @@ class BusinessDays(CalendarCase):
         self.node.clock.step(60)
         self.assertEqual([time[:10] for time in self.starts("filled")], ["2034-10-02", "2034-11-01", "2034-12-01", "2035-01-02"])
 
+    def test_backfilled_runs_say_where_they_came_from(self):
+        self.holidays()
+        self.jobs("0 7 1 * *", "next", PLACES)
+        self.job("sets", schedule="0 7 1 * *", exclude=["closed"], on_excluded="next", each=[{"part": "a"}])
+        for name in *PLACES, "sets":
+            self.api("POST", f"/jobs/{name}/backfill", {"from": "2034-10-01T00:00:00Z", "to": "2034-11-02T00:00:00Z"})
+            self.node.clock.step(10)
+            self.assertEqual([run.get("moved_from") for run in self.node.executions(name)], [None, "2034-10-01T07:00:00.000Z"], name)
+
+    def test_a_backfill_after_an_edit_leaves_out_what_is_done_running_or_planned(self):
+        self.holidays()
+        self.job("a", "sleep 10", schedule="0 7 1 * *", exclude=["closed"], on_excluded="next")
+        self.api("POST", "/jobs/a/backfill", {"from": "2034-09-01T00:00:00Z", "to": "2034-11-30T00:00:00Z"})
+        self.node.clock.step(12)
+        self.holidays("09-01", "10-02", "11-01")
+        preview = self.api("POST", "/jobs/a/backfill?dry_run=true", {"from": "2034-09-01T00:00:00Z", "to": "2034-12-31T00:00:00Z"})
+        self.assertEqual((len(self.starts("a")), preview["slots"]), (2, ["2034-12-01T07:00:00.000Z"]))
+
     def test_refusals(self):
         self.holidays()
         for fields, words in (({"schedule": "@after 1h"}, "fixed due times"), ({"schedule": "*/5 * * * *"}, "at most 24")):
@@ -179,6 +205,10 @@ class Advice(CtlCase):
             self.assertEqual(advice(schedule=schedule, ignore_advice=["month_without_run"]), [])
         for schedule in "0 7 * * *", "0 7 1,15 * *", "0 7 * * MON#1":  # the last one lacks only August, on purpose
             self.assertEqual(advice(schedule=schedule), [])
+
+        job = {"name": "a", "schedule": "0 7 1 * *", "exclude": ["closed"], "command": "echo a"}
+        path = self.file("jobs.json", json.dumps({"calendars": [{"name": "closed", "weekly": WEEKEND}], "jobs": [job]}))
+        self.assertIn("on_excluded", "".join(self.ctl("job", "apply", "-f", path, "--dry-run", "--fail-on", "warning")))
 
         self.ctl("job", "create", "payroll", "--schedule", "0 7 L * *", "--exclude", "closed", "--on-excluded", "previous", "--command", "true")
         self.assertRegex(self.out("job", "upcoming", "payroll", "--count", "3"), r"moved:\n  2035-03-30.*  from 2035-03-31.*  calendar closed\n")

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/agent_server/server_internal.h"
+#include "node/runner/copies.h"
 #include "state/level.h"
 #include "state/results/report.h"
 
@@ -160,6 +161,18 @@ static struct due_report describe(const struct assigned *assigned)
     return item;
 }
 
+/* A report creates the run if it arrives before the leader's decision, so it needs the original time too. */
+static void add_original_times(struct agent_server *server, struct due_report *items, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        struct due_report *item = &items[i];
+        const bool is_same_time =
+            i > 0 && item[-1].due_ms == item->due_ms && id_compare(&item[-1].job, &item->job) == 0;
+        item->moved_from_ms =
+            is_same_time ? item[-1].moved_from_ms : runner_moved_from(server->config.runner, &item->job, item->due_ms);
+    }
+}
+
 void decided_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out)
 {
     struct batch batch;
@@ -170,6 +183,7 @@ void decided_encode(struct agent_server *server, struct outbox *outbox, struct b
         items[count] = describe(batch.reports[i].assigned);
         count += due_report_is_possible(&items[count]);
     }
+    add_original_times(server, items, count);
     if (count > 0)
         due_reports_encode(cluster_node_id(server->config.cluster), items, count, out);
     outbox->is_needless = items != NULL && count == 0;

@@ -8,6 +8,7 @@
 #include "state/hosts/old_agent.h"
 #include "state/resources/rows.h"
 #include "state/rows/members.h"
+#include "state/scheduler/calendars/moves.h"
 #include "state/scheduler/pause_table.h"
 #include "state/tables.h"
 
@@ -288,4 +289,10 @@ enum status runner_job_copy(struct runner *runner, struct state_view *view, uint
     runner_assignment_deinit(&memory);
     parts_deinit(&parts);
     return status;
+}
+
+int64_t runner_moved_from(struct runner *runner, const struct id *job, int64_t due_ms)
+{
+    struct scheduler *scheduler = runner->config.scheduler;
+    return scheduler != NULL ? scheduler_moved_from(scheduler, job, due_ms) : 0;
 }

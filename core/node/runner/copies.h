@@ -16,6 +16,9 @@ bool runner_change_touches_stamps(const struct state_change *change);
 /* The stamp of one host's copy, with the epoch of its row; never 0. The host lags if it has confirmed another one. */
 uint64_t copy_stamp(uint64_t job_stamp, int64_t epoch, bool is_host_drained);
 
+/* Returns the time from which `on_excluded` has moved a due time that a copy has decided, or 0. */
+int64_t runner_moved_from(struct runner *runner, const struct id *job, int64_t due_ms);
+
 struct copy_recipient {
     const struct copy_row *row;
     uint64_t stamp;

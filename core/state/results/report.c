@@ -41,13 +41,16 @@ bool due_report_is_possible(const struct due_report *item)
 static void put_due_report(struct buffer *out, const struct due_report *item)
 {
     struct run_report report = item->report;
+    const bool has_moved = item->moved_from_ms != 0;
     put_u8(out, (uint8_t)item->kind);
-    put_u8(out, (uint8_t)(item->is_catchup | item->has_more << 1 | item->has_output << 2));
+    put_u8(out, (uint8_t)(item->is_catchup | item->has_more << 1 | item->has_output << 2 | has_moved << 3));
     put_u32(out, item->host);
     put_id(out, &item->job);
     put_u32(out, item->job_version);
     put_i64(out, item->due_ms);
     put_i64(out, item->after_ms);
+    if (has_moved)
+        put_i64(out, item->moved_from_ms);
     if (item->kind != DUE_RANGE) {
         report.execution = item->job; /* any id but zero */
         report.kind = item->kind == DUE_STARTED ? REPORT_STARTED : REPORT_FINISHED;
@@ -88,6 +91,7 @@ void take_due_report(struct reader *r, struct due_report *ret)
     ret->job_version = take_u32(r);
     ret->due_ms = ret->last_ms = take_i64(r);
     ret->after_ms = take_i64(r);
+    ret->moved_from_ms = (flags & 8) != 0 ? take_i64(r) : 0;
     if (ret->kind != DUE_RANGE) {
         take_report(r, &ret->report);
     } else {

@@ -35,6 +35,7 @@ struct due_report {
     /* As for an assigned attempt, with attempts from 1; `execution`, `kind` and `session` are not used. A range has
      * only `outcome`, which may be SKIPPED, and `reason`. An attempt that a reboot has cut is LOST. */
     struct run_report report;
+    int64_t moved_from_ms; /* level 9: as in struct run_extras; the proposing node adds it */
 };
 enum {
     DUE_REPORTS_MAX = 128, /* in one command; each may create a run */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/rounds/joined.h"
+#include "state/runs/backfill_times.h"
 #include "state/scheduler/compile.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
@@ -48,11 +49,11 @@ static void compile_own_schedule(struct scheduler *s, struct backfill_run *backf
 static bool next_due_time(const struct job *job, const struct backfill_run *backfill, const struct backfill_row *at,
                           int64_t *ret_ms)
 {
-    const struct bytes times = backfill->row.times;
-    if (times.size > 0) {
-        if ((uint64_t)at->position >= times.size / sizeof(int64_t))
+    if (backfill->row.times.size > 0) {
+        struct backfill_time time;
+        if (!backfill_time_at(backfill->row.times, at->position, &time))
             return false;
-        *ret_ms = (int64_t)load_le64((const uint8_t *)times.data + (size_t)at->position * sizeof(int64_t));
+        *ret_ms = time.due_ms;
         return true;
     }
 

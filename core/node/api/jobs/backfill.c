@@ -20,6 +20,7 @@
 #include "node/job/given.h"
 #include "model/read_member.h"
 #include "node/views/backfill/joins.h"
+#include "node/views/backfill/moved_times.h"
 #include "node/views/dropped_work.h"
 #include "node/views/private_params.h"
 #include "node/views/retry/warnings.h"
@@ -34,7 +35,6 @@
 enum {
     COUNTED_MAX = 1000000,                              /* due times that a refusal counts */
     BACKFILL_ROW_MAX = 1024 + 6 * RUN_PARAMS_BYTES_MAX, /* as JSON, with escapes */
-    BACKFILL_MOVED_TIMES_MAX = 5000,                    /* the row has them all, and is written for each run */
     FAILED_ROUNDS_SHOWN = 50,
     CLIENT_AHEAD_MAX_MS = 5000, /* a `to` within it is the "now" of a client whose clock is ahead */
 };
@@ -56,6 +56,7 @@ struct filling {
     cJSON *body;
     /* written on the thread pool: */
     bool has_looked;
+    const struct schedule *schedule; /* of the job, during the search */
     struct given_values given;
     struct backfill_sets sets;
     struct buffer defaults, wanted; /* parameters: of the job, and of the new runs */
@@ -131,7 +132,7 @@ static enum status read_range(struct change *change, const struct http_request *
     buffer_init(&filling->left_out, BACKFILL_ROW_MAX);
     buffer_init(&filling->text, API_ANSWER_MAX);
     buffer_init(&filling->joined, JOINED_BYTES_MAX);
-    buffer_init(&filling->times, (BACKFILL_MOVED_TIMES_MAX + 1) * sizeof(int64_t));
+    buffer_init(&filling->times, (size_t)(BACKFILL_MOVED_TIMES_MAX + 1) * BACKFILL_TIME_SIZE);
     warnings_init(&filling->warnings);
     filling->zones = scheduler_zone_loader(change->api->config.scheduler);
     filling->body = change_take_body(change);
@@ -280,7 +281,8 @@ static enum status add_open(struct filling *filling, const struct open_run *run,
 {
     if (!has_wanted(filling, run->extras.params))
         return STATUS_OK;
-    const struct done_set set = {run->scheduled_ms, values_key(run->extras.params)};
+    const struct backfill_time time = {run->scheduled_ms, run->extras.moved_from_ms};
+    const struct done_set set = {moved_times_current(filling->schedule, time), values_key(run->extras.params)};
     const enum status status = add_done(done, set.due_ms, err);
     return status ? status : add_done_set(filling, set, err);
 }
@@ -293,8 +295,9 @@ static int64_t work_hash(struct done_set work)
 static enum status add_ended(struct filling *filling, const struct timetable *timetable, const struct id *id,
                              const struct execution_row *ended, struct done_due_times *done, struct error *err)
 {
-    const struct failed_round run = {id_is_zero(&ended->round) ? *id : ended->round, ended->scheduled_ms};
-    const struct done_set set = {ended->scheduled_ms, values_key(ended->params)};
+    const int64_t due_ms = moved_times_current_of_ended(filling->schedule, ended);
+    const struct failed_round run = {id_is_zero(&ended->round) ? *id : ended->round, due_ms};
+    const struct done_set set = {due_ms, values_key(ended->params)};
     const bool is_success = ended->status == RUN_SUCCESS;
     const uint32_t count = done->count;
     if (!has_wanted(filling, ended->params))
@@ -358,12 +361,12 @@ static enum status add_planned(struct filling *filling, const struct backfill_ro
                                const struct backfill_sets *of_row, const struct era *era, struct done_due_times *done,
                                struct error *err)
 {
-    const int64_t to_ms = row->to_ms < filling->to_ms ? row->to_ms : filling->to_ms;
     const uint8_t *bits = row->left_out.data;
     enum status status = STATUS_OK;
     int64_t at_ms = row->cursor_ms;
-    for (size_t at = (size_t)row->position;
-         !status && filling->planned_reads++ < COUNTED_MAX && era_next(era, at_ms, &at_ms) && at_ms <= to_ms; at++) {
+    for (size_t at = (size_t)row->position; !status && filling->planned_reads++ < COUNTED_MAX; at++) {
+        if (!moved_times_next_planned(row, era, filling->schedule, (int64_t)at, &at_ms) || at_ms > filling->to_ms)
+            break;
         if (at_ms < filling->from_ms || (at / 8 < row->left_out.size && (bits[at / 8] >> at % 8 & 1) != 0))
             continue;
         filling->planned_reads += of_row->count;
@@ -446,18 +449,6 @@ static enum status find_forgotten_sets(struct filling *filling, const struct era
     return STATUS_OK;
 }
 
-static enum status keep_moved_time(struct filling *filling, int64_t due_time_ms, struct error *err)
-{
-    if (filling->total > BACKFILL_MOVED_TIMES_MAX)
-        return error_set_field(
-            err, STATUS_INVALID, "/to",
-            "a backfill of a job with on_excluded takes at most %d due times; choose a shorter range",
-            BACKFILL_MOVED_TIMES_MAX);
-
-    put_i64(&filling->times, due_time_ms);
-    return filling->times.failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
-}
-
 /* Notes a due time that gets a run. They come in ascending order. */
 static void note_due_time(struct filling *filling, int64_t due_ms, struct json_writer *list)
 {
@@ -480,8 +471,7 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
         int64_t position = filling->total++;
         if (position >= BACKFILL_DUE_TIMES_MAX)
             continue;
-        if (schedule_has_moves(era->schedule))
-            TRY(keep_moved_time(filling, at_ms, err));
+        TRY(moved_times_add(&filling->times, era->schedule, at_ms, err));
         bool is_left_out = era_calendars_refuse(calendars, at_ms) != NULL ||
                            (filling->sets.count > 0 ? !backfill_sets_take_time(&filling->sets, at_ms)
                                                     : !filling->with_done && done_due_times_have(done, at_ms));
@@ -514,6 +504,8 @@ static enum status find_own_times(struct filling *filling, struct timetable *tim
                                   const struct era_calendars *calendars, struct json_writer *list, struct error *err)
 {
     struct done_due_times done = {.times = NULL};
+    moved_times_prepare(timetable, era->schedule, filling->to_ms);
+    filling->schedule = era->schedule;
     enum status status = find_wanted(filling, timetable, err);
     if (status == STATUS_OK && !filling->with_done)
         status = find_done(filling, timetable, &done, err);

@@ -277,7 +277,8 @@ enum status due_run_create(struct apply *a, uint64_t job, const struct due_repor
 {
     struct open_run run = {.execution = due_run_id(&item->job, item->due_ms),
                            .trigger = item->is_catchup ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE,
-                           .scheduled_ms = item->due_ms};
+                           .scheduled_ms = item->due_ms,
+                           .extras.moved_from_ms = item->is_early ? 0 : item->moved_from_ms};
     struct backlog backlog;
     struct job_marks marks;
     struct job_spec spec;

@@ -10,6 +10,7 @@
 #include "state/rounds/apply/pairs.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/runs_internal.h"
+#include "state/runs/backfill_times.h"
 #include "state/sets/apply/sets_internal.h"
 
 static enum status save(struct apply *a, const struct row_key *key, const struct backfill_row *backfill)
@@ -99,6 +100,7 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
                                           .absent_nodes = left_out,
                                           .triggered_by = backfill->asked_by,
                                           .round_flags = backfill->with_done ? STEP_REPEATS_DONE : 0}};
+        run.extras.moved_from_ms = backfill_time_moved_from(backfill->times, due_time.scheduled_ms);
         if ((due_time.home != 0) != (spec->placement == PLACEMENT_ALL))
             return apply_refuse(a, STATUS_STALE); /* the placement has changed; no run has begun yet */
         run.pinned = due_time.home != 0;

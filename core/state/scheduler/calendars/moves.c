@@ -2,6 +2,8 @@
  *
  * Each decision stores the job's move marks in its tally. If anything else moves the job's mark, the leader makes a
  * decision without due times, so that the move marks are current before the next edit of a calendar. */
+#include "state/scheduler/calendars/moves.h"
+
 #include "state/scheduler/scheduler_internal.h"
 
 void job_follow_moves(struct scheduler *s, struct job *job)
@@ -30,4 +32,21 @@ void decision_add_moves(struct scheduler *s, const struct job *job, struct decis
         due_time->moved_from_ms =
             is_sibling ? due_time[-1].moved_from_ms : schedule_moved_from(job->schedule, due_time->scheduled_ms);
     }
+}
+
+int64_t scheduler_moved_from(struct scheduler *s, const struct id *job_id, int64_t due_ms)
+{
+    struct state_view view;
+    if (s->calendars.count == 0 || s->config.begin_view == NULL)
+        return 0;
+    if (!s->config.begin_view(s->config.arg, &view))
+        return 0;
+
+    struct job_row row;
+    struct error ignored; /* the run then lacks only its original time */
+    const enum status status = state_get_job(&view, job_id, &row, &ignored);
+    state_view_end(&view);
+
+    const struct job *job = status == STATUS_OK ? scheduler_job(s, row.serial) : NULL;
+    return job != NULL && job->schedule != NULL ? schedule_moved_from(job->schedule, due_ms) : 0;
 }
