@@ -4,6 +4,7 @@ CHRONOS_TEST_SEED is the first seed and CHRONOS_TEST_SEEDS their number. Even se
 import collections
 import os
 import random
+import re
 import unittest
 
 from support.world import Node
@@ -34,6 +35,17 @@ class Story:
             # A round can end one commit after its last run has freed a lock. Whether the next round gets that lock is a tie, too.
             job |= self.maybe(one_round_at_a_time=(0 if "locks" in job else 0.6, True))
         self.separate_deferred_jobs()
+
+    def move_due_times(self, seed):
+        """Makes the times of the story's Sunday come from another day, and ends some steps early. It has random numbers of its own."""
+        numbers = random.Random(f"moves {seed}")
+        for job in self.jobs.values():
+            if "exclude" in job and "depends_on" in job:  # the API refuses an end that leaves a schedule no time
+                job["end_at"] = rfc3339(self.change + numbers.randint(-30, 70) * MINUTE + 1)
+            if re.fullmatch(r"\d+ [\d,]+ (2|1,2,3) \* \* \*", job.get("schedule", "")):
+                day, direction = numbers.choice((("FRI", "next"), ("SAT", "next"), ("MON", "previous")))
+                job |= {"schedule": job["schedule"][:-1] + day, "on_excluded": direction, "exclude": [*job.get("exclude", ()), "closed"]}
+        return self
 
     def separate_deferred_jobs(self):
         """A calendar defers @after to the moment at which it opens, so two such jobs with one calendar would ask for a lock together."""
@@ -87,6 +99,7 @@ class Law(TestCase):
         """Each job runs once for its usual duration. The forecast then meets runs that are open."""
         self.done(node.put("/api/v1/calendars/periods", {"periods": [story.period("to") for _ in range(2)]}))
         self.done(node.put("/api/v1/calendars/weekly", {"timezone": "Europe/Berlin", "days": ["06-01"], "weekly": [{"days": "SUN", "from": "01:20", "to": "03:10"}]}))
+        self.done(node.put("/api/v1/calendars/closed", {"weekly": [{"days": "FRI,SAT,MON", "from": "00:00", "to": "24:00"}]}))
         self.done(node.put("/api/v1/locks/c", {"capacity": 2}))
         for name, seconds in story.seconds.items():
             node.create(name=name, schedule="@manually", command=f"sleep {seconds:.2f}")
@@ -119,11 +132,19 @@ class Law(TestCase):
             if len(starts) != len(said[name]) or any(abs(a - b) > 0.5 for a, b in zip(starts, said[name])):
                 wrong.append(f"{name} {fields}, {story.seconds[name]} s\n  forecast {[rfc3339(at)[11:] for at in said[name]]}\n  started  {[rfc3339(at)[11:] for at in starts]}")
         self.assertEqual(len(wrong), 0, "\n" + "\n".join(wrong))
+        return runs
 
     def test_the_same_starts(self):
         for seed in (*SEEDS, *KEPT_SEEDS):
             with self.subTest(seed=seed):
                 self.check(Story(seed))
+
+    def test_the_same_starts_of_moved_due_times(self):
+        runs = []
+        for seed in SEEDS:
+            with self.subTest(seed=seed):
+                runs += self.check(Story(seed).move_due_times(seed))
+        self.assertTrue(any("moved_from" in run for run in runs) or "CHRONOS_TEST_SEED" in os.environ)
 
 
 if __name__ == "__main__":

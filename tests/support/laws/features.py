@@ -8,11 +8,11 @@ from typing import Callable
 
 from support.harness import instant, rfc3339
 
-from support.laws.clock import HOUR_S, MONDAY
+from support.laws.clock import DAY_S, HOUR_S, MONDAY
 from support.laws.commands import HOSTS, SHELL_OPTIONS
 from support.laws.hosts import LABELS, hosts_with, takers
 from support.laws.results import FAILED, counts_for_health, has_attempts, result_of, rounds_of
-from support.laws.world import AFTER, AFTER_S, LAST_NODE, ONCE, SCHEDULES
+from support.laws.world import AFTER, AFTER_S, LAST_NODE, MOVED, ONCE, SCHEDULES
 
 REST_S = 2
 AUTOMATIC = ("schedule", "catchup", "dependency")
@@ -114,7 +114,6 @@ def draw_parents(random, keys):
 @feature("observe_guards", 0, True)
 @feature("approval", 0)
 @feature("hook", 0)
-@feature("on_excluded", 0)
 @feature("failover_after", 0, "0s", "2h", "2h", "never", "never")
 @feature("preflight", 0, False)
 @feature("accepted_warnings", 0, ["traceback"])
@@ -219,6 +218,16 @@ def each_due_time_has_a_run(world, job, _):
             runs = [run for run in runs if run["status"] != "skipped" or run["reason"] not in ("catchup_window", "ignore_missed")]
         if is_due != bool(runs):
             yield f"it has {'a' if runs else 'no'} run for {rfc3339(tick.time)}"
+
+
+@feature("on_excluded", 0)
+def runs_say_where_they_came_from(world, job, _):
+    """each_due_time_has_a_run sees that the times have moved."""
+    _, days = MOVED.get(job.fields.get("schedule"), (None, 0))
+    for run in world.fresh(job.key):
+        is_own_time = run["trigger"] in ("schedule", "catchup", "backfill") and run["job_version"] == job.shown["version"]
+        if is_own_time and run.get("moved_from") != (rfc3339(run["time"] + days * DAY_S) if days else None):
+            yield f"{run['id']} for {run['scheduled_time']} has moved from {run.get('moved_from')}"
 
 
 def check_chain(world, job):

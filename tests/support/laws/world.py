@@ -9,13 +9,16 @@ from support.harness import ENDED, Node, instant, rfc3339, wait_for
 from support.members import free_port
 
 from support.laws import detached
-from support.laws.clock import HOUR_S, MINUTE_S, MONDAY
+from support.laws.clock import HOUR_S, MINUTE_S, MONDAY, TUESDAY
 from support.laws.commands import HOSTS, SHELL_OPTIONS
 from support.laws.hosts import LABELS, Host
 from support.laws.stage import MARKERS, Stage, await_feature_level
 
 DUE_MINUTES = (0, 10, 30)  # all schedules keep to these minutes of each hour
 SCHEDULES = {"0 * * * *": (0,), "10 * * * *": (10,), "0,30 * * * *": (0, 30)}
+# A calendar excludes these days, so each due time of the story's Monday has moved there. The values are `on_excluded` and the original day.
+MOVED = {"0 * * * SUN": ("next", -1), "0 * * * TUE": ("previous", 1)}
+NEIGHBOURS = "sundays-and-tuesdays"
 ONCE = f"@at {rfc3339(MONDAY + HOUR_S)}"
 LAST_NODE = {"node": "last"}  # the document has its name
 AFTER_S = 9 * MINUTE_S  # so a job with this schedule catches up at each of these minutes
@@ -75,12 +78,14 @@ class Job:
 
     def is_scheduled_at(self, time):
         schedule = self.fields.get("schedule")
+        if schedule in MOVED:
+            return MONDAY <= time < TUESDAY and time % HOUR_S == 0 and not self.left_out_by(time) & {"exclude", "only"}
         return time == instant(ONCE[4:]) if schedule == ONCE else time % MINUTE_S == 0 and minute_of(time) in SCHEDULES.get(schedule, ())
 
     def left_out_by(self, time):
         """The fields that forbid a run for this time."""
         def covers(name):
-            return any(minute_of(time) in CALENDARS[calendar] for calendar in self.fields.get(name, ()))
+            return any(not MONDAY <= time < TUESDAY if calendar == NEIGHBOURS else minute_of(time) in CALENDARS[calendar] for calendar in self.fields.get(name, ()))
         forbids = {"exclude": covers, "only": lambda name: not covers(name),
                    "start_at": lambda name: time < instant(self.fields[name]), "end_at": lambda name: time >= instant(self.fields[name])}
         return {name for name, test in forbids.items() if name in self.fields and test(name)}
@@ -181,7 +186,8 @@ class World(Stage):
         def period(hour, minutes):
             return {"from": f"{hour:02}:{minutes.start:02}", "to": f"{hour:02}:{minutes.stop:02}"}
         return [{"name": "always", "days": ["2034-01-01/2035-12-31"]}, {"name": "of-ops", "days": ["07-01/06-30"], "tags": {"team": "ops"}},
-                {"name": "half-past", "weekly": [period(hour, CALENDARS["half-past"]) for hour in range(24)]}]
+                {"name": "half-past", "weekly": [period(hour, CALENDARS["half-past"]) for hour in range(24)]},
+                {"name": NEIGHBOURS, "weekly": [{"days": "SUN,TUE", "from": "00:00", "to": "24:00"}]}]
 
     def document(self, job):
         """The job as its user writes it. It drops the parents, outputs, notifiers, reboots and options that it can't have."""
@@ -194,9 +200,12 @@ class World(Stage):
             fields |= dict.fromkeys(SHELL_OPTIONS)
         if any(map(fields.get, ("depends_on", "ping", "autonomous"))):
             fields["one_round_at_a_time"] = None
-        # Each day of the calendars is like the next one, so no due time may move.
+        fields["exclude"] = [name for name in fields.get("exclude") or () if name != NEIGHBOURS]
+        # Each day of the other calendars is like the next one, so they may move no due time.
         has_moves = fields.get("schedule") in ("0 * * * *", ONCE) and any(map(fields.get, ("exclude", "only")))
         fields["on_excluded"] = has_moves and (None, "next", "previous")[ord(job.key[0]) % 3]
+        if fields.get("schedule") in MOVED:
+            fields |= {"on_excluded": MOVED[fields["schedule"]][0], "exclude": [*fields["exclude"], NEIGHBOURS]}
         job.fields = fields = {name: value for name, value in fields.items() if value}
         document = {"name": job.name, **fields}
         if fields.get("placement") == LAST_NODE:

@@ -10,10 +10,10 @@ PLACES = {"node": {}, "all-nodes": {"placement": "all"}, "one-host": {"placement
 
 
 class CalendarCase(TestCase):
-    now = START + 1
+    now, config = START + 1, ""
 
     def setUp(self):
-        self.node = self.enterContext(Node(listens(), now=self.now))
+        self.node = self.enterContext(Node(listens() + self.config, now=self.now))
         self.fleet = self.enterContext(Fleet(self.node))
         self.fleet.add(*HOSTS)
         self.inbox = self.enterContext(Inbox())
