@@ -10,6 +10,7 @@
 #include "node/views/problems.h"
 #include "node/views/recipients.h"
 #include "state/health/delivery.h"
+#include "state/preflight/calendar_alerts.h"
 #include "state/health/mutes.h"
 #include "state/health/subscriptions.h"
 #include "state/level.h"
@@ -21,10 +22,10 @@ enum { SUMMARY_MAX = 1024 };
 struct inquiry {
     struct state_view *view;
     uint64_t serial;
-    int64_t troubles; /* a message about any of them counts */
-    uint64_t key_bit; /* of the event, if it is a warning (state/rows/events.h) */
-    bool is_echo;     /* see problem_is_echo */
-    bool is_early;    /* a run is only slower than usual, which sends no message yet */
+    int64_t troubles;    /* a message about any of them counts */
+    uint64_t of_warning; /* the serial in the key of `alerts`, if it is a warning; otherwise 0 */
+    bool is_echo;        /* see problem_is_echo */
+    bool is_early;       /* a run is only slower than usual, which sends no message yet */
     struct delivery_facts facts;
     int64_t now_ms;
     struct error *err;
@@ -103,7 +104,7 @@ static enum status ask_notifier(struct inquiry *q, const char *name, const struc
     }
 
     struct alert_row alert;
-    const uint64_t subject = q->serial | q->key_bit;
+    const uint64_t subject = q->of_warning != 0 ? q->of_warning : q->serial;
     TRY(row_get_or_zeros(q->view, KEY(&alerts_table, notifier.serial, subject), &alert, q->err));
     if (q->is_echo && (alert.delivered.troubles & TROUBLES_BEHIND_RISK) != 0)
         keep_best(q, &notifier, (struct delivery){.state = DELIVERY_DELIVERED});
@@ -306,7 +307,8 @@ enum status delivery_write_of_warning(const struct health_reader *reader, struct
     mutes_select(&all, view, job, reader->now_ms, &own);
 
     struct inquiry q = {.view = view, .serial = job, .troubles = 1 << EVENT_EARLY_WARNING, .err = err};
-    q.key_bit = job_event_type(EVENT_EARLY_WARNING)->key_bit;
+    q.of_warning =
+        warning->kind == EARLY_WARNING_CALENDAR ? calendar_alert_of_warning(warning) : job | ALERT_OF_WARNING;
     const struct mute *mute = mute_of_host(&own, warning->host != 0 ? warning->place : NULL);
     if (mute != NULL)
         q.facts.muted_until_ms = mute->until_ms;

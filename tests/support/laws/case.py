@@ -13,6 +13,7 @@ Seeds that are multiples of 3 have a job on all hosts, and many operations on ho
 From 100 on, seeds 101, 105, 107, 111 and so on have a job with `@after`.
 From 300 on, jobs are created on the machines of nodes. That needs real nodes, and root for their host names.
 Seeds 406, 418, 430 and so on have a pipeline with `each` and `gather`: laws/items.py.
+From 500 on, `on_excluded` moves the due times of most hourly jobs.
 Of the others, 1, 4, 7 and so on have a pipeline with values, resumes, approvals and calls: laws/pipeline_operations.py.
 """
 import json
