@@ -64,12 +64,19 @@ static enum status cancel_superseded(struct apply *a, struct step *step)
 static enum status cancel_unless_spared(struct apply *a, struct step *step, int64_t cancel, uint32_t *budget)
 {
     struct job_spec spec;
-    enum status status = load_spec(a, step->serial, &spec);
-    if (or_absent(status) || (!status && spec.rules.is_cleanup && cancel < CANCEL_CLEANUPS))
-        return status;
-    status = cancel_superseded(a, step);
+    const enum status status = load_spec(a, step->serial, &spec);
+    TRY(or_absent(status));
+    const bool is_cleanup = status == STATUS_OK && spec.rules.is_cleanup;
+    if (is_cleanup && cancel < CANCEL_CLEANUPS)
+        return STATUS_OK;
+
+    TRY(cancel_superseded(a, step));
+
+    /* The wait of a summary for its items counts as open, too. */
     const bool has_own_work = step->row.open > (step->row.summary == SUMMARY_OPEN);
-    return status || !has_own_work ? status : cancel_step(a, step, budget);
+    if (!has_own_work)
+        return STATUS_OK;
+    return cancel_step(a, step, budget);
 }
 
 static enum status cancel_go_on(struct apply *a, const struct id *round, int64_t cancel, uint64_t serial,
