@@ -218,7 +218,8 @@ enum rule {
     /* After a pause or mute has dropped any event, the notifier sends the job's worst and newest problem again. */
     RULE_DROPPED_EVENTS = 9,
     RULE_ITEMS = 9,                 /* no step has `each` or `gather` */
-    RULE_REPAIR_OUTDATES_PLANS = 9, /* a resume can repeat a step that a repair has started since its plan */
+    RULE_REPAIR_OUTDATES_PLANS = 9, /* a resume can repeat a step that has started since its plan */
+    RULE_INDEX_FOLLOWS_EDIT = 9,    /* a run that has followed an edit keeps its first version from deletion */
     RULE_BUSINESS_CALENDAR =
         9,               /* no due time moves, and a late run also starts in the hours that a calendar excludes */
     RULE_HOOK_NAMES = 9, /* a message about an approval names a hook by the id of its job */

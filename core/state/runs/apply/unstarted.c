@@ -96,6 +96,9 @@ enum status run_take_version(struct apply *a, const struct job_spec *spec, struc
     memcpy(run->executor, spec->executor, sizeof run->executor);
     run_note_program(spec, run);
     memcpy(run->job_name, spec->name, sizeof run->job_name);
+    if (has_rule(a, RULE_INDEX_FOLLOWS_EDIT))
+        TRY(apply_put(a, KEY(&open_by_job_table, run->serial, &run->execution), &run->job_version));
+
     TRY(run_fill_params(a, spec, NULL, run));
     return round_follow_run(a, run);
 }
