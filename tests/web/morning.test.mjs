@@ -3,7 +3,7 @@ import {test} from "node:test";
 import {describe} from "../../core/node/web/page/audit-entries.js";
 import {furtherOutput, leadOf, subjectOf, withoutRepeats} from "../../core/node/web/page/causes.js";
 import {readSets} from "../../core/node/web/page/declarations.js";
-import {brief, outcome, roundMark, stateOf} from "../../core/node/web/page/graph/steps.js";
+import {brief, outcome} from "../../core/node/web/page/graph/steps.js";
 import {fanOuts, nightOfItems, nightsOfSets, rowsOf} from "../../core/node/web/page/nights.js";
 import {foldRuns, paramWords, sharedError} from "../../core/node/web/page/run-list.js";
 
@@ -73,14 +73,6 @@ test("a step with items says how many have succeeded", () => {
   const step = {status: "failed", items: {total: 12, counts: {success: 10, failed: 2}}};
   assert.deepEqual([brief(step, 0), outcome(step, 0)], ["10 of 12", "12 items: 2 failed, 10 succeeded"]);
   assert.equal(readSets([" ${output:customers.list}", ""]), "${output:customers.list}");
-});
-
-test("a step whose items were only skipped has not failed", () => {
-  const step = (counts) => ({status: "failed", per_item: true, items: {total: 3, counts}});
-  assert.equal(stateOf(step({success: 2, skipped: 1})), "skipped");
-  assert.equal(stateOf(step({timeout: 1, skipped: 2})), "failed");
-  assert.equal(stateOf(step({})), "failed"); // its list is invalid
-  assert.equal(roundMark({status: "failed", items: {total: 1, counts: {skipped: 1}}}), "bad");
 });
 
 test("a row of runs has the cause that they share, and has it once", () => {

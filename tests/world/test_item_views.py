@@ -297,6 +297,39 @@ class Items(RetryCase):
         self.repeat(*re.search("chronosctl (round cancel .*)", self.say(*retry, code=1))[1].split())
         self.assertEqual(self.repeat(*retry), [f"extract-{name}" for name in CUSTOMERS])
 
+    def list_again(self, file, items, *failing):
+        """load fails for b, and the round gets a new list. Returns the words of the advice that a retry of the old item gets."""
+        file.write_text("a\nb")
+        parent = self.start("load-b")
+        run = self.node.executions("load", status="failed")[0]
+        file.write_text(items)
+        self.fail_for(*failing)
+        self.repeat("round", "retry", parent, "--from", "customers")
+        self.fail_for()
+
+        said = [self.say("retry", run["round"], code=1), self.say("round", "retry", run["round"], "--from", "extract", code=1)]
+        self.assertIn("--force", self.say("run", "replay", run["id"], code=1))
+        self.assertEqual(("can_resume" in self.get(f"rounds/{run['round']}"), self.did()), (False, []))
+        [advice] = {re.search("chronosctl (round .*)", text)[1] for text in said}
+        return advice.split()
+
+    def test_an_item_of_a_replaced_list_leads_to_the_new_one(self):
+        file = self.pipeline_of_file()
+        self.assertRegex(self.say(*self.list_again(file, "b")), "load +success")
+        self.assertIn("to get a new list", self.say(*self.list_again(file, "b\nb")))
+
+        advice = self.list_again(file, "b", "extract-b")
+        [old] = [problem for problem in self.problems() if problem["job_name"] == "load"]
+        self.assertIn(" ".join(advice), json.dumps(old))
+        self.assertEqual((self.repeat(*advice), self.problems()), (["extract-b", "load-b", "report"], []))
+
+    def test_the_problem_of_an_item_that_the_new_list_lacks_is_dismissed(self):
+        self.assertNotIn("customer=b", self.say(*self.list_again(self.pipeline_of_file(), "a")))
+        [problem] = self.problems()
+        self.assertIn("the new one lacks the item", self.say("retry", problem["id"], code=1))
+        self.say(*re.search('chronosctl (problem dismiss [^"]*)', json.dumps(problem))[1].split())
+        self.assertEqual((self.problems(), self.did()), ([], []))
+
     def test_a_name_stands_for_the_parent_round(self):
         self.pipeline()
         everything = ["load-acme", "load-umbrella", "report"]

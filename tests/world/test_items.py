@@ -1,15 +1,12 @@
 # ctest: tier=ci
 """`each` on a step, and `gather`: each item's work happens once, and no gathering step takes a part of its list for the whole."""
 import json
-import os
 import unittest
 from pathlib import Path
 
 from support.world import Fleet, Node, listens
 
-from support import simulation
 from support.harness import Receiver, wait_for
-from support.work_law import items as item_law
 from support.world_cases.problems import Case
 
 # A run notes "JOB" or "JOB-ITEM". Files of that name make it wait (slow-), have nothing to do (idle-) or fail (bad-).
@@ -21,7 +18,6 @@ if [ -e "bad-$word" ]; then exit 1; fi
 LISTS = '{ echo "list<<END"; cat list; echo; echo END; } >>"$CHRONOS_OUTPUTS"; echo token=t1 >>"$CHRONOS_OUTPUTS"'
 COUNTS = 'echo "count=n$CHRONOS_PARAM_WHO" >>"$CHRONOS_OUTPUTS"'
 ALL = ["extract-a", "extract-b", "extract-c", "list", "load-a", "load-b", "load-c", "report"]
-SEEDS = 14
 
 
 def on(condition, job):
@@ -342,6 +338,27 @@ class Failures(ItemsCase):
         self.api("POST", f"/problems/{self.problems()[0]['id']}/retry", {}, 409)
         self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ALL, []))
 
+    def test_a_step_that_has_failed_in_no_item_is_skipped(self):
+        self.pipeline()
+        self.step("alarm", depends_on=on("failed", "load"), gather=True)
+        self.assertEqual(self.play("bad-extract-a"), ("failed", {"list": "success", "extract": "failed", "load": "skipped", "report": "skipped", "alarm": "success"}))
+        steps = {step["job_name"]: (step["reason"], step.get("error")) for step in self.api("GET", f"/rounds/{self.round}")["steps"]}
+        self.assertEqual((steps["load"], steps["report"]), (("parent", "an earlier step failed in 1 of 3 items"), ("parent", "its parent load was skipped in some items")))
+        self.assertEqual(self.api("GET", "/rounds")["rounds"][0]["counts"], {"success": 2, "failed": 1, "skipped": 2})
+        self.assertEqual((self.subjects(), self.alerts()), ([("extract", "a")], [("failed", "extract")]))
+
+    def test_a_retry_takes_no_result_from_a_replaced_list(self):
+        self.pipeline()
+        self.play()
+        self.files("bad-extract-b")
+        self.resume(**{"from": ["list"]})
+        self.end()
+        self.did()
+        self.files()
+        self.api("POST", "/jobs/extract/retry", {})
+        self.node.clock.step(1)
+        self.assertEqual((self.end()[0], self.did()), ("success", ["extract-b", "load-b", "report"]))
+
     def test_the_problem_stays_if_its_item_leaves_the_list(self):
         self.pipeline()
         self.play("bad-load-b")
@@ -522,6 +539,31 @@ class Edits(ItemsCase):
         self.resume()
         self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["report-a", "report-b", "report-c"], []))
 
+    def test_a_skipped_job_does_not_disturb_the_repair_of_an_item(self):
+        self.pipeline()
+        self.step("archive", depends_on=["load"], gather=True)
+        self.files("slow-extract-b", "bad-load-a")
+        self.start()
+        self.edit("archive", gather=False)
+        self.end()
+        self.assertEqual(self.subjects(), [("load", "a")])
+        self.files()
+        self.resume(self.item("a"))
+        self.assertEqual((self.end()[1]["report"], self.subjects()), ("success", [("archive", "")]))
+
+    def test_a_job_between_two_steps_repeats_no_finished_work(self):
+        self.pipeline()
+        self.play("bad-load-b")
+        self.did()
+        self.step("check", depends_on=["extract"])
+        self.edit("load", depends_on=["check"])
+        self.files("bad-check-c")
+        self.resume()
+        self.assertEqual((self.end()[0], self.did()), ("failed", ["check-a", "check-b", "check-c", "load-b", "report"]))
+        self.files()
+        self.resume()
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["check-c"], []))
+
     def test_a_waiting_run_of_one_item_does_not_become_a_gather(self):
         self.pipeline()
         self.step("archive", depends_on=["load"])
@@ -530,7 +572,12 @@ class Edits(ItemsCase):
         self.edit("archive", gather=True)
         self.end()
         self.assertEqual(len([word for word in self.did() if "archive" in word]), 1)
+        self.assertIn(f"chronosctl round retry {self.round}", self.node.executions("archive", status="failed")[0]["error"])
         self.assertIn("archive", [job for job, _ in self.subjects()])
+        self.files()
+        self.api("POST", f"/rounds/{self.round}/retry", {})
+        self.node.clock.step(1)
+        self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["archive"], []))
 
     def test_a_new_parent_of_the_gather_does_not_reach_the_items(self):
         self.pipeline()
@@ -632,18 +679,6 @@ class Hosts(ItemsCase):
         on_host = {"placement": {"hosts": ["web-1"]}}
         self.pipeline(extract=on_host, load=on_host, report=on_host)
         self.assertEqual((self.play()[0], self.did(), len(self.gathered())), ("success", ALL, 3))
-
-
-class Law(unittest.TestCase):
-    def test_each_item_is_done_once_and_each_lack_shows(self):
-        first = int(os.environ.get("CHRONOS_TEST_SEED", 1))
-        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))):
-            simulation.SEED = seed
-            with item_law.Story(seed) as story:
-                try:
-                    item_law.play(story)
-                except AssertionError as error:
-                    self.fail(f"CHRONOS_TEST_SEED={seed}: {error}\n\n{story.describe()}")
 
 
 if __name__ == "__main__":

@@ -349,7 +349,14 @@ static enum status check_gather(const struct runner *runner, const struct job *j
     TRY(status);
     if (!round_is_item(&round))
         return STATUS_OK;
-    return error_set(err, STATUS_INVALID, "this run is for one item, but an edit has given the job \"gather\" since");
+
+    char parent[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &round.parent, parent);
+    return error_set(
+        err, STATUS_INVALID,
+        "this run is for one item, but an edit has given the job \"gather\" since; to run it once for all: "
+        "chronosctl round retry %s",
+        parent);
 }
 
 enum status values_take(const struct runner *runner, const struct job *job, const struct open_run *run,

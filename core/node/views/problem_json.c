@@ -176,7 +176,7 @@ static enum status find_item(const struct writing *p, struct round_row *ret)
 static enum status is_blocked_by_items(const struct writing *p, const struct round_row *item, uint64_t serial,
                                        const struct step_row *step, bool *ret)
 {
-    if (step->end.reason == REASON_PARENT && !step->end.is_planned) {
+    if (step->end.reason == REASON_PARENT && !step->end.is_planned && step->end.culprit != 0) {
         struct step_row culprit;
         const enum status status =
             state_get_step(p->view, &item->parent, (uint64_t)step->end.culprit, &culprit, p->err);

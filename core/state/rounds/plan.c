@@ -21,6 +21,7 @@ struct node {
     uint64_t fan_out;  /* as in step_row; also of a job that has joined the items since */
     bool is_of_items;  /* its job runs for each item of a list that the round has */
     bool has_items;    /* step_has_items */
+    bool is_added;     /* an edit has added its job since the item ended, and no step above it is repeated */
     uint64_t cursor;   /* without a step: the parent up to which all are in the round */
     struct node *next; /* in the queue */
 };
@@ -32,14 +33,15 @@ struct planner {
     struct map by_serial;
     struct node *nodes; /* RESUME_STEPS_MAX */
     uint32_t count, links_read;
-    struct node *first, *last; /* the queue: all whose action is not KEEP */
-    bool has_left_out;         /* lost work */
-    uint64_t unpaired;         /* serial of a join whose parents have different values; 0: none */
-    uint64_t settled;          /* serial of a step without a success whose hosts lack nothing; 0: none */
-    uint64_t deleted;          /* serial of a step without a success whose job is deleted; 0: none */
-    bool is_partial;           /* state_round_is_partial */
-    struct buffer items;       /* as in resume_plan */
-    struct error of_item;      /* why an item without a success is left out; OK: none is */
+    struct node *first, *last;  /* the queue: all whose action is not KEEP */
+    bool has_left_out;          /* lost work */
+    uint64_t unpaired;          /* serial of a join whose parents have different values; 0: none */
+    uint64_t settled;           /* serial of a step without a success whose hosts lack nothing; 0: none */
+    uint64_t deleted;           /* serial of a step without a success whose job is deleted; 0: none */
+    bool is_partial;            /* state_round_is_partial */
+    struct item_jobs item_jobs; /* if the round is an item */
+    struct buffer items;        /* as in resume_plan */
+    struct error of_item;       /* why an item without a success is left out; OK: none is */
 };
 
 static struct node *find(const struct planner *p, uint64_t serial)
@@ -254,7 +256,11 @@ static enum status plan_if_broken(struct planner *p, struct node *node, enum rep
     if (node->fan_out != 0 && node->fan_out != node->planned.serial)
         return STATUS_OK; /* It follows the job with `each`. */
     if (node->is_of_items)
-        return STATUS_OK; /* see plan_items */
+        return STATUS_OK;                       /* see plan_items */
+    if (node->has_items && !node->is_deleted) { /* Its job has left the items, so it needs all of them now. */
+        set_action(p, node, RESUME_FOLLOW);
+        return STATUS_OK;
+    }
     enum status status = node->end.reason == REASON_PARENT ? is_blocked(p, node, &stays) : STATUS_OK;
     if (node->end.reason == REASON_VALUES_DIFFER) {
         p->unpaired = node->planned.serial;
@@ -378,6 +384,8 @@ static enum status plan_unreached(struct planner *p, struct node *node, uint64_t
     enum status status = state_get_spec(p->view, serial, &spec, p->err);
     if (status || spec.rules.depends_count == 0 || (p->is_partial && job_ends_items(&spec.rules)))
         return status;
+    if (round_is_item(&p->round->row) && !item_jobs_have(&p->item_jobs, serial))
+        return STATUS_OK;
     const bool is_scheduled = spec.rules.depends_count == 1 && spec_has_schedule(&spec);
     while (!(is_below && spec.rules.depends_any && !is_scheduled) &&
            !(status = next_link(p, &parents_table, serial, &link)) && is_in_round(find(p, link.other)) &&
@@ -395,7 +403,25 @@ static enum status plan_unreached(struct planner *p, struct node *node, uint64_t
     return or_end(status);
 }
 
-static enum status plan_children(struct planner *p, const struct node *node)
+/* Lets a job follow its repeated parent. A job that an edit has added to the items repeats no finished work below it,
+ * except a cleanup. */
+static enum status plan_child(struct planner *p, struct node *parent, struct node *child, enum link_on on)
+{
+    if (parent->is_added && child->status == RUN_SUCCESS && on != LINK_ON_ALWAYS) {
+        parent->planned.is_completing = true;
+        return STATUS_OK;
+    }
+
+    const bool is_new = !is_in_round(child);
+    child->is_added = parent->is_added && (is_new || child->is_added);
+    if (is_new)
+        return plan_unreached(p, child, parent->planned.serial);
+    if (child->planned.action != RESUME_MARK_DONE)
+        set_action(p, child, RESUME_FOLLOW);
+    return STATUS_OK;
+}
+
+static enum status plan_children(struct planner *p, struct node *node)
 {
     struct link link = {.other = 0};
     struct node *child;
@@ -404,10 +430,7 @@ static enum status plan_children(struct planner *p, const struct node *node)
            !(status = find_or_add(p, link.other, &child))) {
         if (node->planned.action == RESUME_ITEMS && child->is_of_items && child->fan_out == node->fan_out)
             continue; /* The plans of the items say whether it follows. */
-        if (!is_in_round(child))
-            status = plan_unreached(p, child, node->planned.serial);
-        else if (child->planned.action != RESUME_MARK_DONE)
-            set_action(p, child, RESUME_FOLLOW);
+        status = plan_child(p, node, child, (enum link_on)link.row.on);
     }
     return or_end(status);
 }
@@ -448,7 +471,7 @@ static enum status refuse_open_step(const struct planner *p, const struct node *
 static enum status plan_rest(struct planner *p)
 {
     enum status status = STATUS_OK;
-    for (const struct node *node = p->first; node != NULL && !status && !is_alone(p); node = node->next) {
+    for (struct node *node = p->first; node != NULL && !status && !is_alone(p); node = node->next) {
         if (node->has_step && node->status == RUN_PENDING && node->planned.action != RESUME_ITEMS)
             return refuse_open_step(p, node);
         status = plan_children(p, node);
@@ -494,12 +517,11 @@ static enum status find_item_jobs(struct planner *p)
 /* In an item that has ended: plans the jobs that an edit has added to the items since. */
 static enum status plan_added_jobs(struct planner *p)
 {
-    struct item_jobs jobs;
-    TRY(state_list_item_jobs(p->view, (uint64_t)p->round->row.first, &jobs, p->err));
-    for (uint32_t i = 0; i < jobs.count; i++) {
+    for (uint32_t i = 0; i < p->item_jobs.count; i++) {
         struct node *node;
-        TRY(find_or_add(p, jobs.serials[i], &node));
-        if (!is_in_round(node))
+        TRY(find_or_add(p, p->item_jobs.serials[i], &node));
+        node->is_added = !is_in_round(node);
+        if (node->is_added)
             TRY(plan_unreached(p, node, 0));
     }
     return STATUS_OK;
@@ -680,6 +702,8 @@ static enum status make_plan(struct planner *p, const struct resume_request *req
     const struct round_row *row = &p->round->row;
     TRY(state_round_is_partial(p->view, p->round, &p->is_partial, p->err));
     TRY(read_steps(p));
+    if (round_is_item(row))
+        TRY(state_list_item_jobs(p->view, (uint64_t)row->first, &p->item_jobs, p->err));
     if (row->has_summaries)
         TRY(find_item_jobs(p));
 
@@ -729,6 +753,11 @@ enum status resume_plan_init_part(struct resume_plan *ret, struct state_view *vi
 enum status resume_plan_init(struct resume_plan *ret, struct state_view *view, const struct round *round,
                              const struct resume_request *request, struct error *err)
 {
+    bool is_replaced = false;
+    TRY(state_item_is_replaced(view, round, &is_replaced, err));
+    if (is_replaced)
+        return error_set(err, STATUS_CONFLICT, "the list of this item was replaced");
+
     bool is_busy = false;
     uint64_t gather = 0;
     TRY(state_parent_is_busy(view, round, &is_busy, &gather, err));

@@ -38,7 +38,7 @@ struct resume_step {
     uint64_t serial;
     enum resume_action action;
     enum repeat repeat;    /* RUN */
-    bool is_completing;    /* RUN: see STEP_IS_COMPLETING */
+    bool is_completing;    /* see STEP_IS_COMPLETING */
     bool is_lost;          /* it may have done its work, on some or all of its hosts */
     bool is_changed;       /* the job differs from the one that its run had */
     bool is_overtaken;     /* unless KEEP: the job has succeeded for a later time */

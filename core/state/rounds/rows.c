@@ -5,6 +5,7 @@
 #include "state/rounds/shared.h"
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"
+#include "state/sets/items.h"
 #include "state/tables.h"
 
 /* Tags are on disk: append only. */
@@ -162,6 +163,8 @@ int step_status(const struct step_row *step)
         return step->open > 0 ? RUN_PENDING : STEP_WAITING;
     if (step->end.status == RUN_SUCCESS && (step->flags & STEP_IS_PARTIAL) != 0)
         return RUN_SKIPPED;
+    if (summary_is_blocked(&step->end))
+        return RUN_SKIPPED;
     if (step->end.status != RUN_SKIPPED)
         return (int)step->end.status;
     return step->end.is_planned                         ? STEP_NOT_PLANNED
@@ -197,6 +200,8 @@ const char *step_end_words(const struct step_end *end)
                                                        [RUN_SKIPPED] = "was skipped"};
     if (end->reason == REASON_SKIPS_REST)
         return "had nothing to do (skip_exit_codes, guarded)";
+    if (summary_is_blocked(end))
+        return "was skipped in some items";
     if (end->reason == REASON_ROUND_CANCELLED)
         return ends[RUN_CANCELLED];
     if (end->status == RUN_SKIPPED && end->reason == REASON_DISABLED)

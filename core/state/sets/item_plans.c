@@ -35,6 +35,32 @@ static enum status read_request(struct planning *p)
     return STATUS_OK;
 }
 
+static bool step_lacks_work(const struct step_row *step)
+{
+    return step_has_result(step) && step_status(step) != RUN_SUCCESS && step_status(step) != STEP_NOT_PLANNED;
+}
+
+/* Marks the unfinished steps of the item whose jobs an edit has moved behind a gather. The parent does their work. */
+static enum status mark_moved_steps(const struct planning *p, const struct id *item, struct resume_mark *marks,
+                                    uint32_t *count)
+{
+    struct rows rows = rows_after(p->view, KEY(&steps_table, item), KEY(&steps_table, item, 0), p->err);
+    struct step_row step;
+    enum status status = STATUS_OK;
+    while (!status && *count < ITEM_JOBS_MAX && rows_next(&rows, &step)) {
+        const uint64_t serial = key_number(&rows.key, 1);
+        if (!step_lacks_work(&step) || item_jobs_have(&p->plans->jobs, serial))
+            continue;
+
+        struct job_spec spec;
+        status = state_get_spec(p->view, serial, &spec, p->err);
+        if (!status && spec.rules.depends_count > 0)
+            marks[(*count)++] = (struct resume_mark){.serial = serial};
+        status = or_absent(status);
+    }
+    return rows_end(&rows, status);
+}
+
 /* Makes the request for one item: it marks only the steps that the item lacks. */
 static enum status make_request(const struct planning *p, const struct id *item, struct resume_mark *marks,
                                 struct resume_request *ret)
@@ -45,12 +71,10 @@ static enum status make_request(const struct planning *p, const struct id *item,
         struct step_row step;
         const enum status status = state_get_step(p->view, item, p->marked[i], &step, p->err);
         TRY(or_absent(status));
-        if (status || !step_has_result(&step))
-            continue;
-        if (step_status(&step) != RUN_SUCCESS && step_status(&step) != STEP_NOT_PLANNED)
+        if (!status && step_lacks_work(&step))
             marks[ret->mark_count++] = (struct resume_mark){.serial = p->marked[i]};
     }
-    return STATUS_OK;
+    return mark_moved_steps(p, item, marks, &ret->mark_count);
 }
 
 static void add_to_sums(struct item_plans *plans, const struct resume_plan *plan)

@@ -91,6 +91,14 @@ enum status state_find_item(struct state_view *view, const struct round *round, 
     return id_compare(&ret->round, &round->id) == 0 ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
+enum status state_item_is_replaced(struct state_view *view, const struct round *round, bool *ret, struct error *err)
+{
+    struct item_row item;
+    const enum status status = state_find_item(view, round, &item, err);
+    *ret = status == STATUS_NOT_FOUND && round_is_item(&round->row);
+    return or_absent(status);
+}
+
 /* A join across rounds can be the first step of a round, too. */
 static enum status is_asked_for(struct state_view *view, const struct round *round, bool *ret, struct error *err)
 {
@@ -262,20 +270,14 @@ static bool names_item(struct bytes params, struct bytes item)
     return true;
 }
 
-/* Finds the item of the job's newest list that has these values. */
-static enum status find_named_item(struct state_view *view, uint64_t fan_out, struct bytes params, struct id *ret,
-                                   struct error *err)
+enum status state_find_item_with(struct state_view *view, const struct id *parent, uint64_t fan_out,
+                                 struct bytes params, struct item_row *ret, struct error *err)
 {
-    struct job_tally tally;
-    TRY(row_get_or_zeros(view, KEY(&tallies_table, fan_out), &tally, err));
-
-    struct rows rows = rows_of(view, KEY(&items_table, &tally.newest_list, fan_out), err);
-    struct item_row item;
+    struct rows rows = rows_of(view, KEY(&items_table, parent, fan_out), err);
     bool is_found = false;
-    while (!is_found && rows_next_borrowed(&rows, &item))
-        is_found = names_item(params, item.values);
-    if (is_found)
-        *ret = item.round;
+    while (!is_found && rows_next_borrowed(&rows, ret))
+        is_found = names_item(params, ret->values);
+    ret->values = (struct bytes){NULL, 0};
     TRY(rows_end(&rows, STATUS_OK));
     return is_found ? STATUS_OK : STATUS_NOT_FOUND;
 }
@@ -288,9 +290,13 @@ enum status state_find_broken_item(struct state_view *view, uint64_t serial, str
     if (fan_out == 0)
         return STATUS_NOT_FOUND;
 
-    struct round item = {.is_single = false};
+    struct job_tally tally;
+    struct item_row named;
+    TRY(row_get_or_zeros(view, KEY(&tallies_table, fan_out), &tally, err));
+    TRY(state_find_item_with(view, &tally.newest_list, fan_out, params, &named, err));
+
+    struct round item = {.id = named.round};
     struct step_row step;
-    TRY(find_named_item(view, fan_out, params, &item.id, err));
     TRY(state_get_round(view, &item.id, &item.row, err));
     TRY(state_get_step(view, &item.id, serial, &step, err));
 

@@ -71,6 +71,13 @@ static inline bool step_has_items(const struct step_row *step)
     return step->summary == SUMMARY_OPEN || step->summary == SUMMARY_OF_ITEMS;
 }
 
+/* Whether this is the end of a summary whose job has failed in no item, but was blocked by failures above it. People
+ * see it as skipped. The conditions of the steps that gather take it for a failure, so that `on: any` runs. */
+static inline bool summary_is_blocked(const struct step_end *end)
+{
+    return end->status == RUN_FAILED && end->cause == REASON_PARENT;
+}
+
 /* Whether this output of a summary stands for an array that is too large. Its text then says so. No other output is
  * marked as distinct. */
 static inline bool output_is_too_large(const struct value *output)
@@ -81,6 +88,16 @@ static inline bool output_is_too_large(const struct value *output)
 /* Finds the row of the item that has this round. NOT_FOUND: it is no item, or its parent has a newer list. */
 must_use enum status state_find_item(struct state_view *view, const struct round *round, struct item_row *ret,
                                      struct error *err);
+
+/* Whether the round is an item of a list that its parent has dropped, because the source of that list was repeated.
+ * Nothing gathers such an item, and it would read the outputs of the new source, so it takes no resume. */
+must_use enum status state_item_is_replaced(struct state_view *view, const struct round *round, bool *ret,
+                                            struct error *err);
+
+/* Finds the item that has the values of `params` in the parent's present list. `params` must not borrow from the view,
+ * and *ret has no values. NOT_FOUND: there is none. */
+must_use enum status state_find_item_with(struct state_view *view, const struct id *parent, uint64_t fan_out,
+                                          struct bytes params, struct item_row *ret, struct error *err);
 
 /* Whether the step of this job expands a list when it starts in this round. It does not in the round of an item, or
  * if a person has triggered the job itself. */

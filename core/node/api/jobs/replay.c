@@ -15,6 +15,7 @@
 #include "state/rounds/read.h"
 #include "exec/attempt/params.h"
 #include "state/calls/calls.h"
+#include "state/sets/items.h"
 
 enum { NEWER_RUNS_MAX = 1000, REPLAY_DEPTH_MAX = 16 }; /* that the search for an earlier replay reads */
 
@@ -211,6 +212,12 @@ static enum status check_step(struct state_view *view, const struct job_replay *
     *ret_is_resumed = status == STATUS_OK && round.resumes > 0;
     if (status != STATUS_OK || (status = state_get_step(view, &replay->round, replay->serial, &step, err)) != STATUS_OK)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+
+    bool is_replaced = false;
+    TRY(state_item_is_replaced(view, &(struct round){.id = replay->round, .row = round}, &is_replaced, err));
+    *ret_is_resumed |= is_replaced; /* its parent was */
+    if (is_replaced)
+        return error_set(err, STATUS_CONFLICT, "the list of this item was replaced");
     if (*ret_is_resumed && !step_has_result(&step))
         return error_set(err, STATUS_CONFLICT, "a resume is repeating the step of this run");
     if (round.restarts == 0 || step_status(&step) != RUN_SUCCESS)

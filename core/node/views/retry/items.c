@@ -5,6 +5,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "lib/base/messages/cause.h"
 #include "lib/base/value_reference.h"
 #include "model/lineage.h"
 #include "node/views/rounds/items.h"
@@ -41,6 +42,75 @@ static enum status check_list(struct round_reader *r, const struct resume_plan *
     return error_set(
         r->err, STATUS_CONFLICT,
         "the round keeps its invalid list; correct the list at its source, and get it again: chronosctl %s", remedy);
+}
+
+/* --- an item of a replaced list --- */
+
+#define REPLACED "the list of this item was replaced"
+
+/* Finds the item with the same values in the new list. NOT_FOUND: there is none. */
+static enum status find_successor(struct round_reader *r, struct item_row *ret)
+{
+    const struct round_row *row = &r->round.row;
+    struct bytes stored;
+    TRY(state_get_step_params(r->view, &r->round, (uint64_t)row->first, &stored, r->err));
+
+    auto_buffer struct buffer params = {.limit = ENTRY_SIZE_MAX};
+    buffer_append(&params, stored.data, stored.size);
+    if (params.failed)
+        return error_no_memory(r->err);
+    return state_find_item_with(r->view, &row->parent, (uint64_t)row->first, buffer_bytes(&params), ret, r->err);
+}
+
+static enum status refuse_for_successor(struct round_reader *r, const struct item_row *successor,
+                                        char remedy[PROBLEM_REMEDY_SIZE])
+{
+    char id[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &successor->round, id);
+    if (successor->status == RUN_SUCCESS)
+        return error_set_cause(r->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                               REPLACED ", and the item has succeeded in the new one: chronosctl round get %s", id);
+
+    const bool is_open = successor->status == RUN_RUNNING;
+    (void)snprintf(remedy, PROBLEM_REMEDY_SIZE, "round %s %s", is_open ? "get" : "retry", id);
+    return error_set(r->err, STATUS_CONFLICT, REPLACED "; %s: chronosctl %s",
+                     is_open ? "the item is running in the new one" : "retry the item in the new one", remedy);
+}
+
+static enum status refuse_without_successor(struct round_reader *r, char remedy[PROBLEM_REMEDY_SIZE])
+{
+    const struct round_row *row = &r->round.row;
+    bool has_list = false;
+    TRY(row_exists(r->view, KEY(&fan_outs_table, &row->parent, row->first), &has_list, r->err));
+
+    char id[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &row->parent, id);
+    if (has_list)
+        return error_set_cause(r->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                               REPLACED ", and the new one lacks the item; trigger its job with its values, or dismiss "
+                                        "its problem. To see the list: chronosctl round get %s --items",
+                               id);
+
+    (void)snprintf(remedy, PROBLEM_REMEDY_SIZE, "round get %s", id);
+    return error_set(r->err, STATUS_CONFLICT,
+                     "the list of this item was dropped, and its round has no new one; to see why: chronosctl %s",
+                     remedy);
+}
+
+enum status retry_check_replaced(struct round_reader *r, char ret_remedy[PROBLEM_REMEDY_SIZE])
+{
+    bool is_replaced = false;
+    ret_remedy[0] = '\0';
+    TRY(state_item_is_replaced(r->view, &r->round, &is_replaced, r->err));
+    if (!is_replaced)
+        return STATUS_OK;
+
+    struct item_row successor;
+    const enum status status = find_successor(r, &successor);
+    if (status == STATUS_NOT_FOUND)
+        return refuse_without_successor(r, ret_remedy);
+    TRY(status);
+    return refuse_for_successor(r, &successor, ret_remedy);
 }
 
 /* --- a marked step of an item --- */

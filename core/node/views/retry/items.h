@@ -11,4 +11,7 @@
 must_use enum status retry_check_items(struct round_reader *r, const struct resume_request *request,
                                        const struct resume_plan *plan, char ret_remedy[PROBLEM_REMEDY_SIZE]);
 
+/* CONFLICT: the round is an item of a list that was replaced. `ret_remedy` as above. */
+must_use enum status retry_check_replaced(struct round_reader *r, char ret_remedy[PROBLEM_REMEDY_SIZE]);
+
 #endif

@@ -7,6 +7,7 @@
 #include "state/hosts/match.h"
 #include "state/rounds/conditions.h"
 #include "state/rows/members.h"
+#include "state/sets/items.h"
 #include "state/tables.h"
 
 struct survey {
@@ -153,7 +154,13 @@ static enum status mark_if_covered(struct survey *s, const struct resume_step *p
     TRY(find_covering_round(s->p, &key, is_run, &round));
     if (id_is_zero(&round) || (!is_run && id_compare(&round, &s->r->round.id) == 0))
         return STATUS_OK;
-    return add_mark(s, planned->serial, &round);
+
+    /* An item of a replaced list has the same time, but its results come from the old source. */
+    struct round covering;
+    bool is_replaced = false;
+    TRY(state_find_round(s->r->view, &round, &covering, s->r->err));
+    TRY(state_item_is_replaced(s->r->view, &covering, &is_replaced, s->r->err));
+    return is_replaced ? STATUS_OK : add_mark(s, planned->serial, &round);
 }
 
 /* Keeps `plan` if a step below a covered one would lack an output, and then says so. */

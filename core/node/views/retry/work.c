@@ -277,6 +277,9 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
     const bool is_call = r->round.row.trigger == TRIGGER_CALL && !round_is_item(&r->round.row);
     if (is_call && (r->round.is_single || !r->round.row.is_listed))
         return error_set(r->err, STATUS_CONFLICT, "this run is a call; repeat the call instead");
+
+    char remedy[PROBLEM_REMEDY_SIZE]; /* the message has it, too */
+    TRY(retry_check_replaced(r, remedy));
     enum status status = resume_plan_init(ret, r->view, &r->round, request, r->err);
     if (status)
         return status;
@@ -286,8 +289,6 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
         status = round_check_scope(r, graph);
     if (!status)
         status = check_turn(r);
-
-    char remedy[PROBLEM_REMEDY_SIZE]; /* the message has it, too */
     if (!status)
         status = retry_check_items(r, request, ret, remedy);
     for (struct resume_step *step = ret->steps; step < ret->steps + ret->count && !status; step++)
@@ -598,6 +599,16 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
 
 /* --- the choice --- */
 
+/* CONFLICT: the work is that of an item whose list was replaced. */
+static enum status check_list_is_present(struct retry_planner *p, struct earlier *e)
+{
+    char remedy[PROBLEM_REMEDY_SIZE] = "";
+    const enum status status = e->has_step ? retry_check_replaced(&e->reader, remedy) : STATUS_OK;
+    if (remedy[0] != '\0')
+        plan_suggest(p, "%s", remedy);
+    return status;
+}
+
 /* A resume would drop overrides, and leaves out a disabled job that was skipped. After `only_hosts` it could not reach
  * the other hosts of the problem, so only a correction takes it. */
 static enum status is_resumable(struct retry_planner *p, const struct missing_work *work, const struct earlier *e,
@@ -624,9 +635,10 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
 
     TRY(read_values(p, work, e));
     const struct work_key key = {work->serial, values_key(buffer_bytes(&e->params)), work->part->due_ms};
-    if ((status = check_open_runs(p, &key, false)) || (status = read_step(p, work, e)) ||
-        (status = is_resumable(p, work, e, &resumes)))
-        return status;
+    TRY(check_open_runs(p, &key, false));
+    TRY(read_step(p, work, e));
+    TRY(check_list_is_present(p, e));
+    TRY(is_resumable(p, work, e, &resumes));
     if (resumes)
         return plan_round(p, &e->reader);
     if (work->is_blocked)

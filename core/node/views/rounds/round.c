@@ -75,6 +75,8 @@ enum status round_show_step(struct round_reader *r, struct shown_step *step)
     r->work++;
     step->status = step_status(row);
     step->reason = step_has_result(row) ? (enum reason)row->end.reason : REASON_NONE;
+    if (step->status == RUN_SKIPPED && summary_is_blocked(&row->end))
+        step->reason = REASON_PARENT;
     step->awaits_approval = false;
     step->is_alone = (row->flags & STEP_IS_ALONE) != 0;
     if (step->reason == REASON_MARKED_DONE) { /* these are of the run that the mark replaces */

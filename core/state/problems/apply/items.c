@@ -60,6 +60,8 @@ static enum status review_step(struct apply *a, const struct step *step)
     const struct step_row *row = &step->row;
     if (row->end.reason != REASON_PARENT || id_is_zero(&row->execution))
         return STATUS_OK;
+    if (row->end.culprit == 0) /* an edit has cut the step off; the key would be that of the round */
+        return STATUS_OK;
 
     struct step culprit;
     bool has_problems = false;

@@ -58,6 +58,9 @@ static enum status describe_parent(struct apply *a, uint64_t parent, const struc
 /* A parent that has failed blocks its steps, also if its retry was not wanted any more. */
 static int64_t cause_below(const struct apply *a, const struct step_end *end)
 {
+    if (summary_is_blocked(end))
+        return REASON_NONE;
+
     const bool has_failed = has_rule(a, RULE_PROBLEMS) && run_status_is_failure((enum run_status)end->status);
     return has_failed && reason_class((enum reason)end->cause) == CLASS_NOT_WANTED ? REASON_NONE : end->cause;
 }

@@ -434,6 +434,22 @@ static bool fits_plan(const struct round *round, const struct resumed *resumed)
     return is_unchanged && !round_is_busy(round) && id_compare(&round->id, &resumed->round) == 0;
 }
 
+/* Whether a step that the plan repeats has started since the plan was made. A new list would replace its open items. */
+static enum status repeats_open_step(struct apply *a, const struct round *round, struct bytes items, bool *ret)
+{
+    *ret = false;
+    if (!has_rule(a, RULE_REPAIR_OUTDATES_PLANS) || round->row.counts[RUN_PENDING] == 0)
+        return STATUS_OK;
+
+    for (size_t i = 0; i < items.size / RESUME_ITEM_SIZE && !*ret; i++) {
+        const struct resume_step planned = resume_item_at(items, i);
+        struct step step;
+        TRY(or_absent(load_step(a, &round->id, planned.serial, &step)));
+        *ret = step.row.open > 0 && planned.action != RESUME_ITEMS;
+    }
+    return STATUS_OK;
+}
+
 /* Reads the plans of the items, which end the command. *ret_fit: all of them fit their rounds. */
 static enum status check_plans_of_items(struct apply *a, struct reader plans, bool *ret_fit)
 {
@@ -476,7 +492,10 @@ static enum status is_held_back(struct apply *a, const struct round *round, bool
     uint64_t gather;
     TRY(state_find_round_in_front(&a->view, round, &in_front, a->err));
     TRY(state_parent_is_busy(&a->view, round, ret, &gather, a->err));
-    *ret |= !id_is_zero(&in_front);
+
+    bool is_replaced = false;
+    TRY(state_item_is_replaced(&a->view, round, &is_replaced, a->err));
+    *ret |= is_replaced || !id_is_zero(&in_front);
     return STATUS_OK;
 }
 
@@ -497,6 +516,11 @@ enum status apply_round_resume(struct apply *a)
     bool is_held = false;
     TRY(is_held_back(a, &round, &is_held));
     if (!fits_plan(&round, &resumed) || !items_fit || is_held)
+        return apply_refuse(a, STATUS_STALE);
+
+    bool is_outdated = false;
+    TRY(repeats_open_step(a, &round, resumed.items, &is_outdated));
+    if (is_outdated)
         return apply_refuse(a, STATUS_STALE);
 
     /* The items come first, so that the summaries wait for them. */

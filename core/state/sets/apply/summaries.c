@@ -89,6 +89,15 @@ enum status summary_follow_step(struct apply *a, const struct round *item, const
     if (status)
         return or_absent(status);
 
+    /* A job that an edit has moved out of the items gets its next result in the parent. */
+    struct job_spec spec;
+    struct item_jobs jobs;
+    const enum status of_job = load_spec(a, step->serial, &spec);
+    TRY(or_absent(of_job));
+    TRY(state_list_item_jobs(&a->view, (uint64_t)item->row.first, &jobs, a->err));
+    if (of_job == STATUS_OK && !item_jobs_have(&jobs, step->serial))
+        return STATUS_OK;
+
     summary.row.flags |= step->row.flags & ROUND_IS_OLD;
     return reopen(a, &summary);
 }
@@ -104,6 +113,8 @@ enum status summary_resume(struct apply *a, const struct id *round, uint64_t ser
     uint64_t fan_out = 0;
     struct step first;
     TRY(state_find_fan_out(&a->view, serial, &fan_out, a->err));
+    if (fan_out == 0)
+        return STATUS_OK; /* A further edit has taken it out again. */
     TRY(or_absent(load_step(a, round, fan_out, &first)));
     if (!step_has_items(&first.row))
         return STATUS_OK;
@@ -161,7 +172,7 @@ struct sum {
     struct buffer arrays[JOB_OUTPUTS_MAX]; /* one for each */
     int64_t counts[SHARE_COUNT];
     struct step_end ends[SHARE_COUNT]; /* of the first item with this share */
-    int64_t count, unplanned;
+    int64_t count, unplanned, blocked; /* `blocked`: those of SHARE_FAILED that have not run */
 };
 
 static void add_element(struct buffer *array, const struct item_row *item, enum run_status status,
@@ -220,6 +231,7 @@ static enum status add_item(struct apply *a, struct sum *sum, const struct item_
     if (sum->counts[result.share]++ == 0)
         sum->ends[result.share] = result.end;
     sum->unplanned += result.end.is_planned;
+    sum->blocked += result.share == SHARE_FAILED && result.end.reason == REASON_PARENT;
 
     struct step_row *row = &sum->summary->row;
     if (step.row.started_ms != 0 && (row->started_ms == 0 || step.row.started_ms < row->started_ms))
@@ -305,6 +317,24 @@ static enum status decide_without_fault(struct apply *a, const struct sum *sum, 
     return STATUS_OK;
 }
 
+/* Decides a summary in whose items the job has failed, or was blocked by a failure. `skipped`: for other reasons. */
+static void decide_with_failures(const struct sum *sum, int64_t skipped, int64_t total)
+{
+    struct step_row *row = &sum->summary->row;
+    const int64_t failed = sum->counts[SHARE_FAILED] - sum->blocked;
+    row->end = (struct step_end){.status = RUN_FAILED,
+                                 .reason = skipped > 0 ? REASON_PARENT : REASON_NONE,
+                                 .culprit = sum->ends[SHARE_FAILED].culprit,
+                                 .cause = failed > 0 ? REASON_NONE : REASON_PARENT /* see summary_is_blocked */};
+
+    if (failed > 0)
+        (void)snprintf(row->error, sizeof row->error, "%" PRId64 " of %" PRId64 " items failed%s", failed, total,
+                       skipped + sum->blocked > 0 ? ", and others were cancelled or skipped" : "");
+    else
+        (void)snprintf(row->error, sizeof row->error, "an earlier step failed in %" PRId64 " of %" PRId64 " items%s",
+                       sum->blocked, total, skipped > 0 ? ", and others were cancelled or skipped" : "");
+}
+
 /* Sets the end and the error of the summary. `total`: the length of the list. */
 static enum status decide(struct apply *a, const struct sum *sum, int64_t total)
 {
@@ -315,11 +345,7 @@ static enum status decide(struct apply *a, const struct sum *sum, int64_t total)
         (void)snprintf(row->error, sizeof row->error, "retention has deleted %" PRId64 " of %" PRId64 " items",
                        total - sum->count, total);
     } else if (failed > 0) {
-        const struct step_end *first = &sum->ends[SHARE_FAILED];
-        row->end =
-            (struct step_end){RUN_FAILED, skipped > 0 ? REASON_PARENT : REASON_NONE, 0, first->culprit, REASON_NONE};
-        (void)snprintf(row->error, sizeof row->error, "%" PRId64 " of %" PRId64 " items failed%s", failed, total,
-                       skipped > 0 ? ", and others were cancelled or skipped" : "");
+        decide_with_failures(sum, skipped, total);
     } else if (skipped > 0) {
         row->end = sum->ends[sum->counts[SHARE_MISSED] > 0 ? SHARE_MISSED : SHARE_UNWANTED];
         (void)snprintf(row->error, sizeof row->error, "%" PRId64 " of %" PRId64 " items were cancelled or skipped",

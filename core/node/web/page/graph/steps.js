@@ -21,16 +21,7 @@ const STATES = {
 };
 const ORDER = Object.keys(STATES);
 
-/** The node gives a step the status `failed` even if its items were only skipped, because an earlier step has failed for them. */
-function hasOnlySkippedItems(step) {
-  if (!("per_item" in step && "items" in step)) return false;
-  const states = itemTally(step.items).map(([state]) => state);
-  return states.includes("skipped") && !states.some((state) => markOf(state) === "bad");
-}
-
-export function stateOf(step) {
-  const {status, reason} = step;
-  if (status === "failed" && hasOnlySkippedItems(step)) return "skipped";
+export function stateOf({status, reason}) {
   if (status === "pending" && reason === "approval") return "approval";
   return STATES[status] ? status : "never";
 }
