@@ -245,6 +245,7 @@ struct options {
     bool hosts;     /* and jobs on hosts: in seeds from HOST_SEEDS_FROM on */
     bool leases;    /* or leases and processes: in seeds from LEASE_SEEDS_FROM on */
     bool items;     /* or a pipeline that fans out: in seeds from ITEM_SEEDS_FROM on */
+    bool reworks;   /* with edits, new lists and retention: in seeds from REWORK_SEEDS_FROM on */
     bool goes_back; /* disks go back to copies instead of getting damaged entries */
     uint32_t voters, spares;
     struct raft_config core;
@@ -338,6 +339,7 @@ void options_draw(struct sim *sim);
 #define HOST_SEEDS_FROM UINT64_C(2000000000000)
 #define LEASE_SEEDS_FROM UINT64_C(3000000000000)
 #define ITEM_SEEDS_FROM UINT64_C(6000000000000)
+#define REWORK_SEEDS_FROM UINT64_C(6000001000000)
 bool options_full(uint64_t seed); /* whether the seed uses the full stack */
 
 /* --- log_image.c --- */

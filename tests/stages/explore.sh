@@ -67,6 +67,7 @@ explore_laws() {
     check "laws" rounds "$(share 5)" 1 law tests/integration/cluster/test_laws.py
     check "two repositories" rounds "$(share 12)" 2 law tests/integration/ctl/test_two_repositories.py
     check "forecast" rounds "$(share 8)" 4 law tests/world/test_forecast_law.py
+    check "work law, items" rounds "$(share 7)" 8 law tests/world/test_item_law.py
     check "work law, special stories" rounds "$(share 3)" 8 special_stories
     check "work law" rounds "$(share 1)" 24 law tests/world/test_work_law.py
 }

@@ -13,8 +13,8 @@
 enum role { LIST, EXTRACT, LOAD, REPORT, PIPELINE_JOBS };
 static const char *const names[PIPELINE_JOBS] = {"items-list", "items-extract", "items-load", "items-report"};
 
-enum { LIST_LENGTH = 3, ROUNDS_IN_REACH = 4, CANCELS_ONE_IN = 25 };
-static const char list_values[] = "list\0ta\nb\nc";
+enum { LIST_LENGTH = 3, ROUNDS_IN_REACH = 4, CANCELS_ONE_IN = 25, REWORKS_ONE_IN = 3 };
+static const char list_values[] = "list\0ta\nb\nc", short_list_values[] = "list\0tc\na";
 static const char document[] = "{\"name\":\"a\",\"params\":{\"who\":{}}}";
 
 struct work {
@@ -23,9 +23,12 @@ struct work {
 
 struct list_round {
     struct id id, items[LIST_LENGTH];
+    struct id old_items[LIST_LENGTH];              /* of lists that were replaced */
+    uint32_t length;                               /* of its present list; 0: it has none */
     struct work works[PIPELINE_JOBS][LIST_LENGTH]; /* a job that runs once has only the first */
     bool was_cancelled;                            /* a user has tried it, for the round or for an item */
     bool owes_report;
+    bool has_lost_items; /* to retention, so that its list can never be gathered */
     struct list_round *next;
 };
 
@@ -39,6 +42,7 @@ struct model_items {
     uint64_t serials[PIPELINE_JOBS];
     struct id ids[PIPELINE_JOBS];
     uint32_t job_count;
+    uint32_t length;           /* of the list that a round would get now */
     struct list_round *rounds; /* the newest first */
 };
 
@@ -87,10 +91,63 @@ static struct list_round *round_of(struct sim *sim, const struct id *id)
 
 static bool is_all_loaded(const struct list_round *round)
 {
-    for (uint32_t i = 0; i < LIST_LENGTH; i++)
+    for (uint32_t i = 0; i < round->length; i++)
         if (!round->works[LOAD][i].is_done)
             return false;
-    return true;
+    return round->length > 0;
+}
+
+static void follow_edit(struct sim *sim, const struct state_change *change)
+{
+    struct job_spec spec;
+    STACK_OK(sim, job_spec_decode(change->serial, change->row, &spec, &stack_error));
+
+    uint32_t count = 0;
+    for (struct value_set item = {.key = 0}; sets_next(spec.rules.list, &item);)
+        count++;
+    items_of(sim)->length = count > 0 ? count : LIST_LENGTH;
+}
+
+/* The source runs again, so all work of the round begins anew. */
+static void replace_list(struct sim *sim, struct list_round *round)
+{
+    for (uint32_t i = 0; i < LIST_LENGTH; i++) {
+        for (int role = LIST; role < PIPELINE_JOBS; role++)
+            sim_require(sim, !round->works[role][i].is_open, "items: a list is replaced beside open work", NULL);
+        if (!id_is_zero(&round->items[i]))
+            round->old_items[i] = round->items[i];
+    }
+
+    memset(round->items, 0, sizeof round->items);
+    memset(round->works, 0, sizeof round->works);
+    round->length = 0;
+    round->owes_report = round->has_lost_items = false;
+}
+
+/* Retention deletes nothing of an open round, so the start of a run is the last time to look. */
+static void find_lost_items(struct sim *sim, struct node *node, struct list_round *round)
+{
+    struct state_view view;
+    STACK_OK(sim, state_view_begin(node->stack->state, &view, &stack_error));
+    for (uint32_t i = 0; i < round->length; i++) {
+        struct round_row row;
+        if (!id_is_zero(&round->items[i]))
+            round->has_lost_items |= state_get_round(&view, &round->items[i], &row, &stack_error) == STATUS_NOT_FOUND;
+    }
+    state_view_end(&view);
+}
+
+static void note_item(struct sim *sim, struct node *node, struct list_round *round, const struct round *item)
+{
+    const int64_t index = item->row.item_index;
+    if (round->length == 0)
+        round->length = items_of(sim)->length;
+    sim_require(sim, index < round->length, "items: one is not in the list", NULL);
+    sim_require(sim, id_compare(&round->old_items[index], &item->id) != 0, "items: one of an old list runs", NULL);
+
+    round->items[index] = item->id;
+    if (sim->options.reworks)
+        find_lost_items(sim, node, round);
 }
 
 static struct round read_round(struct sim *sim, struct node *node, const struct id *execution)
@@ -128,9 +185,13 @@ static void open_run(struct sim *sim, struct node *node, const struct state_chan
     const bool is_item = round_is_item(&own.row);
     const int64_t index = own.row.item_index;
     sim_require(sim, is_item == (role == EXTRACT || role == LOAD), "items: a job runs in the wrong round", NULL);
-    sim_require(sim, index < LIST_LENGTH, "items: one is not in the list", NULL);
 
     struct list_round *round = round_of(sim, is_item ? &own.row.parent : &own.id);
+    if (is_item)
+        note_item(sim, node, round, &own);
+    if (role == LIST && sim->options.reworks && round->works[LIST][0].is_done)
+        replace_list(sim, round);
+
     struct item_run *run = sim_alloc(sim, sizeof *run);
     *run = (struct item_run){.run = {.execution = change->execution, .serial = change->serial},
                              .round = round,
@@ -140,8 +201,6 @@ static void open_run(struct sim *sim, struct node *node, const struct state_chan
 
     run->work->is_open = true;
     round->owes_report &= role != REPORT;
-    if (is_item)
-        round->items[index] = own.id;
     sim->model->open_count++;
     sim->model->run_count++;
     STACK_OK(sim, map_put(&sim->model->runs, run->run.execution.bytes, sizeof(struct id), run, NULL));
@@ -156,16 +215,31 @@ static void close_run(struct sim *sim, const struct state_change *change, enum r
     sim->model->open_count--;
 }
 
+/* The report has its turn also if its own `max_concurrent` skips it, as that skips any step. */
+static void skip_run(struct sim *sim, struct node *node, const struct state_change *change, enum role role)
+{
+    TRACE(sim, NULL, "%s is skipped: %s", names[role], reason_name(change->reason));
+    if (role != REPORT || change->reason != REASON_MAX_CONCURRENT)
+        return;
+
+    const struct round own = read_round(sim, node, &change->execution);
+    round_of(sim, &own.id)->owes_report = false;
+}
+
 bool items_take_change(struct sim *sim, struct node *node, const struct state_change *change)
 {
     const enum role role = sim->options.items ? role_of(sim, change) : PIPELINE_JOBS;
     if (role == PIPELINE_JOBS)
         return false;
 
+    if (change->kind == CHANGE_JOB && role == EXTRACT)
+        follow_edit(sim, change);
     if (change->kind == CHANGE_OPEN && model_find(sim, &change->execution) == NULL)
         open_run(sim, node, change, role);
     if (change->kind == CHANGE_CLOSED && change->was_open)
         close_run(sim, change, role);
+    if (change->kind == CHANGE_CLOSED && !change->was_open)
+        skip_run(sim, node, change, role);
     return true;
 }
 
@@ -175,9 +249,10 @@ void items_end(struct sim *sim)
     for (; round != NULL; round = round->next) {
         if (round->was_cancelled || !round->works[LIST][0].is_done)
             continue;
-        for (uint32_t i = 0; i < LIST_LENGTH; i++)
+        for (uint32_t i = 0; i == 0 || i < round->length; i++)
             sim_require(sim, !id_is_zero(&round->items[i]), "items: in the end, each has a run", NULL);
-        sim_require(sim, !round->owes_report, "items: in the end, a whole list is gathered", NULL);
+        sim_require(sim, !round->owes_report || round->has_lost_items, "items: in the end, a whole list is gathered",
+                    NULL);
     }
 }
 
@@ -205,17 +280,22 @@ static void draw_each(struct sim *sim, struct job_rules *rules, struct buffer *s
 
     struct params *params = NULL;
     struct value list = {.name = NULL};
-    (void)values_next((struct bytes){list_values, sizeof list_values}, &list);
+    if (sim->options.reworks && sim_below(sim, 2) == 0)
+        (void)values_next((struct bytes){short_list_values, sizeof short_list_values}, &list);
+    else
+        (void)values_next((struct bytes){list_values, sizeof list_values}, &list);
     STACK_OK(sim, params_of_document((struct bytes){document, strlen(document)}, &params, &stack_error));
     STACK_OK(sim, list_read_output(params, &list, storage, &stack_error));
     params_free(params);
     rules->list = buffer_bytes(storage);
 }
 
-/* The first job is enabled when all exist. */
-static void create_job(struct sim *sim, struct node *node, enum role role, struct buffer *command)
+/* Gives the job new random settings. `present` NULL: it creates the job. The first job is enabled when all exist. */
+static void put_job(struct sim *sim, struct node *node, enum role role, const struct job_spec *present,
+                    struct buffer *command)
 {
-    struct job_put put = {.id = id_next(&sim->model->ids, stack_now(sim, node)),
+    struct job_put put = {.id = present != NULL ? present->id : id_next(&sim->model->ids, stack_now(sim, node)),
+                          .expected_version = present != NULL ? present->version : 0,
                           .mark_ms = stack_now(sim, node),
                           .spec = leader_draw_spec(sim, 0),
                           .document = {document, strlen(document)}};
@@ -234,7 +314,7 @@ static void create_job(struct sim *sim, struct node *node, enum role role, struc
         draw_each(sim, &put.spec.rules, &storage);
     job_put_encode(&put, command);
     buffer_deinit(&storage);
-    if (role == LIST)
+    if (role == LIST || present != NULL)
         return;
 
     uint8_t link[sizeof(struct id) + 1] = {[sizeof(struct id)] = LINK_ON_SUCCESS};
@@ -242,9 +322,10 @@ static void create_job(struct sim *sim, struct node *node, enum role role, struc
     command_add_field(command, COMMAND_FIELD_DEPENDS, (struct bytes){link, sizeof link});
 }
 
-static void resume(struct state_view *view, const struct id *id, struct buffer *command)
+/* `from` NULL: all steps that lack work. */
+static void resume(struct state_view *view, const struct id *id, const uint64_t *from, struct buffer *command)
 {
-    const struct resume_request request = {.repeat = REPEAT_EVERYWHERE};
+    const struct resume_request request = {.from = from, .from_count = from != NULL, .repeat = REPEAT_EVERYWHERE};
     struct resume_plan plan = {.steps = NULL};
     struct round round;
     if (state_find_round(view, id, &round, &stack_error) == STATUS_OK &&
@@ -253,13 +334,39 @@ static void resume(struct state_view *view, const struct id *id, struct buffer *
     resume_plan_deinit(&plan);
 }
 
-/* Cancels or resumes one of the newest rounds, or one of its items. The view may be old. */
-static void repair_or_cancel(struct sim *sim, struct state_view *view, struct buffer *command)
+static struct list_round *draw_round(struct sim *sim)
 {
     struct list_round *round = items_of(sim)->rounds;
     for (uint64_t back = sim_below(sim, ROUNDS_IN_REACH); back > 0 && round->next != NULL; back--)
         round = round->next;
+    return round;
+}
 
+/* Edits a step, gets a new list, or resumes an item of an old one. The view may be old. */
+static void rework(struct sim *sim, struct node *node, struct state_view *view, struct buffer *command)
+{
+    const struct model_items *items = items_of(sim);
+    const struct list_round *round = draw_round(sim);
+    const uint64_t way = sim_below(sim, 3);
+    if (way == 0) {
+        resume(view, &round->id, &items->serials[LIST], command);
+    } else if (way == 1) {
+        resume(view, &round->old_items[sim_below(sim, LIST_LENGTH)], NULL, command);
+    } else {
+        const enum role role = (enum role)(EXTRACT + sim_below(sim, PIPELINE_JOBS - EXTRACT));
+        struct job_spec present;
+        if (state_get_spec(view, items->serials[role], &present, &stack_error) == STATUS_OK)
+            put_job(sim, node, role, &present, command);
+    }
+
+    if (command->size > 0)
+        TRACE(sim, NULL, "rework %d (0: a new list, 1: an old item, 2: an edit)", (int)way);
+}
+
+/* Cancels or resumes one of the newest rounds, or one of its items. The view may be old. */
+static void repair_or_cancel(struct sim *sim, struct state_view *view, struct buffer *command)
+{
+    struct list_round *round = draw_round(sim);
     const uint64_t item = sim_below(sim, LIST_LENGTH + 1);
     const struct id *id = item < LIST_LENGTH ? &round->items[item] : &round->id;
     if (id_is_zero(id))
@@ -270,7 +377,7 @@ static void repair_or_cancel(struct sim *sim, struct state_view *view, struct bu
     if (cancels)
         round_cancel_encode(id, command);
     else
-        resume(view, id, command);
+        resume(view, id, NULL, command);
 
     char text[ID_TEXT_SIZE];
     id_format("exec_", &round->id, text);
@@ -285,7 +392,7 @@ static void act_as_user(struct sim *sim, struct node *node, struct state_view *v
     const struct model_items *items = items_of(sim);
     if (items->job_count < PIPELINE_JOBS) {
         if (!sim->calm)
-            create_job(sim, node, (enum role)items->job_count, command);
+            put_job(sim, node, (enum role)items->job_count, NULL, command);
         return;
     }
 
@@ -295,7 +402,11 @@ static void act_as_user(struct sim *sim, struct node *node, struct state_view *v
     if (first.enabled == sim->calm)
         job_enable_encode(&(struct job_enable){.id = first.id, .enabled = !sim->calm, .mark_ms = stack_now(sim, node)},
                           command);
-    else if (items->rounds != NULL && !sim->calm)
+    else if (items->rounds == NULL || sim->calm)
+        return;
+    else if (sim->options.reworks && sim_below(sim, REWORKS_ONE_IN) == 0)
+        rework(sim, node, view, command);
+    else
         repair_or_cancel(sim, view, command);
 }
 

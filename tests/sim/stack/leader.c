@@ -86,16 +86,17 @@ static void lead(struct sim *sim, struct node *node)
     struct stack *stack = node->stack;
     char name[NODE_TEXT_SIZE];
     (void)snprintf(name, sizeof name, "node-%u", node->slot + 1U);
-    struct scheduler_config config = {.zones = {.load = NULL},
-                                      .node_id = name,
-                                      .misfire_threshold_ms = 10000,
-                                      .retention_ms = INT64_C(30) * 86400000,
-                                      .executions_per_job = 100000,
-                                      .executions_max_bytes = UINT64_C(1) << 40,
-                                      .wait_divisor = WAIT_DIVISOR,
-                                      .begin_view = sim->options.items ? begin_view : NULL,
-                                      .arg = stack,
-                                      .seed = random_next(&sim->random) | 1};
+    struct scheduler_config config = {
+        .zones = {.load = NULL},
+        .node_id = name,
+        .misfire_threshold_ms = 10000,
+        .retention_ms = INT64_C(30) * 86400000,
+        .executions_per_job = sim->options.reworks ? 1 + (uint32_t)(sim->seed % 7) : 100000,
+        .executions_max_bytes = UINT64_C(1) << 40,
+        .wait_divisor = WAIT_DIVISOR,
+        .begin_view = sim->options.items ? begin_view : NULL,
+        .arg = stack,
+        .seed = random_next(&sim->random) | 1};
     struct state_view view;
     STACK_OK(sim, scheduler_new(&config, &stack->scheduler, &stack_error));
     STACK_OK(sim, state_view_begin(stack->state, &view, &stack_error));

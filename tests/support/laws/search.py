@@ -37,6 +37,7 @@ AGREEMENTS_FROM_SEED = 200
 FIRST_HOMES_FROM_SEED = 300
 ITEMS_FROM_SEED = 400
 MOVES_FROM_SEED = 500
+ITEM_CHANGES_FROM_SEED = 500
 SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
 
 performed = collections.Counter()
@@ -86,7 +87,7 @@ def draw_steps(seed):
     keys = list(KEYS[:numbers.randint(3, len(KEYS))])
     steps = [{"do": "add_notifier", "name": name} for name in NOTIFIERS if numbers.random() < 0.85]
     if seed >= ITEMS_FROM_SEED and seed % 12 == 10:
-        return steps + draw_items(numbers)
+        return steps + draw_items(numbers, seed >= ITEM_CHANGES_FROM_SEED)
     if seed % 3 == 1:
         return steps + draw_pipeline(numbers)
     jobs = {key: draw_job(numbers, key) for key in keys}

@@ -58,7 +58,7 @@ class Story(contextlib.ExitStack):
     def api(self, method, path, body=None, may_refuse=False):
         answer = self.node.request(method, "/api/v1" + path, body)
         assert answer.status < 300 or (may_refuse and answer.status in (404, 409)), f"{method} {path}: {answer}"
-        return answer.json if answer.status < 300 else None
+        return answer.json if answer.status in (200, 201, 202) else None
 
     def create(self, name, **fields):
         on_host = {"placement": {"hosts": ["web-1"]}} if self.has_host and name != "list" and self.numbers.random() < 0.5 else {}
@@ -91,8 +91,8 @@ class Story(contextlib.ExitStack):
         self.node.clock.step(1)
         return not any(self.api("GET", f"/executions?status={status}")["executions"] for status in ("pending", "running"))
 
-    def describe(self):
-        problems = [f"problem: {one['job_name']} {one.get('params')} {one.get('round')} {one.get('summary')}" for one in self.problems()]
+    def describe(self, has_node=True):
+        problems = [f"problem: {one['job_name']} {one.get('params')} {one.get('round')} {one.get('summary')}" for one in (self.problems() if has_node else ())]
         return "\n".join([f"gathers on {self.gathers_on}", *self.diary, *map(str, self.journal()), *problems])
 
     # --- what users do ---
