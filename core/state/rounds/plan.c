@@ -293,13 +293,18 @@ static enum status plan_beginning(struct planner *p, const struct resume_request
     for (uint32_t i = 0; i < p->count && request->from_count == 0 && !status; i++)
         if (request->repeat == REPEAT_EVERYWHERE || !is_partial(&p->nodes[i]))
             status = plan_if_broken(p, &p->nodes[i], request->repeat);
-    for (struct node *node = p->nodes; node < p->nodes + p->count && !status; node++) {
+    return status;
+}
+
+/* Notes a step whose job is deleted. If it was skipped, it follows any other work of the plan. */
+static void plan_deleted(struct planner *p)
+{
+    for (struct node *node = p->nodes; node < p->nodes + p->count; node++) {
         if (node->is_deleted && p->deleted == 0 && p->round->row.active == 0)
             p->deleted = node->planned.serial;
         if (node->is_deleted && p->first != NULL && node->status == RUN_SKIPPED)
             set_action(p, node, RESUME_FOLLOW); /* it ends as not planned, so that the round can succeed */
     }
-    return status;
 }
 
 static enum status repeat_cleanup(struct planner *p, struct node *node)
@@ -713,6 +718,7 @@ static enum status make_plan(struct planner *p, const struct resume_request *req
     TRY(plan_rest(p));
     if (row->has_summaries)
         TRY(plan_items(p, request));
+    plan_deleted(p);
     TRY(plan_partial(p, request));
 
     TRY(check_runs(p));

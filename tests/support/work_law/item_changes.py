@@ -190,9 +190,9 @@ class Story(items.Story):
 
 # --- the law ---
 
-def has_later_extract(story, journal, one, who):
-    """A retry takes the success of a later round for its own, because that step has no outputs."""
-    return any(("extract", who) in items.done_in(journal, other.number) for other in story.lists() if other.id > one.id)
+def is_done_later(story, journal, one, work):
+    """By a later round, even before this list. That leaves no problem, and a retry takes it for its own extract, which has no outputs."""
+    return any(work in items.done_in(journal, other.number) for other in story.lists() if other.id > one.id)
 
 
 def work_is_done_once(story, journal, one):
@@ -203,7 +203,7 @@ def work_is_done_once(story, journal, one):
             yield f"{job} ran for {who}, which is not in the list"
         if done.count((job, who)) > 1 and not follows_each_repair and job not in story.deleted:  # a deleted job comes back as a new one
             yield f"{job} was done twice for {who}"
-        if job == "load" and ("extract", who) not in done[:done.index((job, who))] and not has_later_extract(story, journal, one, who):
+        if job == "load" and ("extract", who) not in done[:done.index((job, who))] and not is_done_later(story, journal, one, ("extract", who)):
             yield f"load was done for {who} before extract"
 
 
@@ -217,7 +217,7 @@ def archive_gets_the_whole(journal, one):
 
 def lacks_show(story, journal, one, subjects):
     """A step that an edit has kept from its items has one problem for all of them."""
-    lacking = [(job, who) for job, who in items.lacking_work(journal, one) if job != "extract" or not has_later_extract(story, journal, one, who)]
+    lacking = [(job, who) for job, who in items.lacking_work(journal, one) if job != "extract" or not is_done_later(story, journal, one, ("extract", who))]
     status = (story.api("GET", f"/rounds/{one.id}", may_refuse=story.has_retention) or {}).get("status")
     if status == "success" and lacking:
         yield f"it is green without {lacking}"
@@ -226,7 +226,7 @@ def lacks_show(story, journal, one, subjects):
 
     for job, who in lacking if not one.was_cancelled else ():
         is_explained = who in subjects or (job == "report" and subjects) or (story.has_changed_shape and ONCE in subjects)
-        if not is_explained and not items.is_covered(journal, one, job, who):
+        if not is_explained and not items.is_covered(journal, one, job, who) and not is_done_later(story, journal, one, (job, who)):
             yield f"{job} lacks {who}, and no problem shows that"
 
 
@@ -246,8 +246,10 @@ def repair_all(story):
     newest = list(story.started.values())[-1]
     story.diary.append(f"the last resume: {story.asks(f'/rounds/{newest}/resume')}")
     check(story)
-    shown = story.api("GET", f"/rounds/{newest}")
-    assert shown["status"] == "success", f"after the last resume, the newest round is {[(step['job_name'], step['status'], step.get('error')) for step in shown['steps']]}"
+    steps = story.api("GET", f"/rounds/{newest}")["steps"]
+    left = [(step["job_name"], step["status"], step.get("error")) for step in steps
+            if step["status"] not in ("success", "not_planned") and (step["job_id"] or step["status"] == "skipped")]  # the failure of a deleted job stays
+    assert not left, f"after the last resume, the newest round has {left}"
 
 
 def play(story):
