@@ -398,8 +398,8 @@ struct backfill_row {
     int64_t set_runs;       /* level 4, of a job with sets: the runs of all its due times */
     struct bytes done_sets; /* level 4: see sets_done_have */
     struct bytes joined;    /* level 4, of a join: its `total` runs (state/rounds/joined.h); empty: it has a schedule */
-    /* Level 9, of a job with `on_excluded`: its `total` due times, an i64 each, so that no edit of a calendar moves
-     * them. */
+    /* Level 9, of a job with `on_excluded`: its `total` due times (state/runs/backfill_times.h), so that no edit of a
+     * calendar moves them. */
     struct bytes times;
 };
 
