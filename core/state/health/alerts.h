@@ -47,7 +47,9 @@ struct alert_row {
     struct id message;          /* the run that is sending; zero: none. Later events of the job wait for it */
     struct alert_state sending; /* `delivered` once that run succeeds */
     struct alert_given_up given_up;
-    int64_t told_ms; /* level 5: the time of the newest event that a message has taken */
+    int64_t told_ms;        /* level 5: the time of the newest event that a message has taken */
+    int64_t told_warning;   /* level 9: warning_id_number of that event's warning; 0: it has none */
+    int64_t was_told_twice; /* level 9: 1: the message before it had the same warning */
 };
 
 #endif

@@ -8,6 +8,7 @@
 enum {
     TYPICAL_RUNS = 7,
     WEEKDAY_FACTOR = 2, /* a weekday has its own usual time if it differs so much from the days next to it */
+    PEAK_DAYS = 7,
 };
 
 struct estimate {
@@ -145,6 +146,20 @@ enum status typical_duration_of(struct state_view *view, uint64_t serial, uint64
                                 struct typical *ret, struct error *err)
 {
     return estimate((struct estimate){.view = view, .serial = serial, .values = &values}, due_ms, ret, err);
+}
+
+int64_t typical_peak_ms(struct state_view *view, uint64_t serial, int64_t now_ms)
+{
+    int64_t sorted[PEAK_DAYS];
+    uint32_t count = 0;
+    for (uint32_t back = 1; back <= PEAK_DAYS; back++) {
+        struct trend_day row;
+        struct error ignored; /* the trends of the job report it */
+        const enum status status = trends_get_day(view, serial, trend_day_of(now_ms) - back, &row, &ignored);
+        if (status == STATUS_OK && row.duration_ms.count > 0)
+            insert_sorted(row.duration_ms.max, sorted, &count);
+    }
+    return count >= 2 ? sorted[count - 2] : -1;
 }
 
 enum status typical_week(struct state_view *view, uint64_t serial, int64_t now_ms, int64_t ret_ms[7], struct error *err)

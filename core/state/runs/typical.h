@@ -22,6 +22,8 @@ must_use enum status typical_duration(struct state_view *view, uint64_t serial, 
 /* The same among the runs that have this values_key. */
 must_use enum status typical_duration_of(struct state_view *view, uint64_t serial, uint64_t values, int64_t due_ms,
                                          struct typical *ret, struct error *err);
+/* Returns the longest duration that successes have reached on two of the seven days before `now_ms`, or -1. */
+int64_t typical_peak_ms(struct state_view *view, uint64_t serial, int64_t now_ms);
 /* typical_duration for today and the next six days, at the index trend_day_of(due_ms) % 7. */
 must_use enum status typical_week(struct state_view *view, uint64_t serial, int64_t now_ms, int64_t ret_ms[7],
                                   struct error *err);

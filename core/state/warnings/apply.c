@@ -341,7 +341,11 @@ static enum status judge(struct apply *a, struct success *success)
 
     warning->since_ms = before.since_ms;
     warning->alert_kind = before.alert_kind;
-    return apply_put(a, key, warning);
+    TRY(apply_put(a, key, warning));
+
+    /* The message about another id may be due earlier. */
+    const bool has_other_id = strcmp(before.id, warning->id) != 0 && has_rule(a, RULE_WARNINGS_BY_KIND);
+    return has_other_id ? publish(a, success->job) : STATUS_OK;
 }
 
 /* --- runs --- */

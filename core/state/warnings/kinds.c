@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/codec.h"
 #include "lib/base/messages/released.h"
 #include "state/level.h"
 #include "state/runs/warning.h"
@@ -43,6 +44,16 @@ enum warning_kind warning_id_kind(const char *text)
         if (strlen(names[kind]) == size && strncmp(names[kind], text, size) == 0)
             return (enum warning_kind)kind;
     return WARNING_NONE;
+}
+
+int64_t warning_id_number(const char *id)
+{
+    return (int64_t)(hash64(0, id, strlen(id)) >> 1 | 1);
+}
+
+bool warning_kind_may_alternate(enum warning_kind kind)
+{
+    return kind == WARNING_ERROR_WORD || kind == WARNING_SECOND_GUARD || kind == WARNING_EXECUTOR;
 }
 
 /* FNV-1a. The offset basis is removed from the result, so that an empty text has the hash 0. */

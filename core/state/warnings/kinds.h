@@ -54,6 +54,10 @@ uint32_t warning_kind_level(enum warning_kind kind);
 void warning_id_format(enum warning_kind kind, uint32_t hash, char ret[WARNING_ID_SIZE]);
 /* Returns the kind of a text that is an id or the name of a kind, and WARNING_NONE for any other text. */
 enum warning_kind warning_id_kind(const char *text);
+/* Returns a positive number that stands for the id. It is stored in rows. */
+int64_t warning_id_number(const char *id);
+/* Whether a healthy job can get and lose such a warning day after day, as when a guard finds work only sometimes. */
+bool warning_kind_may_alternate(enum warning_kind kind);
 
 /* Adds a piece of text to a hash that begins as 0. Digits do not count, so dates and sizes do not change the hash. */
 uint32_t warning_hash_add(uint32_t hash, struct bytes text);

@@ -11,6 +11,7 @@
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/system.h"
 #include "state/rows/members.h"
+#include "state/warnings/kinds.h"
 
 /* --- rows --- */
 
@@ -134,6 +135,17 @@ enum status alerts_drop_event(struct apply *a, const struct event_row *event)
 
 /* --- messages --- */
 
+/* A further try of a message that was given up is no second message. */
+static void note_warning(struct alert_row *alert, const char *id)
+{
+    const int64_t number = warning_id_number(id);
+    if (number != alert->told_warning)
+        alert->was_told_twice = 0;
+    else if (alert->given_up.event == EVENT_NONE)
+        alert->was_told_twice = 1;
+    alert->told_warning = number;
+}
+
 enum status alert_send(struct apply *a, uint64_t notifier, const struct event_row *event,
                        char ret_key[JOB_NAME_TEXT_SIZE], bool *ret_is_first)
 {
@@ -157,6 +169,8 @@ enum status alert_send(struct apply *a, uint64_t notifier, const struct event_ro
     alert.message = a->result->id;
     if (has_rule(a, RULE_ON_CALL))
         alert.told_ms = event->at_ms;
+    if (event->warning_id.size > 0 && has_rule(a, RULE_WARNINGS_BY_KIND))
+        note_warning(&alert, event->warning_id.data);
     alert.given_up.dropped &= health.troubles & ~(INT64_C(1) << event->kind);
     alert.sending.event = event->kind;
     alert.sending.troubles =

@@ -222,6 +222,13 @@ static enum status is_blocking(struct review *r, const struct open_run *run, con
     return STATUS_OK;
 }
 
+/* A guard such as `flock -n` often exists because one run of each day takes long, such as the one after midnight. */
+static bool exceeds_daily_peak(const struct review *r, const struct activity *activity)
+{
+    const int64_t elapsed_ms = r->a->wall_ms - activity->since_ms;
+    return elapsed_ms / BLOCKING_USUAL_FACTOR > typical_peak_ms(&r->a->view, r->spec->serial, r->a->wall_ms);
+}
+
 /* --- the report --- */
 
 /* The text stays until the run ends, so it must also be true when the wait is over. */
@@ -267,6 +274,8 @@ static enum status review_run(struct review *r, struct open_run *run)
 
     bool blocks = false;
     TRY(is_blocking(r, run, &activity, &blocks));
+    if (blocks && !is_in_the_way)
+        blocks = exceeds_daily_peak(r, &activity);
     if (blocks && !is_at_gate && run->extras.on_hosts == ON_ALL_HOSTS) {
         TRY(find_busy_host(r, run, &activity));
         TRY(is_blocking(r, run, &activity, &blocks));
