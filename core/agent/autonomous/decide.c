@@ -4,6 +4,7 @@
 #include "agent/autonomous/copies_internal.h"
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
+#include "lib/schedule/jitter_limit.h"
 #include "lib/schedule/walk.h"
 #include "state/jobs/missed.h"
 
@@ -145,6 +146,9 @@ static int64_t start_of(const struct copies *copies, const struct copy *copy, in
         next_ms = INT64_MAX;
     if (job->spec.rules.end_ms > 0)
         next_ms = time_min(next_ms, job->spec.rules.end_ms);
+    const struct zone *zone = schedule_zone(copy->timetable.schedule);
+    next_ms = jitter_limit_ms(&copy->timetable.rules, zone, due_ms, job->spec.rules.jitter_ms, next_ms);
+
     struct id seed = job->spec.id;
     store_le32(seed.bytes, load_le32(seed.bytes) ^ copies->host.jitter_seed);
     return due_ms + job->spread_offset_ms + due_time_jitter_ms(&seed, job->spec.rules.jitter_ms, due_ms, next_ms);

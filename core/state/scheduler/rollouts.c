@@ -153,6 +153,14 @@ static bool find_catchup_end(const struct job *job, int64_t due_ms, int64_t *ret
     return has_next;
 }
 
+/* Whether apply delays each host of the rollout by `jitter`, which ends at the time that next_time names. */
+static bool has_jitter_of_hosts(const struct scheduler *s, const struct job *job, const struct due_rollout *rollout)
+{
+    const struct run *run = scheduler_find_run(s, &rollout->execution);
+    const bool is_on_schedule = run != NULL && run->trigger == TRIGGER_SCHEDULE;
+    return is_on_schedule && job->rules != NULL && job->rules->given.on_all_hosts && !job->rules->given.is_autonomous;
+}
+
 static int64_t next_time(const struct scheduler *s, const struct due_rollout *rollout)
 {
     const struct job *job = rollout->begun_ms != 0 ? scheduler_job(s, rollout->serial) : NULL;
@@ -164,6 +172,8 @@ static int64_t next_time(const struct scheduler *s, const struct due_rollout *ro
     const int64_t after_ms = begun_ms > rollout->scheduled_ms ? begun_ms : rollout->scheduled_ms;
     const bool has_next = rollout->catches_up ? find_catchup_end(job, rollout->scheduled_ms, &next_ms)
                                               : job_next_due_time(job, after_ms, &next_ms);
+    if (has_next && !rollout->catches_up && has_jitter_of_hosts(s, job, rollout))
+        next_ms = job_jitter_limit_ms(s, job, rollout->scheduled_ms, next_ms);
     return has_next ? next_ms + s->now.stamp_ahead_ms : 0;
 }
 

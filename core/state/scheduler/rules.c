@@ -173,6 +173,7 @@ int64_t job_delay_ms(const struct scheduler *s, const struct job *job, int64_t d
         next_ms = INT64_MAX;
     if (job->rules->given.end_ms > 0 && job->rules->given.end_ms < next_ms)
         next_ms = job->rules->given.end_ms;
+    next_ms = job_jitter_limit_ms(s, job, due_time_ms, next_ms);
     return due_time_jitter_ms(&job->rules->id, job->rules->given.jitter_ms, due_time_ms, next_ms);
 }
 
