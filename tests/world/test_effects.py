@@ -39,6 +39,22 @@ class Effects(ForecastCase):
         self.assertEqual(self.of_job("report", description="new words"), [])
         self.assertEqual(self.of_job("report", timeout="10m"), ["! It usually takes 12 min, so its timeout of 10 min would stop it."])
 
+    def test_a_deadline_leaves_out_a_step_that_a_person_has_switched_off(self):
+        def conflicts():
+            return [one["text"] for one in self.done(self.node.get("/api/v1/forecast"))["conflicts"]]
+
+        self.create(dump={"schedule": "0 3 * * *", "deadline": "04:00"}, mail={"depends_on": ["dump"]})
+        self.assertNotIn("deadline", str(self.of_job("mail", enabled=False)))
+        self.done(self.node.post("/api/v1/pauses", {"jobs": ["mail"]}))
+        self.assertEqual(conflicts(), [])
+        self.done(self.node.patch("/api/v1/jobs/mail", {"every_run_counts": True}))
+        self.assertEqual(conflicts(), [])
+
+        self.node.create(name="copy", depends_on=["dump"], command="false", disable_on_failure=1, retry_policy={"max_attempts": 1})
+        self.node.trigger("dump")
+        self.node.clock.step(5)
+        self.assertEqual(conflicts(), ["would miss its deadline, because copy has disabled itself"])
+
     def test_the_same_due_time_gives_the_same_wait_each_day(self):
         self.create({"old": 10}, old={"schedule": "0 3 * * *", "locks": ["db"]})
         self.assertIn('! It would wait about 10 min for the lock "db" today at 03:00 UTC, behind old. That happens each day.',

@@ -104,7 +104,7 @@ void forecast_tell_deadline(struct forecast_comparison *c, struct forecast_pair 
     const char *subject = subject_of(job.after, edit), *when = WORDS(words_when, c, job.after, miss->deadline_ms);
     if (after->count > before->count && after->end_ms == NEVER)
         forecast_effect_add(c->edits, edit, "deadline", EFFECT_WARNS,
-                            "%s would miss its deadline %s, because %s is paused or disabled.%s", subject, when,
+                            "%s would miss its deadline %s, because %s has disabled itself.%s", subject, when,
                             words_name(after->step), WORDS(words_often, c, after->count));
     else if (after->count > before->count)
         forecast_effect_add(c->edits, edit, "deadline", EFFECT_WARNS | EFFECT_ESTIMATES,

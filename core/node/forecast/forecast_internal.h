@@ -195,6 +195,7 @@ struct forecast_job {
     const char *kind; /* "job", or cron_kind_word */
     char *name, *place;
     bool exists, is_enabled;
+    bool has_stopped;          /* it has disabled itself, and that is a problem */
     bool is_visible, is_shown; /* it is in the scope; it also passes the filters */
     bool needs_approval, counts_each_run, ignores_hours, keeps_held_runs, is_any_join, has_one_round;
     struct forecast_edit *cause; /* its own edit, or that of its calendar or of a job above it; NULL: none */

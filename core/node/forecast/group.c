@@ -8,9 +8,11 @@
 #include "state/hosts/match.h"
 #include "state/jobs/missed.h"
 #include "state/policy/policy.h"
+#include "state/problems/problems.h"
 #include "state/runs/typical.h"
 #include "state/scheduler/compile.h"
 #include "state/sets/items.h"
+#include "state/tables.h"
 #include "state/trends/trends.h"
 
 /* --- due times --- */
@@ -198,6 +200,10 @@ static enum status take_spec(struct forecast_group *g, struct forecast_job *job,
     if (job->name == NULL || job->place == NULL ||
         (spec->schedule_count > 0 && spec_compile(g->model->zones, spec, &job->schedule, &ignored) == STATUS_NO_MEMORY))
         return error_no_memory(g->model->err);
+    if (!spec->enabled && job->member->serial != 0) {
+        const struct row_key *stopped = KEY(&problems_table, job->member->serial, 0, PROBLEM_STOPPED, 0);
+        TRY(row_exists(g->model->view, stopped, &job->has_stopped, g->model->err));
+    }
     take_limits(g, job, spec);
     TRY(take_items(g, job, spec));
     uint32_t excluded = 0;

@@ -51,12 +51,16 @@ static void begin_step(struct forecast_simulation *s, struct forecast_job *job, 
     const bool was_paused = forecast_job_is_paused(job, s->now_ms, &ignored) && paused_since(s, job) <= round->due_ms;
     if (end == END_SUCCEEDED && (!job->is_enabled || (was_paused && !job->counts_each_run))) {
         end = END_BLOCKED;
-        if (round->deadline_of != NULL)
+        if (round->deadline_of != NULL && job->has_stopped)
             forecast_note_miss(s, job, round, NEVER);
     }
 
-    /* One simulated run stands for all items of a list. */
+    /* As in state/deadlines/outlook.c, a deadline leaves out a step that a person has switched off before the round. */
     struct forecast_round own = *round;
+    if (was_paused)
+        own.deadline_of = NULL;
+
+    /* One simulated run stands for all items of a list. */
     if (job->fans_out || job->gathers)
         own.sets = job->fans_out ? job->items : 1;
     if (end == END_SUCCEEDED && own.sets > 0)

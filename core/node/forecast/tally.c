@@ -167,7 +167,7 @@ static void add_miss(struct forecast *f, struct forecast_job *job)
         (void)snprintf(wait.text, sizeof wait.text, ", after a wait for %s", miss->wait.holder->name);
     if (miss->end_ms == NEVER)
         add_conflict(f, job, CONFLICT_DEADLINE, miss->count, miss->deadline_ms,
-                     "would miss its deadline, because %s is paused or disabled", words_name(miss->step));
+                     "would miss its deadline, because %s has disabled itself", words_name(miss->step));
     else
         add_conflict(f, job, CONFLICT_DEADLINE, miss->count, miss->deadline_ms, "would miss its deadline by about %s%s",
                      WORDS(words_duration, miss->end_ms - miss->deadline_ms), wait.text);
