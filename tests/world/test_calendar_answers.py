@@ -75,6 +75,15 @@ class Jitter(CalendarCase):
         self.assertEqual({name: self.seconds(name) for name in PLACES}, dict.fromkeys(PLACES, [20]))
         self.assertEqual(instant(self.node.executions("node")[0]["started_at"]), instant(expected["start"]))
 
+    def test_it_ends_before_hours_that_last_until_the_next_due_time(self):
+        self.api("PUT", "/calendars/window", {"weekly": [{"from": "00:36", "to": "00:37"}]})
+        for name, place in PLACES.items():
+            self.job(name, schedule="36 0 * * *", jitter="12h", only=["window"], **place)
+        [expected] = self.api("GET", f"/forecast?job=node&until={rfc3339(START + 120)}")["runs"]
+        self.step_to(120)
+        self.assertEqual({name: self.seconds(name) for name in PLACES}, dict.fromkeys(PLACES, [60]))
+        self.assertEqual(instant(self.node.executions("node")[0]["started_at"]), instant(expected["start"]))
+
 
 class Answers(CtlCase):
     def create(self, name, schedule, *words):

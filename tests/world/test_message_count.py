@@ -13,6 +13,7 @@ from support.world_cases.problems import DAY_S, HOUR_S, MINUTE_S
 ALL_HOSTS = {"hosts": ["web-*"], "all": True}
 NOT_FOUND = "report: 3: notify-send: not found\n"
 TRACEBACK = 'Traceback (most recent call last):\n  File "a.py", line 7, in main\nKeyError\ndone\n'
+REFUSED = "mirror 1: connection refused, using mirror 2\n"
 IDLE = 9
 
 
@@ -78,6 +79,23 @@ class GuardedHangs(Case):
         self.minutes(6)
         self.assertEqual(self.kinds(), [])
 
+    def night(self, seconds, declines_for=4):
+        """The job is due only in the first half hour of a day. Its fifth run takes so long, and the others are short."""
+        self.script("sleep 1")
+        self.node.clock.set((self.node.clock.now() // DAY_S + 1) * DAY_S - 30)
+        self.minutes(4)
+        self.hang(seconds)
+        self.minutes(declines_for)
+        self.script("sleep 1")
+        self.minutes(26 - declines_for)
+        return self.kinds().count("running_too_long")
+
+    def test_a_long_run_of_each_night_is_no_hang(self):
+        self.guarded("sleep 1", schedule="0-29 0 * * *")
+        self.assertEqual([self.night(290) for _ in range(4)], [1, 2, 2, 2])
+
+        self.assertEqual(self.night(999999, declines_for=20), 3)
+
     def test_one_of_all_hosts(self):
         self.enterContext(Fleet(self.node)).add("web-1", "web-2")
         self.guarded("sleep 1", placement=ALL_HOSTS)
@@ -117,6 +135,32 @@ class WarningsOfOtherKinds(Case):
         self.assertEqual(self.warned().count("missing_command"), 2)
         self.assertEqual(self.node.request("DELETE", "/api/v1/jobs/report").status, 204)
         watched.Lines.check_store(self)
+
+    def days(self, count, *texts):
+        """Each day, the runs print these texts. Returns the number of messages of each day."""
+        counts = []
+        for _ in range(count):
+            before = len(self.warned())
+            self.node.clock.set(self.node.clock.now() + DAY_S)
+            for text in texts:
+                self.prints(text)
+            counts.append(len(self.warned()) - before)
+        return counts
+
+    def test_a_warning_that_returns_each_day_is_sent_each_week(self):
+        self.report()
+        self.assertEqual(self.days(4, "fine\n", REFUSED, REFUSED), [1, 1, 0, 0])
+        self.restart()
+        self.assertEqual(self.days(6, "fine\n", REFUSED, REFUSED), [0, 0, 0, 0, 1, 0])
+
+        self.assertEqual(self.days(1, "gzip: No space left on device\n"), [1])
+        self.assertEqual(self.days(3, "fine\n", NOT_FOUND), [1, 1, 1])
+
+    def test_a_second_guard_that_finds_work_each_day(self):
+        self.node.create(name="report", schedule="@manually", observe_guards=True,
+                         command=f"test -d {self.folder} && grep -q new {self.folder}/report && /bin/true")
+        self.assertEqual(self.days(4, "new\n", "old\n"), [1, 1, 0, 0])
+        self.assertEqual([one["warning_kind"] for one in self.api("GET", "/attention")["run_warnings"]], ["second_guard"])
 
     def test_the_rise_to_level_9_repeats_no_message(self):
         self.node = self.enterContext(type(self.node)(environment={"CHRONOS_TEST_FEATURE_LEVEL": "8"}))

@@ -1,6 +1,7 @@
 /* A simulated run from its creation to its end. state/policy/policy.h decides about overlaps and locks. */
 #include <stdlib.h>
 
+#include "lib/schedule/jitter_limit.h"
 #include "lib/schedule/walk.h"
 #include "node/forecast/simulate_internal.h"
 #include "state/policy/policy.h"
@@ -161,7 +162,10 @@ void forecast_run_start(struct forecast_simulation *s, struct forecast_run *run,
 
 int64_t forecast_jitter_end_ms(const struct forecast_job *job, const struct forecast_round *round)
 {
-    const int64_t limit_ms = earlier(round->next_ms, job->end_ms);
+    int64_t limit_ms = earlier(round->next_ms, job->end_ms);
+    if (job->schedule != NULL && !job->ignores_hours)
+        limit_ms =
+            jitter_limit_ms(&job->calendars, schedule_zone(job->schedule), round->due_ms, job->jitter_ms, limit_ms);
     return round->due_ms + due_time_jitter_ms(&job->id, job->jitter_ms, round->due_ms, limit_ms);
 }
 

@@ -104,6 +104,8 @@ static const struct member_field alert_fields[] = {
     INT(14, alert_row, given_up.is_early),
     INT(15, alert_row, given_up.dropped),
     INT(16, alert_row, given_up.dropped_problem),
+    INT(17, alert_row, told_warning),
+    INT(18, alert_row, was_told_twice),
 };
 
 static bool is_below(int64_t value, int64_t count)

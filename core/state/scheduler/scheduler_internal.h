@@ -636,6 +636,8 @@ void decision_add_moves(struct scheduler *s, const struct job *job, struct decis
 
 /* calendars/hours.c: starts that excluded hours hold */
 bool job_hours_hold(struct scheduler *s, struct job *job, int64_t due_time_ms); /* a new run, at this moment */
+/* As jitter_limit_ms, with the calendars of the job. */
+int64_t job_jitter_limit_ms(const struct scheduler *s, const struct job *job, int64_t due_time_ms, int64_t next_ms);
 void hours_follow_row(struct scheduler *s, struct ruled_run *ruled, const struct open_run *row);
 void hours_watch(struct scheduler *s, struct ruled_run *ruled); /* it gets a review before the next assignment */
 void hours_watch_all(struct scheduler *s);                      /* calendars, pauses or the clock have changed */

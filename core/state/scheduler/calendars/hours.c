@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 #include "lib/base/time_order.h"
+#include "lib/schedule/jitter_limit.h"
 #include "state/jobs/missed.h"
 #include "state/policy/old_rules.h"
 #include "state/rounds/rows.h"
@@ -17,7 +18,7 @@ enum { POLL_INTERVAL_MS = 1000 };
 
 /* --- which runs are concerned --- */
 
-static bool job_has_hours(struct scheduler *s, struct job *job)
+static bool job_has_hours(const struct scheduler *s, const struct job *job)
 {
     if (job == NULL || job->rules == NULL || !job_rules_have_calendars(&job->rules->given))
         return false;
@@ -32,6 +33,14 @@ bool job_hours_hold(struct scheduler *s, struct job *job, int64_t due_time_ms)
     int64_t ignored;
     return job_has_hours(s, job) && calendar_rules_hold(job_calendars(s, job->rules), schedule_zone(job->schedule),
                                                         due_time_ms, s->wall_ms, &ignored);
+}
+
+int64_t job_jitter_limit_ms(const struct scheduler *s, const struct job *job, int64_t due_time_ms, int64_t next_ms)
+{
+    if (!job_has_hours(s, job))
+        return next_ms;
+    return jitter_limit_ms(job_calendars(s, job->rules), schedule_zone(job->schedule), due_time_ms,
+                           job->rules->given.jitter_ms, next_ms);
 }
 
 static bool is_due_time(const struct run *run)

@@ -5,7 +5,7 @@
 #include "state/scheduler/messages/withhold.h"
 #include "state/warnings/warnings.h"
 
-enum { DAY_MS = 24 * 3600 * 1000 };
+enum { DAY_MS = 24 * 3600 * 1000, WEEK_MS = 7 * DAY_MS };
 
 /* The search for the warning that one notifier can send first. */
 struct search {
@@ -47,9 +47,20 @@ enum status run_warning_changed(struct scheduler *s, uint64_t serial, struct byt
 
 /* --- one warning --- */
 
-/* Notes when the notifier may send a warning, unless it has done so. `serial` names the row of `alerts`, `host` is NULL
- * for a warning on a node, and `spacing_ms` is the least time between two messages of the alert. */
-static enum status add_warning(struct search *search, uint64_t serial, const char *host, int64_t spacing_ms)
+/* Returns the least time between the alert's last message and one about this warning. A warning that keeps returning
+ * after two messages is probably harmless. `id` is NULL for an early warning. */
+static int64_t spacing_ms(const struct alert_row *alert, const char *id)
+{
+    if (id == NULL)
+        return 0;
+
+    const bool is_known = alert->was_told_twice != 0 && alert->told_warning == warning_id_number(id);
+    return is_known && warning_kind_may_alternate(warning_id_kind(id)) ? WEEK_MS : DAY_MS;
+}
+
+/* Notes when the notifier may send a warning, unless it has done so. `serial` names the row of `alerts`, and `host` is
+ * NULL for a warning on a node. */
+static enum status add_warning(struct search *search, uint64_t serial, const char *host, const char *id)
 {
     const struct rules *notifier = search->notifier;
     if ((notifier->given.tells >> search->kind & 1) == 0)
@@ -74,7 +85,7 @@ static enum status add_warning(struct search *search, uint64_t serial, const cha
     /* A message in the future means that the clock was set back. */
     const bool has_arrived = alert.given_up.event == EVENT_NONE && alert.told_ms <= search->s->wall_ms;
     if (has_arrived)
-        due_ms = later(due_ms, alert.told_ms + spacing_ms);
+        due_ms = later(due_ms, alert.told_ms + spacing_ms(&alert, id));
 
     if (due_ms < search->due_ms) {
         search->due_ms = due_ms;
@@ -99,9 +110,10 @@ static enum status add_early_warnings(struct search *search)
         has_warning = true;
         const bool is_current = job->enabled && warning.job_version == job->version;
         if (is_current && warning.kind == EARLY_WARNING_CANNOT_START)
-            status = add_warning(search, search->job | ALERT_OF_WARNING, warning.host != 0 ? warning.place : NULL, 0);
+            status =
+                add_warning(search, search->job | ALERT_OF_WARNING, warning.host != 0 ? warning.place : NULL, NULL);
         if (is_current && warning.kind == EARLY_WARNING_CALENDAR)
-            status = add_warning(search, calendar_alert_of_warning(&warning), NULL, 0);
+            status = add_warning(search, calendar_alert_of_warning(&warning), NULL, NULL);
     }
     TRY(rows_end(&rows, status));
     return has_warning ? STATUS_OK : STATUS_NOT_FOUND;
@@ -118,7 +130,7 @@ static enum status add_run_warnings(struct search *search)
     while (status == STATUS_OK && rows_next(&rows, &warning))
         if (!warning.breaks_silence || !sends_output)
             status = add_warning(search, alert_subject(search->job, warning.alert_kind) | ALERT_OF_RUN_WARNING,
-                                 warning.is_on_host ? warning.place : NULL, DAY_MS);
+                                 warning.is_on_host ? warning.place : NULL, warning.id);
     return rows_end(&rows, status);
 }
 
