@@ -14,7 +14,8 @@
     X(DROPPED, "dropped")                                                                                              \
     X(NOT_A_DUE_TIME, "not_a_slot")                                                                                    \
     X(FUTURE, "future")                                                                                                \
-    X(UNKNOWN, "unknown")
+    X(UNKNOWN, "unknown")                                                                                              \
+    X(FAILED_TO_START, "failed_to_start")
 #define X(symbol, text) EXPLAIN_##symbol,
 enum explain_result { EXPLAIN_TABLE(X) EXPLAIN_RESULT_COUNT };
 #undef X

@@ -23,7 +23,13 @@ struct found_run {
     enum run_trigger trigger;
     int64_t scheduled_ms;
     uint64_t values; /* values_key */
+    bool has_started;
 };
+
+static inline bool found_run_failed_to_start(const struct found_run *run)
+{
+    return !run->has_started && (run->status == RUN_FAILED || run->status == RUN_TIMEOUT);
+}
 
 /* Those whose scheduled time is in [from_ms, until_ms). Free `items`. */
 struct found_runs {
@@ -63,6 +69,9 @@ must_use enum status explain_step(struct explain_context *e, int64_t at_ms, stru
  */
 must_use enum status explain_left_out(struct explain_context *e, int64_t at_ms, struct verdict *verdict, bool *ret);
 must_use enum status explain_run(struct explain_context *e, const struct found_run *run, struct verdict *verdict);
+/* Adds to the verdict of `run` that a newer run of the same work has failed before its start, if the newest one has. */
+must_use enum status explain_failed_repeat(struct explain_context *e, const struct found_runs *runs,
+                                           const struct found_run *run, struct verdict *verdict);
 /* The job was due, and has no run for that time. */
 must_use enum status explain_due_time(struct explain_context *e, int64_t due_time_ms, struct verdict *verdict);
 /* From the ledgers of the hosts that had that due time. NOT_FOUND: none had it; with `is_dropped`: none ran it. */

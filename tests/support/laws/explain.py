@@ -28,6 +28,9 @@ def is_true(world, tick, job, answer, has_started):
         return answer["result"] == "ran" and (has_started or any(has_attempts(run) for run in runs))  # it can be killed before its first line
     if answer["result"] in ("unknown", "future") or not answer["detail"]:
         return False
+    shown = [run for run in runs if run["id"] == answer["execution"] and run["reason"] != "no_ping"]
+    if (answer["result"] == "failed_to_start") != any(run["status"] in ("failed", "timeout") for run in shown):
+        return False
     if runs:
         return answer["reason"] in {run["reason"] for run in runs} | reasons_without_run(tick, job)
     if answer["reason"] == "schedule" and job.parents and not job.is_scheduled_at(tick.time):

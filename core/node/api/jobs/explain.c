@@ -192,6 +192,8 @@ static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_due_ti
         status = explain_calls(&e->context, &e->runs, &verdict);
     if (status == STATUS_OK && !is_due_time && verdict.result == EXPLAIN_NOT_A_DUE_TIME)
         status = explain_open_above(&e->context, at_ms, &verdict);
+    if (status == STATUS_OK && run != NULL && e->context.host == NULL)
+        status = explain_failed_repeat(&e->context, &e->runs, run, &verdict);
     if (status == STATUS_OK && run != NULL)
         say_of_hosts(e, run, &verdict);
     if (status == STATUS_OK) {

@@ -7,11 +7,17 @@
 #include "state/rounds/correction.h"
 #include "state/rounds/read.h"
 #include "state/rounds/values.h"
+#include "state/runs/ended.h"
 #include "state/tables.h"
+
+static bool is_asked_for(const struct found_runs *runs, int64_t scheduled_ms)
+{
+    return runs->from_ms <= scheduled_ms && scheduled_ms < runs->until_ms;
+}
 
 enum status found_runs_add(struct found_runs *runs, const struct found_run *run, struct error *err)
 {
-    if (run->scheduled_ms < runs->from_ms || run->scheduled_ms >= runs->until_ms)
+    if (!is_asked_for(runs, run->scheduled_ms))
         return STATUS_OK;
     if (!ARRAY_RESERVE(&runs->items, &runs->capacity, runs->count + 1))
         return error_no_memory(err);
@@ -23,7 +29,7 @@ enum status found_runs_add(struct found_runs *runs, const struct found_run *run,
 static enum status add_run(struct explain_context *e, struct found_runs *runs, struct found_run *run)
 {
     struct step_row step;
-    if (run->scheduled_ms < runs->from_ms || run->scheduled_ms >= runs->until_ms)
+    if (!is_asked_for(runs, run->scheduled_ms))
         return STATUS_OK;
     const enum status status = state_get_step(e->timetable.view, &run->round, e->timetable.job.serial, &step, e->err);
     if (status == STATUS_OK && step.correction != CORRECTION_NONE)
@@ -46,6 +52,7 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
         status = state_get_open(view, &at, &open, e->err);
         if (status == STATUS_OK) {
             run.status = open.phase == PHASE_RUNNING ? RUN_RUNNING : RUN_PENDING;
+            run.has_started = open.started_ms != 0;
             run.trigger = open.trigger;
             run.scheduled_ms = open.scheduled_ms;
             run.round = *run_round(&open);
@@ -58,6 +65,7 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
             if (status != STATUS_OK)
                 return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* retention has deleted the rest */
             run.status = ended.status;
+            run.has_started = is_asked_for(runs, ended.scheduled_ms) && ended_started_ms(&ended) != 0;
             run.trigger = ended.trigger;
             run.scheduled_ms = ended.scheduled_ms;
             run.round = id_is_zero(&ended.round) ? at : ended.round;
@@ -92,6 +100,21 @@ static bool has_failed_sibling(const struct found_runs *runs, const struct found
     return false;
 }
 
+static bool has_run(const struct found_run *run)
+{
+    return run->has_started && run->status != RUN_SKIPPED;
+}
+
+/* A repetition that never started must not hide that the command has run for this time. */
+static bool says_more(const struct found_run *run, const struct found_run *other)
+{
+    const bool both_lack_work =
+        weight_of(run->status) <= weight_of(RUN_FAILED) && weight_of(other->status) <= weight_of(RUN_FAILED);
+    if (both_lack_work && has_run(run) != has_run(other))
+        return has_run(run);
+    return weight_of(run->status) > weight_of(other->status);
+}
+
 /* Among the runs with the time and the values of `like`. */
 static const struct found_run *best_of_work(const struct found_runs *runs, const struct found_run *like)
 {
@@ -100,7 +123,7 @@ static const struct found_run *best_of_work(const struct found_runs *runs, const
         if (run->scheduled_ms != like->scheduled_ms || run->values != like->values ||
             (run->status == RUN_SUCCESS && has_failed_sibling(runs, run)))
             continue;
-        if (best == NULL || weight_of(run->status) > weight_of(best->status))
+        if (best == NULL || says_more(run, best))
             best = run;
     }
     return best;
@@ -126,4 +149,22 @@ const struct found_run *found_runs_best(const struct found_runs *runs, int64_t d
             worst = best;
     }
     return worst;
+}
+
+enum status explain_failed_repeat(struct explain_context *e, const struct found_runs *runs, const struct found_run *run,
+                                  struct verdict *verdict)
+{
+    const struct found_run *newest = runs->items;
+    while (newest->scheduled_ms != run->scheduled_ms || newest->values != run->values)
+        newest++;
+    if (newest == run || !found_run_failed_to_start(newest))
+        return STATUS_OK;
+
+    struct execution_row ended;
+    char id[ID_TEXT_SIZE], error[ERROR_TEXT_SIZE];
+    TRY(state_get_execution(e->timetable.view, &newest->execution, &ended, e->err));
+    TRY(ended_error(&ended, error, e->err));
+    id_format(EXECUTION_ID_PREFIX, &newest->execution, id);
+    verdict_say(verdict, "The newer run %s failed before it started: %s.", id, error);
+    return STATUS_OK;
 }
