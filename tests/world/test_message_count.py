@@ -221,6 +221,26 @@ class LateFailures(Case):
 
 
 class Repetitions(Case):
+    def test_a_host_that_misses_a_failed_run_is_only_missed(self):
+        fleet = self.enterContext(Fleet(self.node))
+        fleet.add("web-1", "web-2")
+        self.job("sync", placement=ALL_HOSTS, rollout={"wait_for_absent": "2m"})
+        fleet.agents["web-1"].stop()
+        fleet.await_status("web-1", "lost")
+        self.fails("web-2")
+        self.trigger("sync")
+        self.node.clock.step(10)
+        self.assertEqual(self.kinds("sync"), ["failed"])
+        self.minutes(10)
+        self.assertEqual(self.kinds("sync"), ["failed", "missed"])
+        self.assertIn((["web-1", "web-2"], "failing", 1), self.problems("hosts", "health", "count"))
+
+        fleet.agents["web-1"].start()
+        self.fails()
+        self.api("POST", "/jobs/sync/retry")
+        self.minutes(2)
+        self.assertEqual((self.kinds("sync"), self.problems()), (["failed", "missed", "recovered"], []))
+
     def test_problems_that_come_and_go_repeat_a_lasting_failure_only_as_a_reminder(self):
         self.job("sync", before='[ "$CHRONOS_PARAM_WHO" = a ] || sleep 20;', params={"who": {"default": "a"}}, warn_after="10s")
         self.fails("wa", "wb")

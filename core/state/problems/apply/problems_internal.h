@@ -130,9 +130,12 @@ struct gap {
     int64_t in_a_row; /* of a backlog: at least so many times have ended like this */
     const char *nodes;
     bool is_triggered;
-    bool is_of_hosts; /* the rows of the hosts say what is missing */
-    bool is_known;    /* the problem has had this failure since before its run ended */
+    bool is_of_hosts;       /* the rows of the hosts say what is missing */
+    bool is_known;          /* the problem has had this failure since before its run ended */
+    bool is_told;           /* level 9: it is known, and no further host has failed since */
+    enum reason missed_for; /* of a failure: why other hosts have missed its run; NONE: none has */
 };
+struct gap gap_as_miss(struct gap gap, enum reason reason); /* the part of a failed run that hosts have missed */
 must_use enum status problems_add(struct job_problems *p, const struct work *work, const struct gap *gap);
 /* The same for a problem that the caller has loaded and saves, of another kind than TIMES. */
 void problem_take_gap(struct problem *problem, const struct work *work, const struct gap *gap);

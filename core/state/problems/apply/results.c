@@ -37,6 +37,15 @@ struct gap gap_of_result(enum job_event event, const struct work *work, const st
     return gap;
 }
 
+struct gap gap_as_miss(struct gap gap, enum reason reason)
+{
+    gap.event = EVENT_MISSED;
+    gap.part.status = RUN_SKIPPED;
+    gap.part.reason = reason;
+    gap.part.error[0] = '\0';
+    return gap;
+}
+
 /* --- a result --- */
 
 static enum status count_done(struct job_problems *p, const struct work *work, const struct job_result *result,
@@ -235,14 +244,14 @@ static enum status follow_early_failure(struct job_problems *p, const struct wor
         TRY(is_listed(p, work->values, gap->part.due_ms, &gap->is_known));
     const bool has_missed =
         rollout.counts[RUN_SKIPPED] > 0 && reason_class((enum reason)rollout.skipped_for) == CLASS_PROBLEM;
-    if (gap->is_known || rollout_failed(&rollout) > rollout.listed_failures)
+    const bool has_new_failure = rollout_failed(&rollout) > rollout.listed_failures;
+    gap->is_told = gap->is_known && !has_new_failure && has_rule(p->a, RULE_FAILURE_TOLD_ONCE);
+    gap->missed_for = has_missed ? (enum reason)rollout.skipped_for : REASON_NONE;
+    if (gap->is_known || has_new_failure)
         return STATUS_OK;
 
     *ret_is_over = !has_missed;
-    gap->event = EVENT_MISSED; /* only that is new */
-    gap->part.status = RUN_SKIPPED;
-    gap->part.reason = rollout.skipped_for;
-    gap->part.error[0] = '\0';
+    *gap = gap_as_miss(*gap, (enum reason)rollout.skipped_for); /* only that is new */
     return STATUS_OK;
 }
 

@@ -139,6 +139,19 @@ static enum status add_work(struct job_problems *p, struct problem *problem, con
     return status;
 }
 
+/* The problem has got further hosts, and none of them has failed in this run. So only their miss is news. */
+static enum status add_missing_hosts(struct job_problems *p, struct problem *problem, const struct work *work,
+                                     const struct gap *failure)
+{
+    if (failure->missed_for == REASON_NONE)
+        return STATUS_OK;
+
+    const struct gap miss = gap_as_miss(*failure, failure->missed_for);
+    problem_take_gap(problem, work, &miss);
+    TRY(problem_settle(p, problem));
+    return problem_tell(p, problem, EVENT_MISSED, GROWTH_MORE);
+}
+
 static enum status add_gap(struct job_problems *p, const struct work *work, const struct gap *gap)
 {
     struct problem_key key;
@@ -168,6 +181,8 @@ static enum status add_gap(struct job_problems *p, const struct work *work, cons
         return status;
     if (status || gap->event == EVENT_BLOCKED) /* the leader finds that event, unless a resume is quicker */
         return status;
+    if (gap->is_told && growth == GROWTH_MORE)
+        return add_missing_hosts(p, &problem, work, gap);
     return problem_tell(p, &problem, gap->event, growth);
 }
 
