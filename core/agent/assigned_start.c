@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "agent/autonomous/repeats.h"
 #include "agent/autonomous/trials.h"
 #include "agent/keeper.h"
 #include "agent/supervisor/supervisor.h"
@@ -136,6 +137,24 @@ static enum status check(const struct keeper *keeper, const struct protocol_assi
     return STATUS_OK;
 }
 
+/* CANCELLED: the attempt waits for another run of its autonomous job. OVERLAP makes the cluster ask less often. */
+static enum status check_own_runs(struct keeper *keeper, struct journal_record *record,
+                                  const struct run_assignment *assignment, struct error *err)
+{
+    const enum repeat_obstacle obstacle = repeats_make_way(keeper->autonomy.copies, &assignment->job_id, assignment);
+    if (obstacle == OBSTACLE_OWN_RESULT)
+        return error_set(err, STATUS_CANCELLED, "the agent first reports its own result for this due time");
+    if (obstacle == OBSTACLE_OWN_RUN) {
+        record->reason = REASON_OVERLAP;
+        return error_set(err, STATUS_CANCELLED, "the agent has its own run for this due time");
+    }
+
+    if (!trials_would_overlap(keeper, record))
+        return STATUS_OK;
+    record->reason = REASON_OVERLAP;
+    return error_set(err, STATUS_CANCELLED, "a trial and another run of its job wait for each other");
+}
+
 /* CANCELLED: released. */
 static enum status start(struct keeper *keeper, struct assigned *assigned, const struct protocol_assign *assign,
                          struct error *err)
@@ -153,10 +172,7 @@ static enum status start(struct keeper *keeper, struct assigned *assigned, const
     const char *cause = give_back_cause(keeper, assign);
     if (cause != NULL)
         return error_set(err, STATUS_CANCELLED, "%s", cause);
-    if (trials_would_overlap(keeper, &assigned->record)) {
-        assigned->record.reason = REASON_OVERLAP;
-        return error_set(err, STATUS_CANCELLED, "a trial and another run of its job wait for each other");
-    }
+    TRY(check_own_runs(keeper, &assigned->record, &assignment, err));
     if (check(keeper, assign, &assignment, err) != STATUS_OK ||
         find_slot(&keeper->assigned, &assigned->record.slot, err) != STATUS_OK ||
         journal_add(&keeper->journal, &assigned->record, &assigned->index, err) != STATUS_OK)

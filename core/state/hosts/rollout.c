@@ -87,6 +87,7 @@ static const struct member_field rollout_fields[] = {
     INT(110, rollout_row, listed_failures),
     INT(111, rollout_row, declined),
     INT(112, rollout_row, is_repairing),
+    INT(113, rollout_row, skips_caught_up),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {

@@ -147,6 +147,7 @@ struct rollout_row {
     int64_t reopened_from;    /* level 4: the enum run_status that the run had before such a report; PENDING: none */
     int64_t has_former_hosts; /* level 4: an edit has changed the placement, and its plan has the old one */
     int64_t last_work_ms;     /* level 4, @after: a stamp of the newest change of an attempt; 0: none */
+    int64_t skips_caught_up;  /* level 9: it does not start where the agent's own run of its due time has succeeded */
     struct id failed_of;      /* it goes only to the hosts that failed in this run, or that its stop left out */
     struct id suspects_of;    /* the hosts that failed in this run go first */
 };

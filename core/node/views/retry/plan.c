@@ -122,6 +122,11 @@ static enum status plan_newest(struct retry_planner *p, const struct problem *pr
         part.due_ms = due_ms;
     }
 
+    /* The run of the newest time may still be open. Without any run, the retry could go to all hosts. */
+    if (lacks_run && id_is_zero(&part.execution) && part.due_ms != due_ms)
+        TRY(find_run_of_time(p, &(struct work_key){problem->key.serial, problem->key.values, part.due_ms}, false,
+                             &part.execution));
+
     const struct missing_work work = {.serial = problem->key.serial,
                                       .values = problem->key.values | problem->key.variant,
                                       .part = &part,

@@ -296,6 +296,9 @@ static enum status follow_unsent(struct rollout *r, struct host_run *run, const 
         run->phase == HOST_DELAYED && run->timer_ms > r->a->now_ms && run->reason != REASON_BOOTING;
     if (status || run->phase == HOST_ENDED || awaits_timer)
         return status;
+    TRY(catch_up_end_repeat(r, run));
+    if (run->phase == HOST_ENDED)
+        return STATUS_OK;
     if (run->is_movable) { /* each attempt goes to the host that is best then */
         set_phase(run, HOST_ABSENT, REASON_HOST_ABSENT, 0);
         rollout_move(&r->row, ROLLOUT_SELECTING);

@@ -199,6 +199,11 @@ must_use enum status due_time_follow_absence(struct apply *a, const struct job_s
 
 /* A stamp: until then a host that has just connected may report the work that this run repeats. 0: it may start. */
 int64_t rollout_awaits_reports_until(const struct rollout *r, const struct host_row *host);
+/* Sets `skips_caught_up` of the new rollout of this run. */
+must_use enum status catch_up_decide_skip(struct apply *a, const struct job_spec *spec, const struct open_run *run,
+                                          struct rollout_row *row);
+/* Ends a host run without an attempt as a success, if its agent has done the work in its own run. */
+must_use enum status catch_up_end_repeat(struct rollout *r, struct host_run *run);
 must_use enum status late_success_count(struct apply *a, const struct open_run *run, const struct run_end *end);
 /* The host has reported a late success of this run. No rollout may be open. */
 must_use enum status late_success_end_repeat(struct apply *a, const struct id *execution, uint32_t host,

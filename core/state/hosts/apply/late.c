@@ -3,8 +3,10 @@
 
 #include "state/calls/apply_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/missing.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/classes.h"
+#include "state/results/report.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/runs_internal.h"
@@ -86,6 +88,13 @@ static enum status find_repeat(struct apply *a, const struct open_run *late, str
     return status ? status : STATUS_NOT_FOUND;
 }
 
+static void end_as_done_before(const struct rollout *r, struct host_run *run)
+{
+    host_run_end(r, run, RUN_SUCCESS, REASON_NONE);
+    run->facts = (struct reported_facts){.has_output_bytes = true, .cause = WARNING_MARK};
+    memcpy(run->error, done_before, sizeof done_before);
+}
+
 static enum status end_on_host(struct rollout *r, uint32_t host)
 {
     struct host_run before;
@@ -93,9 +102,7 @@ static enum status end_on_host(struct rollout *r, uint32_t host)
     if (status || before.phase >= HOST_ASSIGNED)
         return status;
     struct host_run run = before;
-    host_run_end(r, &run, RUN_SUCCESS, REASON_NONE);
-    run.facts = (struct reported_facts){.has_output_bytes = true, .cause = WARNING_MARK};
-    memcpy(run.error, done_before, sizeof done_before);
+    end_as_done_before(r, &run);
     status = write_host_run(r, &before, &run);
     return status ? status : rollout_close(r);
 }
@@ -127,4 +134,40 @@ enum status late_success_end_repeat(struct apply *a, const struct id *execution,
     if (!status)
         status = find_repeat(a, &late, &repeat);
     return or_absent(status ? status : end_repeat(a, &repeat, host, outputs));
+}
+
+/* --- a due time that the agent catches up by itself; agent/autonomous/repeats.h has the agent's part --- */
+
+enum status catch_up_decide_skip(struct apply *a, const struct job_spec *spec, const struct open_run *run,
+                                 struct rollout_row *row)
+{
+    const bool has_work_of_agent = spec->rules.is_autonomous && row->values == 0 && !row->has_overrides;
+    if (!has_work_of_agent || !has_rule(a, RULE_CAUGHT_UP_WORK))
+        return STATUS_OK;
+
+    row->skips_caught_up |= row->skips_done || (run->extras.round_flags & STEP_ONLY_MISSING) != 0;
+    if (!run_is_retry(run))
+        return STATUS_OK;
+
+    /* A person who resumes a round from a step that has succeeded on any host wants the work again. */
+    const struct id own_run = due_run_id(&spec->id, run->scheduled_ms);
+    struct execution_row ended = {.status = RUN_SKIPPED};
+    TRY(or_absent(state_get_execution(&a->view, &own_run, &ended, a->err)));
+    const bool may_have_success = row->is_all ? ended.status != RUN_SKIPPED : ended.status == RUN_SUCCESS;
+    row->skips_caught_up |= !may_have_success;
+    return STATUS_OK;
+}
+
+enum status catch_up_end_repeat(struct rollout *r, struct host_run *run)
+{
+    if (!r->row.skips_caught_up)
+        return STATUS_OK;
+
+    bool has_done = false;
+    r->budget -= 2;
+    TRY(state_host_has_done(&r->a->view, due_run_id(&r->plan.id, r->row.scheduled_ms), run->host, &has_done,
+                            r->a->err));
+    if (has_done)
+        end_as_done_before(r, run);
+    return STATUS_OK;
 }

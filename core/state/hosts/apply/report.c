@@ -136,7 +136,8 @@ void host_run_release(struct rollout *r, struct host_run *run)
         delay(run, REASON_HOST_ABSENT, r->a->now_ms + RELEASED_DELAY_MS);
 }
 
-/* The agent keeps a trial and its autonomous job apart. The growing delays add up to about an hour. */
+/* The agent keeps a trial or a retry apart from the runs of its autonomous job. The growing delays add up to about an
+ * hour. */
 static void release_for_trial(struct rollout *r, struct host_run *run)
 {
     enum { DELAY_STEP_MS = 180 };

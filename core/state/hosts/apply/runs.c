@@ -72,6 +72,7 @@ enum status rollout_create_again(struct apply *a, const struct job_spec *spec, s
         .is_forced = before->is_forced,
         .attempt = before->attempt,
         .failed_of = before->failed_of,
+        .skips_caught_up = before->skips_caught_up,
         .may_repeat = (run->extras.call_losses > 0 || run_is_retry(run)) && has_rule(a, RULE_LATE_SUCCESS),
         .tracks_hosts = job_tracks_hosts(&spec->rules),
         .has_copies = id_compare(&run->execution, &shared) == 0,
@@ -92,6 +93,8 @@ enum status rollout_create_again(struct apply *a, const struct job_spec *spec, s
     row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
     row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */
     run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;
+    if (!status)
+        status = catch_up_decide_skip(a, spec, run, &row);
     if (!status)
         status = rollout_put_plan(a, spec, run);
     return status ? status : write_head(a, &run->execution, &none, &row);
