@@ -302,6 +302,19 @@ static void say_calendar_times(const struct explain_context *e, const cJSON *exe
         say_moved_from(e, at_ms, verdict);
 }
 
+/* A missing ping is no failed start, because that job starts elsewhere. */
+static void judge_unstarted(struct verdict *verdict, const struct found_run *run, enum reason reason, const char *error)
+{
+    const bool has_failed = found_run_failed_to_start(run) && reason != REASON_NO_PING;
+    verdict_judge_reason(verdict, has_failed ? EXPLAIN_FAILED_TO_START : EXPLAIN_SKIPPED, reason);
+    if (reason == REASON_PARENT && error != NULL)
+        verdict_say(verdict, "It was skipped, because %s.", error);
+    if ((has_failed || reason == REASON_NONE) && error != NULL)
+        verdict_say(verdict, "It failed before it started: %s.", error);
+    if (reason == REASON_NO_PING)
+        verdict_say(verdict, "The run counts as failed.");
+}
+
 static enum status explain_whole(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
 {
     struct buffer text;
@@ -321,14 +334,7 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
     } else if (run->status == RUN_PENDING) {
         status = say_wait(e, run, reason, verdict);
     } else if (run->status == RUN_SKIPPED || !has_started) {
-        verdict_judge_reason(verdict, EXPLAIN_SKIPPED, reason);
-        const char *error = json_get_string(execution, "error");
-        if (reason == REASON_PARENT && error != NULL)
-            verdict_say(verdict, "It was skipped, because %s.", error);
-        if (reason == REASON_NONE && error != NULL)
-            verdict_say(verdict, "It failed before it started: %s.", error);
-        if (reason == REASON_NO_PING)
-            verdict_say(verdict, "The run counts as failed.");
+        judge_unstarted(verdict, run, reason, json_get_string(execution, "error"));
     } else {
         verdict_judge(verdict, EXPLAIN_RAN, NULL);
         say_end(verdict, run, execution);

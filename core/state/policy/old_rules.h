@@ -223,6 +223,9 @@ enum rule {
     RULE_BUSINESS_CALENDAR =
         9,               /* no due time moves, and a late run also starts in the hours that a calendar excludes */
     RULE_HOOK_NAMES = 9, /* a message about an approval names a hook by the id of its job */
+
+    RULE_FAILURE_TOLD_ONCE = 9, /* a host that misses a run repeats the message about another host's failure in it */
+    RULE_CAUGHT_UP_WORK = 9,    /* a retry or backfill also starts where the agent has caught up its due time since */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */
