@@ -22,7 +22,7 @@ def keeps_shape(step):
 
 @operation(0)
 def shared_team(world, exists):
-    """All jobs of the pipeline must have one team. Its limit is below the length of the list, and steps do not count for it."""
+    """All jobs of the pipeline must have one team. Its limit is below the length of the list, so an item waits for the others."""
     if exists:
         world.api("PUT", "/teams/ops", {"tags": {"team": "ops"}, "max_jobs": 10, "max_running": 2})
     else:
