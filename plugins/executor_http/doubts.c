@@ -84,7 +84,18 @@ static void write_checksum(const char *text, size_t size, char ret[CHECKSUM_SIZE
     ret[CHECKSUM_LETTERS] = '\0';
 }
 
-/* Whether the value has anything but null, false, 0 and "". The parser limits the depth. */
+static bool says_no_error(const char *text)
+{
+    static const char *const texts[] = {"", "0", "none", "null", "false", "no error", "ok", "success"};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        if (strcasecmp(text, texts[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the value has anything but null, false, 0 and texts such as "none". The parser limits the depth. */
 static bool has_content(const cJSON *value)
 {
     for (const cJSON *member = value->child; member != NULL; member = member->next) {
@@ -93,7 +104,7 @@ static bool has_content(const cJSON *value)
         }
     }
     if (cJSON_IsString(value)) {
-        return value->valuestring[0] != '\0';
+        return !says_no_error(value->valuestring);
     }
     return cJSON_IsTrue(value) || (cJSON_IsNumber(value) && value->valueint != 0);
 }

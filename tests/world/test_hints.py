@@ -20,7 +20,8 @@ RESPONSES = {
     "/php": (200, {}, b"<p>row</p>" * 9000 + b"<br />\n<b>Fatal error</b>:  Uncaught PDOException in cron.php:5"),
     "/php-text": (200, {}, b"\nFatal error: Allowed memory size exhausted in cron.php on line 5"),
     **{f"/empty-{i}": (200, {}, body) for i, body in enumerate((
-        b'{"error": null}', b'{"error": ""}', b'{"error": {}}', b'{"error": false}',
+        b'{"error": null}', b'{"error": ""}', b'{"error": {}}', b'{"error": false}', b'{"error": "None"}',
+        b'{"error": {"code": 0, "message": "OK"}}',
         b'{"error":{"code":0,"message":""}}', b'{"error": {"details": [], "cause": {"id": null}}}', b'{"last": {"error": "a"}}', b"No Fatal error: all is well"))},
     "/cached": (200, {"Age": "86400"}, b"done"),
     "/fine": (200, {"Age": "0"}, b'{"status": "ok", "errors": 0, "last": {"status": "error"}, "dry_run": false}'),

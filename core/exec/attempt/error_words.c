@@ -222,6 +222,17 @@ static bool has_empty_value(const char *end)
     return after_next_word == rest + 1 || is_next_field;
 }
 
+/* As in "error count 0" and "error count: 0". */
+static bool has_zero_count(const char *end)
+{
+    const char *after_count = match_word(end, " count");
+    if (after_count == NULL)
+        return false;
+
+    const bool has_number = *after_count == ' ' && match_number(after_count + 1) != NULL;
+    return has_number ? !is_above_zero(after_count + 1) : has_empty_value(after_count);
+}
+
 /* As in "3 errors" and "Errors: 12". In "Files: 12 Errors: 0" and "sent 12 errors 0", the later number counts. */
 static bool has_count_above_zero(const char *line, const char *begin, const char *end)
 {
@@ -251,7 +262,7 @@ static bool is_error_word(const char *line, const char *begin, const struct erro
         if (word->counting == PARTICIPLE && follows_zero_things(line, begin))
             return false;
 
-        const bool is_negated = follows_negation(line, begin) || has_empty_value(end);
+        const bool is_negated = follows_negation(line, begin) || has_empty_value(end) || has_zero_count(end);
         return word->counting == UNCOUNTED || !is_negated;
     }
     return false;

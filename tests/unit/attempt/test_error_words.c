@@ -37,6 +37,7 @@ static const char *const errors[] = {
     "10 failed", "12:00:00 ERROR x", "md-0 failed", "v1.0 failed", "failed: 1", "failed=10", "failed: 0.5",
     "error: 0 bytes written", "error: 0x8007", "error: none of the hosts responds", "0 failed, 1 error",
     "shard 0 could not start", "Erreur\xC2\xA0: x", "‘error’", "{\"error\": \"locked\"}",
+    "error count 3", "error count: 10",
     "Backup finished with 3 errors", "Errors: 12", "errors=10", "{\"failures\": 2}", "1,000 errors.", "(2 erreurs)",
     "3 errors 0 warnings", "2 errors: a and b", "10 files failed", "shard 0 upload failed", "worker 0 has failed",
     "worker 0 process failed", "0 skipped 3 files failed", "0 copied, files failed", "0 rows error"};
@@ -47,6 +48,7 @@ static const char *const harmless[] = {
     "done without error", "0 Fehler", "keine Fehler", "aucune erreur", "terror", "errorless", "Fehlerfrei", "méchec",
     "failedé", "/var/log/error", "error/a", "error.log", "app.error", "--on-failure", "on_error", "error-pages", "\xC3",
     "0 files failed", "0 loaded units failed", "no requests timed out", "Errors: 0", "Files: 12 Errors: 0 in total",
+    "error count 0", "Failure count: 0",
     "sent 12 errors 0", "checking for errors", "12 files without errors", "12:00:01 errors are logged", "00 errors",
     "errors: 12:00:01", "max_errors=3", "3 errors.log", "{\"errors\": []}"};
 /* clang-format on */
