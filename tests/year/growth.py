@@ -52,9 +52,10 @@ class Growth:
         self.days_of_trends = 0  # on SETTLED_DAY
 
     def rewrite_large_job(self) -> None:
-        """The log keeps 256 MiB, which the runs alone do not fill in a year. So each day adds 2 MiB, as from a tool that deploys jobs."""
-        for number in range(16):
-            self.installation.ask("PATCH", "/jobs/large", {"stdin": f"{number} {'x' * 128 * KIB}"})
+        """The log keeps 256 MiB, which the runs alone do not fill in a year. So each day adds 2 MiB, as from a tool that deploys jobs.
+        LMDB needs adjacent free pages for a row. With rows of 128 KiB, its file has not settled after a year, although the pages in use have."""
+        for number in range(64):
+            self.installation.ask("PATCH", "/jobs/large", {"stdin": f"{number} {'x' * 32 * KIB}"})
 
     def look(self, day: int) -> None:
         if day == SETTLED_DAY:
