@@ -9,7 +9,8 @@ from support.laws.world import World
 
 class LawsTest(Laws, unittest.TestCase):
     new_world, seeds = World, 3
-    kept_steps = ("rename-outside-of-source.json", "agent-drops-due-time.json", "first-homes.json", "jobs-that-stay.json", "all-nodes-in-a-drain.json")
+    kept_steps = ("rename-outside-of-source.json", "agent-drops-due-time.json", "first-homes.json", "jobs-that-stay.json", "all-nodes-in-a-drain.json",
+                  "step-in-excluded-hours.json")
 
 
 if __name__ == "__main__":

@@ -3,10 +3,12 @@
 World.settle() finds runs that wait for ever. Rounds that nothing disturbs must be right at once."""
 from support.harness import rfc3339
 
+from support.laws.hours import check_held_runs, is_kept_from_start
 from support.laws.results import has_attempts, meets, result_of
 
 
 def check_joins(world):
+    yield from check_held_runs(world)
     for job in () if world.pipeline else world.unedited():  # law 9 is stricter
         if job.parents:
             yield from starts_after_its_parents(world, job)
@@ -45,11 +47,12 @@ def follows_each_round(world, job):
             continue
         met = [key for key, runs in ends.items() if meets(job.parents[key], result_of(runs))]
         own = [run for run in world.fresh(job.key) if place(run) == (time, round_id) and run["trigger"] == "dependency"]
+        is_held = any(is_kept_from_start(world, run) for run in world.runs.values() if run["key"] == job.key and place(run) == (time, round_id))
         is_wanted = len(met) == len(ends) if job.is_join else bool(met)
         is_stopped = len(ends) == len(job.parents) and all(job.parents[key] == "success" and result_of(runs) == "failed" for key, runs in ends.items() if key not in met)
         if all(completes_success(world, run) for runs in ends.values() for run in runs):
             yield from (f"{job.name} ran again for {rfc3339(time)}, after a replay for the hosts that its parent had missed" for run in own if has_attempts(run))
-        elif is_wanted and not ran_after(world, job, own, [run for key in met for run in ends[key]]):
+        elif is_wanted and not is_held and not ran_after(world, job, own, [run for key in met for run in ends[key]]):
             yield f"{job.name} did not run after {met} for {rfc3339(time)}"
         elif not is_wanted and any(has_attempts(run) for run in own):
             yield f"{job.name} ran for {rfc3339(time)}, although its parents did not end as it asks"
