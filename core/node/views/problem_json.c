@@ -263,6 +263,17 @@ static void write_params(const struct writing *p, struct bytes params)
     params_split_deinit(&split);
 }
 
+/* Looks for the problem's values in `each` of this job. The due times that a job above has missed have no round, so
+ * only that job knows their values. */
+static bool find_set(const struct writing *p, uint64_t serial, struct value_set *ret)
+{
+    struct job_spec spec;
+    struct error ignored;
+    if (serial == 0 || state_get_spec(p->view, serial, &spec, &ignored) != STATUS_OK)
+        return false;
+    return sets_find(spec.rules.sets, p->problem->key.values, ret);
+}
+
 /* For a problem whose newest time has no ended run of its own, or one with corrected values. Empty if they are gone:
  * the subject has the values, too. */
 static struct bytes find_first_params(const struct writing *p)
@@ -277,8 +288,7 @@ static struct bytes find_first_params(const struct writing *p)
         return open.extras.params;
 
     struct value_set set;
-    struct job_spec spec;
-    if (!state_get_spec(p->view, key->serial, &spec, &ignored) && sets_find(spec.rules.sets, key->values, &set))
+    if (find_set(p, key->serial, &set) || find_set(p, (uint64_t)p->problem->blocked.culprit, &set))
         return set.values;
     struct round round;
     struct bytes params;

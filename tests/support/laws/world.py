@@ -1,6 +1,7 @@
 """What the user of the cluster knows: the jobs as written, what was done to them, and the runs seen after each step."""
 import copy
 import json
+import math
 import subprocess
 from dataclasses import dataclass, field
 
@@ -8,7 +9,7 @@ from support.agents import LISTENS, Agent, token
 from support.harness import ENDED, Node, instant, rfc3339, wait_for
 from support.members import free_port
 
-from support.laws import detached
+from support.laws import detached, hours
 from support.laws.clock import HOUR_S, MINUTE_S, MONDAY, TUESDAY
 from support.laws.commands import HOSTS, SHELL_OPTIONS
 from support.laws.hosts import LABELS, Host
@@ -90,6 +91,13 @@ class Job:
                    "start_at": lambda name: time < instant(self.fields[name]), "end_at": lambda name: time >= instant(self.fields[name])}
         return {name for name, test in forbids.items() if name in self.fields and test(name)}
 
+    def allowed_from(self, time):
+        """The first moment from this one on at which its calendars allow a start. Only half-past has hours; whole days hold nothing."""
+        def allows(moment):
+            return "half-past" not in self.fields.get("exclude" if minute_of(moment) in CALENDARS["half-past"] else "only", ())
+        minutes = ((time // MINUTE_S + count) * MINUTE_S for count in range(1, 61))
+        return next(filter(allows, (time, *minutes)), math.inf)
+
 
 @dataclass
 class Tick:
@@ -115,6 +123,7 @@ class World(Stage):
         self.replays_of_failed_hosts = set()
         self.hosts, self.hosts_before, self.agents = {name: Host(name) for name in HOSTS}, {}, {}
         self.given_up = set()  # ids of the runs that no longer wait for an absent host
+        self.held = set()  # ids of the runs that have waited in excluded hours
         self.absent = set()  # hosts whose agents are stopped
         self.reboots = []  # (host, the `start` of the newest attempt of any job then)
         self.holds_rollouts = False  # the test has paused some
@@ -261,6 +270,8 @@ class World(Stage):
             return True
         if run["reason"] == "ping":
             return self.send_ping(job, run)
+        if run["reason"] == "excluded_hours" and not run.get("hosts", {}).get("running"):
+            return hours.is_rightly_held(job, run, self.clock.now())
         if run["status"] == "pending" and run["reason"] in ("paused", "waiting") and job.is_paused:
             return True
         if run["status"] == "pending" and "one_round_at_a_time" in job.fields and self.has_step_of_other_round(job, run):
@@ -336,7 +347,7 @@ class World(Stage):
         return False
 
     def settle(self):
-        """Waits for quiet, and reads jobs and runs."""
+        """Waits for quiet, and reads jobs and runs. Lets excluded hours pass that hold a run and end before the next due time."""
         try:
             self.quiet()
         except AssertionError as error:
@@ -348,6 +359,8 @@ class World(Stage):
                 step = known[run["id"]]["step"] if run["id"] in known else self.step
                 self.runs[run["id"]] = {**run, "key": job.key, "time": instant(run["scheduled_time"]), "step": step,
                                         "host_runs": self.final_host_runs(run, known.get(run["id"], {}))}
+        if hours.let_pass(self):
+            self.settle()
 
     def final_host_runs(self, run, earlier):
         """Reads them once, because old runs lose their details."""
