@@ -126,7 +126,7 @@ class Shop(unittest.TestCase):
             run = self.until(lambda job=job: runs(job, "success"), job)[0]
             self.assertEqual(ask(f"executions/{run['id']}").get("output") or "", output)
         self.until(lambda: (BACKUP / "all.sql").read_text() == "dumped\n", "the dump")
-        self.assertEqual((label_problems(), [job for job in THREE if self.alerts(job)]), ([], []))
+        self.assertEqual((label_problems(), [alert for job in THREE for alert in self.alerts(job)]), ([], []), self.receiver.received)
 
         (BACKUP / "fail").touch()
         self.until(lambda: all(len(runs(job, "failed")) >= 2 and self.alerts(job) for job in THREE), "the failures")
