@@ -40,7 +40,8 @@ def write_project(url, schedule, tick="first", user="root"):
         "db": {**IDLE, "labels": labels("job-exec.dump", schedule=schedule, no_overlap="true")},
         "web": {**IDLE, "image": "postgres:17", "volumes": ["backup:/backup"], "labels": {"ofelia.enabled": "true", **ticks}},
         "report": {"image": "postgres:17", "network_mode": "none", "volumes": ["backup:/backup"], "command": ["work", "reported"]},
-        "cron": {"network_mode": "host", "user": user, "labels": own, "environment": [f"ALERT_URL={url}", "TOKEN=hunter2"]}}
+        "cron": {"network_mode": "host", "user": user, "labels": own, "environment": [f"ALERT_URL={url}", "TOKEN=hunter2"],
+                 "depends_on": {"report": {"condition": "service_completed_successfully"}}}}  # a job fails while Compose's own start runs
     (WORK / "shop/compose.override.yaml").write_text(json.dumps({"services": services}))
 
 
