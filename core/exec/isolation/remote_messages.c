@@ -87,8 +87,11 @@ static bool take_detach_news(struct remote *remote, enum wire_kind kind, struct 
 }
 
 /* Masks the secrets of the plugin's runs. */
-static void write_log(const struct remote *remote, enum log_level level, struct log_field *fields)
+static void write_log(const struct remote *remote, enum log_level level, const struct log_field *given)
 {
+    struct log_field fields[WIRE_LOG_FIELDS_MAX + 1];
+    memcpy(fields, given, sizeof fields);
+
     const struct plugin_sink *sink = remote->node.sink;
     char masked[WIRE_LOG_FIELDS_MAX][PLUGIN_LOG_LINE_MAX + 1];
     for (size_t i = 1; sink->clean != NULL && fields[i].key != NULL; i++) {
@@ -104,7 +107,7 @@ static void write_log(const struct remote *remote, enum log_level level, struct 
 static bool take_log(const struct remote *remote, struct reader *body)
 {
     enum log_level level;
-    struct log_field fields[WIRE_LOG_FIELDS_MAX + 1];
+    struct log_field fields[WIRE_LOG_FIELDS_MAX + 1] = {0};
     if (!wire_take_log(body, &level, fields))
         return false;
     if (log_enabled(level))
