@@ -1,5 +1,5 @@
 chronos_plugin(storage_lmdb
-  SOURCES checkpoint.c cursor.c damage.c fault.c format.c plugin.c store.c table.c txn.c ../storage_ops.c
+  SOURCES checkpoint.c cursor.c damage.c fault.c format.c plugin.c readers.c store.c table.c txn.c ../storage_ops.c
   USES PkgConfig::LMDB Threads::Threads)
 
 if(CHRONOS_TESTS AND TARGET chronos_plugin_check)

@@ -94,6 +94,12 @@ int32_t format_prepare(struct store *store, const char *dir, uint64_t map_size, 
 int32_t format_verify(struct store *store, struct chronos_error *err);
 int32_t format_sync_directory(const char *dir, struct chronos_error *err);
 
+/* readers.c: the READ transactions. */
+int32_t readers_begin(struct store *store, struct chronos_txn **out, struct chronos_error *err);
+void readers_end(struct chronos_txn *txn);
+/* [writer] Gives each idle reader the snapshot of the commit that has just ended. */
+void readers_follow_commit(struct store *store);
+
 /* store.c */
 /* [writer] Frees the slots of readers whose process was killed; otherwise LMDB could not reuse the pages of their
  * snapshots. */

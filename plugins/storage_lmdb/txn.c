@@ -36,81 +36,6 @@ static int32_t begin_write(struct store *store, uint32_t flags, struct chronos_t
     return CHRONOS_OK;
 }
 
-static struct chronos_txn *take_reader(struct store *store)
-{
-    struct chronos_txn *txn = NULL;
-
-    (void)pthread_mutex_lock(&store->reader_lock); /* a default mutex fails only when misused */
-    if (store->idle != NULL) {
-        txn = store->idle;
-        store->idle = txn->next;
-    } else if (store->reader_made < store->reader_max) {
-        txn = &store->readers[store->reader_made++];
-    }
-    (void)pthread_mutex_unlock(&store->reader_lock);
-    return txn;
-}
-
-static void return_reader(struct chronos_txn *txn)
-{
-    struct store *store = txn->store;
-
-    (void)pthread_mutex_lock(&store->reader_lock);
-    txn->next = store->idle;
-    store->idle = txn;
-    (void)pthread_mutex_unlock(&store->reader_lock);
-}
-
-static int take_snapshot(struct store *store, struct chronos_txn *txn)
-{
-    if (txn->handle != NULL) {
-        return mdb_txn_renew(txn->handle);
-    }
-
-    const int rc = mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn->handle);
-    if (rc != 0) {
-        txn->handle = NULL;
-    }
-    return rc;
-}
-
-/* LMDB chooses one of its two header pages, and then copies it without a lock. Each second commit overwrites that page,
- * so a reader that was delayed in between gets a commit that has not ended, or parts of two. The page is safe if no
- * commit has begun meanwhile. */
-static int take_whole_snapshot(struct store *store, struct chronos_txn *txn)
-{
-    for (;;) {
-        const uint64_t commits = atomic_load(&store->commits_begun);
-        const int rc = take_snapshot(store, txn);
-        const uint64_t commits_now = atomic_fetch_add(&store->commits_begun, 0); /* a load could pass the copy */
-
-        if (rc != 0 || commits_now == commits) {
-            return rc;
-        }
-        mdb_txn_reset(txn->handle);
-    }
-}
-
-static int32_t begin_read(struct store *store, struct chronos_txn **out, struct chronos_error *err)
-{
-    struct chronos_txn *txn = take_reader(store);
-    int rc;
-
-    if (txn == NULL) {
-        return storage_fault(err, CHRONOS_BUSY, 0, "all %u READ transactions are in use", store->reader_max);
-    }
-    txn->store = store;
-    txn->flags = CHRONOS_TXN_READ;
-    rc = take_whole_snapshot(store, txn);
-    if (rc != 0) {
-        return_reader(txn);
-        return fault_lmdb(err, rc, "begin a READ transaction");
-    }
-    txn->failed = 0;
-    *out = txn;
-    return CHRONOS_OK;
-}
-
 int32_t txn_begin(void *self, uint32_t flags, struct chronos_txn **out, struct chronos_error *err)
 {
     struct store *store = self;
@@ -118,7 +43,7 @@ int32_t txn_begin(void *self, uint32_t flags, struct chronos_txn **out, struct c
     if (store->env == NULL) {
         return storage_fault(err, CHRONOS_MISUSE, 0, "the store is not open");
     }
-    return (flags & CHRONOS_TXN_WRITE) != 0 ? begin_write(store, flags, out, err) : begin_read(store, out, err);
+    return (flags & CHRONOS_TXN_WRITE) != 0 ? begin_write(store, flags, out, err) : readers_begin(store, out, err);
 }
 
 void txn_abort(struct chronos_txn *txn)
@@ -128,8 +53,7 @@ void txn_abort(struct chronos_txn *txn)
         txn->store->writing = false;
         return;
     }
-    mdb_txn_reset(txn->handle);
-    return_reader(txn);
+    readers_end(txn);
 }
 
 /* True if a failed write changed nothing. If a sync failed, the kernel also reports it for witness_fd; if the meta page
@@ -212,6 +136,7 @@ int32_t txn_commit(struct chronos_txn *txn, struct chronos_error *err)
     atomic_fetch_add(&store->commits_begun, 1);
     rc = mdb_txn_commit(txn->handle);
     store->writing = false;
+    readers_follow_commit(store);
     if (rc != 0) {
         int32_t status = write_failed(txn, rc, "commit", err);
 

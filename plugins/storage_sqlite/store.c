@@ -224,6 +224,7 @@ int32_t store_sync(void *self, struct chronos_error *err)
         (void)connection_execute(&store->connection, "ROLLBACK"); /* fails if SQLite has rolled back already */
         return store->final;
     }
+    txn_set_read_mark(store);
     if (store_sync_copy(store, err) != CHRONOS_OK) {
         return store->final;
     }

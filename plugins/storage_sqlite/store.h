@@ -133,6 +133,12 @@ void store_make_room(struct store *store);
 /* Call it after a durable commit: syncs what checkpoints have written to store.db without a sync. */
 int32_t store_sync_copy(struct store *store, struct chronos_error *err);
 
+/* txn.c */
+/* [writer] Call it after each commit. The first reader of a commit writes a read mark to the mapping of store.db-shm,
+ * and later readers share that mark. Once the kernel has saved the page, such a write waits for a disk that hangs. So
+ * the writer is the first reader. */
+void txn_set_read_mark(struct store *store);
+
 /* SEQUENTIAL tables store their 8-byte keys as integers. Flipping the sign bit makes the order of signed integers equal
  * to that of the bytes. */
 int64_t key_to_integer(const void *key);

@@ -203,6 +203,15 @@ void txn_abort(struct chronos_txn *txn)
     return_reader(txn);
 }
 
+void txn_set_read_mark(struct store *store)
+{
+    struct chronos_error ignored = {.struct_size = sizeof(ignored)};
+
+    if (store->role == CHRONOS_STORAGE_STATE && take_snapshot(&store->connection, &ignored) == CHRONOS_OK) {
+        (void)sqlite3_reset(store->connection.snapshot); /* it was on a row, so there is no error */
+    }
+}
+
 static int32_t finish_commit(struct store *store, bool lazy, bool changed, struct chronos_error *err)
 {
     if (lazy) {
@@ -250,6 +259,7 @@ int32_t txn_commit(struct chronos_txn *txn, struct chronos_error *err)
         return status;
     }
     store->writing = false;
+    txn_set_read_mark(store);
     return finish_commit(store, (txn->flags & CHRONOS_TXN_LAZY) != 0, txn->change_count > 0, err);
 }
 

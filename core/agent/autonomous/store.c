@@ -4,16 +4,15 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
 #include "lib/base/codec.h"
+#include "lib/base/file_attributes.h"
 #include "lib/base/logging.h"
 
 enum { PLACE_SIZE = 2 * RECORD_SIZE, JOB_HEADER_SIZE = 12, PATH_SIZE = AGENT_PATH_SIZE + 512 };
@@ -36,7 +35,6 @@ static const char *job_path(const struct copies *copies, const struct copy *copy
 static enum status open_files(struct copies *copies, struct error *err)
 {
     char path[PATH_SIZE];
-    int flags = 0;
     if (copies->records >= 0)
         return STATUS_OK;
     fd_close(&copies->details);
@@ -47,10 +45,7 @@ static enum status open_files(struct copies *copies, struct error *err)
         (copies->slots = open(copies->host.runs_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0 ||
         (copies->records = open(path_of(copies, "records", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600)) < 0)
         return error_set_errno(err, STATUS_IO, errno, "open the files in %s", copies->folder);
-    if (ioctl(copies->records, FS_IOC_GETFLAGS, &flags) == 0) {
-        flags |= FS_NOCOW_FL;
-        (void)ioctl(copies->records, FS_IOC_SETFLAGS, &flags); /* only btrfs has and needs it */
-    }
+    file_disable_copy_on_write(copies->records);
     return directory_sync(copies->host.data_dir, err);
 }
 

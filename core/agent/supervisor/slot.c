@@ -3,10 +3,8 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,6 +12,7 @@
 #include "agent/supervisor/recent.h"
 #include "exec/supervisor/report_record.h"
 #include "lib/base/codec.h"
+#include "lib/base/file_attributes.h"
 
 enum { NAME_SIZE = 32, RESULT_AT = 512, RECORD_HEADER_SIZE = 8, ORDER_SIZE = 16 };
 static_assert(2 * RESULT_AT + RUN_ERROR_MAX + SUPERVISOR_REPORT_OUTPUT_MAX <= SUPERVISOR_RESULT_SIZE, "a result fits");
@@ -49,15 +48,11 @@ static int preallocate(int fd)
 {
     static const char zeros[SUPERVISOR_RESULT_SIZE];
     struct stat facts;
-    int flags = 0;
     if (fstat(fd, &facts) != 0)
         return errno;
     if (facts.st_size >= SUPERVISOR_RESULT_SIZE)
         return 0;
-    if (ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0) {
-        flags |= FS_NOCOW_FL;
-        (void)ioctl(fd, FS_IOC_SETFLAGS, &flags); /* only btrfs has and needs it */
-    }
+    file_disable_copy_on_write(fd);
     ssize_t written = pwrite(fd, zeros, sizeof zeros, 0);
     return written < 0 ? errno : written < (ssize_t)sizeof zeros ? ENOSPC : 0;
 }

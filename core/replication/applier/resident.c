@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/file_attributes.h"
+
 static size_t whole_pages(size_t bytes)
 {
     const size_t page = (size_t)sysconf(_SC_PAGESIZE);
@@ -28,6 +30,7 @@ static void open_file(struct resident_files *resident, int directory_fd, const c
     const int fd = openat(directory_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
         return;
+    file_disable_access_time(fd);
 
     /* Nothing reads the mapping, so it may reach beyond the end of the file. */
     struct resident_file *file = &resident->files[resident->count++];

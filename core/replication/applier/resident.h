@@ -1,5 +1,6 @@
 /* Locks the files of a state in memory. The loop reads the state, so a page that the kernel has evicted would stop the
- * loop for as long as the disk hangs, and with it the alert about that disk.
+ * loop for as long as the disk hangs, and with it the alert about that disk. So would an update of a file's access
+ * time, which this module turns off.
  *
  * It locks at most RESIDENT_BYTES_MAX, and no more than RLIMIT_MEMLOCK allows. A failure only leaves pages unlocked.
  * One thread at a time. */
