@@ -28,6 +28,20 @@ class Case(on_call.Case):
         return f". {self.folder}/script"
 
 
+class LateFailure(Case):
+    def test_the_message_is_about_the_run_that_has_just_failed(self):
+        self.node.create(name="export", command=self.script("sleep 150; exit 3"), schedule=EACH_MINUTE, concurrency="allow", every_run_counts=True)
+        self.minutes()
+        for code in 4, 0:
+            self.script(f"exit {code}")
+            self.minutes()
+        self.minutes()
+
+        slow, quick = self.node.executions("export")[-1:-3:-1]
+        told = [(event["execution"], event["scheduled_time"], event["error"]) for event in self.events()]
+        self.assertEqual(told, [(run["id"], run["scheduled_time"], run["error"]) for run in (quick, slow)])
+
+
 class GuardedHangs(Case):
     """The test takes the part of `flock -n`: after a run has begun to hang, it lets the later ones decline."""
 

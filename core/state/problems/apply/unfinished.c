@@ -152,6 +152,21 @@ static enum status add_missing_hosts(struct job_problems *p, struct problem *pro
     return problem_tell(p, problem, EVENT_MISSED, GROWTH_MORE);
 }
 
+/* A problem shows its newest failure, but the message is about the run that has just failed. */
+static enum status tell_gap(struct job_problems *p, const struct problem *problem, const struct gap *gap,
+                            enum growth growth)
+{
+    const bool is_older_run = gap->part.due_ms < problem->failed.due_ms && !id_is_zero(&gap->part.execution);
+    if (gap->event != EVENT_FAILED || !is_older_run || !has_rule(p->a, RULE_LATE_FAILURE))
+        return problem_tell(p, problem, gap->event, growth);
+
+    struct problem told = *problem;
+    told.failed = gap->part;
+    told.failed.count = problem->failed.count;
+    (void)snprintf(told.nodes, sizeof told.nodes, "%s", gap->nodes);
+    return problem_tell(p, &told, EVENT_FAILED, growth);
+}
+
 static enum status add_gap(struct job_problems *p, const struct work *work, const struct gap *gap)
 {
     struct problem_key key;
@@ -183,7 +198,7 @@ static enum status add_gap(struct job_problems *p, const struct work *work, cons
         return status;
     if (gap->is_told && growth == GROWTH_MORE)
         return add_missing_hosts(p, &problem, work, gap);
-    return problem_tell(p, &problem, gap->event, growth);
+    return tell_gap(p, &problem, gap, growth);
 }
 
 /* Whether the problem of the job's hosts can stand for the gap of a narrowed run. A retry of that problem repeats only
