@@ -13,6 +13,7 @@ from support.harness import rfc3339
 from support.world_cases.calendars import PLACES, CalendarCase
 
 SEEDS, BEAT_S, LAST_S = 12, 60, 480
+KEPT_SEEDS = (380049649,)  # each has failed once
 FEATURES = {"retry_policy": [{"max_attempts": 3, "initial_interval": "17s"}], "jitter": ["40s"], "catchup_window": ["90s"],
             "missed_run_policy": ["execute_all"], "concurrency": ["allow", "replace", "queue", "queue_all"], "every_run_counts": [True]}
 
@@ -37,6 +38,8 @@ class Story(CalendarCase):
                 if is_down != (second < LAST_S and numbers.random() < 0.3):
                     self.start_all() if is_down else self.stop_all()
                     is_down = not is_down
+            if second == LAST_S:
+                done_in_time = {name: self.seconds(f"done-{name}") for name in jobs}
             self.step_to(max(second + 0.5, self.node.clock.now() - START))
             if any(begin < second - 5 and self.node.clock.now() - START < end for begin, end in spans):
                 self.assertEqual({name: len(self.starts(name)) for name in jobs}, before, f"a start at {second} in {spans}: {jobs}")
@@ -46,7 +49,10 @@ class Story(CalendarCase):
             done, story = self.seconds(f"done-{name}"), f"{name} with {fields}, hours {spans}: {self.results(name)}"
             self.assertEqual(len(done), len(set(done)), story)
             self.assertNotIn("pending", [status for status, _ in self.results(name)], story)
-            if set(due if "every_run_counts" in fields else due[-1:]) - set(done):
+            wanted = due if "every_run_counts" in fields else due[-1:]
+            if wanted == [LAST_S] and "concurrency" not in fields and done != done_in_time[name]:
+                wanted = []  # `forbid` skips the last due time for an earlier run, which has then done the work
+            if set(wanted) - set(done):
                 self.assertTrue(self.problems(name) and self.events(name), story)
             elif "missed_run_policy" not in fields:
                 self.assertEqual(self.problems(name), [], story)
@@ -55,7 +61,8 @@ class Story(CalendarCase):
 class HoursLaw(unittest.TestCase):
     def test_no_start_in_excluded_hours_and_no_silent_loss(self):
         first = int(os.environ.get("CHRONOS_TEST_SEED", 1))
-        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))):
+        seeds = range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS)))
+        for seed in (*seeds, *(() if "CHRONOS_TEST_SEED" in os.environ else KEPT_SEEDS)):
             simulation.SEED, story = seed, Story()
             with self.subTest(seed=seed):
                 try:

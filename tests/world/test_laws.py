@@ -70,7 +70,8 @@ class LawsTest(Laws, unittest.TestCase):
     kept_steps = ("handover-during-trigger.json", "replay-behind-held-trigger.json", "replay-for-missed-host.json", "two-rounds-for-one-time.json",
                   "replaced-before-last-host.json", "resume-without-output.json", "approved-on-pinned-node.json",
                   "round-behind-unapproved-resume.json", "small-clock-steps.json", "last-run-before-its-parent.json",
-                  "all-nodes-in-a-drain.json", "deadline-of-disabled-step.json", "step-in-excluded-hours.json", "step-after-its-only-hours.json")
+                  "all-nodes-in-a-drain.json", "deadline-of-disabled-step.json", "step-in-excluded-hours.json", "step-after-its-only-hours.json",
+                  "only-leaves-no-due-time.json")
 
 
 if __name__ == "__main__":

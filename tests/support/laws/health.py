@@ -7,6 +7,7 @@ import json
 import re
 
 from support.laws.hosts import hosts_with
+from support.laws.world import key_of
 
 FINE = ("ok", "disabled", "paused")
 STATES = FINE + ("held", "slow", "failing", "blocked", "missed", "silent")  # the worst first
@@ -22,7 +23,8 @@ def check_health(world):
     yield from shown_states_are_true(world)
     yield from warnings_are_true(world)
     for warning in early_warnings(world):
-        yield f"each command can start, but Chronos warns: {warning['summary']}"
+        if not (warning.get("ended") and world.jobs[key_of(warning["job_name"])].has_no_due_time):
+            yield f"each command can start, but Chronos warns: {warning['summary']}"
 
 
 def shown_states_are_true(world):
@@ -96,8 +98,8 @@ def expected_state(world, job):
 def views_agree(stage, states):
     """`states` maps the name of each job to its health."""
     problems = {name: state for name, state in states.items() if state not in FINE}
-    warned = {warning["job_name"] for warning in early_warnings(stage)}
-    listed = {name: "cannot_start" if state == "ok" and name in warned else state for name, state in states.items()}
+    warned = {warning["job_name"]: "ended" if warning.get("ended") else "cannot_start" for warning in early_warnings(stage)}
+    listed = {name: warned.get(name, state) if state == "ok" else state for name, state in states.items()}
     for view, (read, only_problems) in VIEWS.items():
         expected = problems if only_problems else listed if read is in_ctl_list else states
         shown = {name: state for name, state in read(stage, states).items() if name not in stage.own_jobs}

@@ -77,6 +77,14 @@ class Job:
     def is_active(self):
         return self.shown["enabled"] and not self.is_disabled and not self.is_paused
 
+    @property
+    def has_no_due_time(self):
+        """Whether it has `only`, and its calendars leave out each minute of its schedule."""
+        schedule = self.fields.get("schedule")
+        minutes = (0,) if schedule in (ONCE, *MOVED) else SCHEDULES.get(schedule, ())
+        times = [MONDAY + minute * MINUTE_S for minute in minutes]
+        return "only" in self.fields and bool(times) and all(self.allowed_from(time) != time for time in times)
+
     def is_scheduled_at(self, time):
         schedule = self.fields.get("schedule")
         if schedule in MOVED:

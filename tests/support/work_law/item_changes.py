@@ -246,6 +246,9 @@ def repair_all(story):
     newest = list(story.started.values())[-1]
     story.diary.append(f"the last resume: {story.asks(f'/rounds/{newest}/resume')}")
     check(story)
+    if story.has_retention and newest in story.cancelled and not story.api("GET", f"/executions/{newest}", may_refuse=True):
+        return  # a cancelled round has no problem that would keep its runs from retention
+
     steps = story.api("GET", f"/rounds/{newest}")["steps"]
     left = [(step["job_name"], step["status"], step.get("error")) for step in steps
             if step["status"] not in ("success", "not_planned") and (step["job_id"] or step["status"] == "skipped")]  # the failure of a deleted job stays
