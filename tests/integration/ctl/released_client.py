@@ -53,8 +53,9 @@ job trigger slow --wait
 job get slow
 """.strip().splitlines()
 
-# The results that were corrected since the release: a pattern for its output, and the replacement.
+# The changes since the release that the changelog announces: a pattern for its output, and the replacement.
 CORRECTED = [
+    (r"(?m)^Runs: ", "Alerts: 4 jobs alert nobody; see chronosctl job list --alerts-nobody\nRuns: "),
 ]
 
 
