@@ -129,6 +129,11 @@ class PatchDay(InstalledCase):
             self.reboot_over_a_due_time(server, jobs, 45, drains=True)
             self.reboot_over_a_due_time(server, jobs, off_s, drains=False)
 
+    def is_between_ticks(self, server):
+        """A tick that is open on a lost machine would hold up the next ticks until its lease ends."""
+        newest = server.runs("tick")[0]
+        return newest["status"] == "success" and time.time() < instant(newest["scheduled_time"]) + 1
+
     def test_the_leader_stays_off(self):
         leader = self.servers[0].ask("cluster status")["leader_id"]
         lost, = (server for server in self.servers if self.node_of[server] == leader)
@@ -146,6 +151,7 @@ class PatchDay(InstalledCase):
         self.assertEqual(names & set(re.findall(r"job ([\w-]+)", moving)), set(jobs))
 
         due = self.make_due(lost, names)
+        wait_for(lambda: self.is_between_ticks(lost), "the end of a tick")
         subprocess.run(["ip", "link", "set", f"vb-{lost.name}", "down"], check=True)  # it says no goodbye
         lost_at = time.time()
         self.shut_down(lost, due)
