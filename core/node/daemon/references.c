@@ -66,7 +66,9 @@ static enum status confine_plugins(const struct config *config, const struct buf
     if (getenv("SERVICE_MEMBER_DIRECTORY") != NULL) /* the node is the installed service */
         reference_guard_add(&paths, getenv("RUNTIME_DIRECTORY"));
 
+    /* Jobs give this executor no path, and its long runs must read a kubeconfig or token that has been replaced. */
     buffer_init(&exempt, own_paths->limit);
+    reference_guard_add(&exempt, "executor_kubernetes.so");
     for (uint32_t i = 0; i < config->plugins.load_count; i++)
         if (config->plugins.load[i].is_unconfined)
             reference_guard_add(&exempt, config->plugins.load[i].path);
