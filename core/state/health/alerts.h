@@ -5,6 +5,7 @@
 #ifndef CHRONOS_STATE_HEALTH_ALERTS_H
 #define CHRONOS_STATE_HEALTH_ALERTS_H
 
+#include "lib/base/codec.h"
 #include "state/rows/record.h"
 
 /* Level 9: each kind of warning of a success has a row of its own, with the kind in these bits of the job's serial. An
@@ -50,6 +51,13 @@ struct alert_row {
     int64_t told_ms;        /* level 5: the time of the newest event that a message has taken */
     int64_t told_warning;   /* level 9: warning_id_number of that event's warning; 0: it has none */
     int64_t was_told_twice; /* level 9: 1: the message before it had the same warning */
+    int64_t told_problem;   /* level 9: alert_problem_hash of that event's problem */
 };
+
+/* Returns a positive number, or 0 for no problem. */
+static inline int64_t alert_problem_hash(const struct id *problem)
+{
+    return id_is_zero(problem) ? 0 : (int64_t)(hash64(0, problem->bytes, sizeof problem->bytes) >> 1 | 1);
+}
 
 #endif

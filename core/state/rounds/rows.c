@@ -106,6 +106,7 @@ static const struct member_field alert_fields[] = {
     INT(16, alert_row, given_up.dropped_problem),
     INT(17, alert_row, told_warning),
     INT(18, alert_row, was_told_twice),
+    INT(19, alert_row, told_problem),
 };
 
 static bool is_below(int64_t value, int64_t count)

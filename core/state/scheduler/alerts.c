@@ -53,6 +53,7 @@ static enum status keep(struct watched *watched, uint64_t notifier, struct bytes
                             .delivered = row.delivered,
                             .given_up = row.given_up,
                             .told_ms = row.told_ms,
+                            .told_problem = row.told_problem,
                             .is_sending = !id_is_zero(&row.message)};
     watched->alerts = alert;
     return STATUS_OK;

@@ -728,7 +728,7 @@ struct alert {
     uint64_t notifier;
     struct alert_state delivered;
     struct alert_given_up given_up;
-    int64_t told_ms;
+    int64_t told_ms, told_problem;
     bool is_sending;
 };
 struct alert *alert_find(const struct watched *watched, uint64_t notifier); /* accepts NULL; NULL: none */

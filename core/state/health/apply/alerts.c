@@ -75,15 +75,9 @@ enum status alert_threshold(struct apply *a, uint64_t notifier, uint64_t serial,
     return STATUS_OK;
 }
 
-/* Returns a positive number, or 0 for no problem. */
-static int64_t hash_of_problem(const struct id *problem)
-{
-    return id_is_zero(problem) ? 0 : (int64_t)(hash64(0, problem->bytes, sizeof problem->bytes) >> 1 | 1);
-}
-
 static void add_dropped(struct alert_given_up *given_up, const struct event_row *event)
 {
-    const int64_t problem = hash_of_problem(&event->problem);
+    const int64_t problem = alert_problem_hash(&event->problem);
     const bool has_one_problem = given_up->dropped == 0 || given_up->dropped_problem == problem;
     given_up->dropped_problem = has_one_problem ? problem : 0;
     given_up->dropped |= INT64_C(1) << event->kind;
@@ -169,6 +163,8 @@ enum status alert_send(struct apply *a, uint64_t notifier, const struct event_ro
     alert.message = a->result->id;
     if (has_rule(a, RULE_ON_CALL))
         alert.told_ms = event->at_ms;
+    if (has_rule(a, RULE_THRESHOLD_TIME))
+        alert.told_problem = alert_problem_hash(&event->problem);
     if (event->warning_id.size > 0 && has_rule(a, RULE_WARNINGS_BY_KIND))
         note_warning(&alert, event->warning_id.data);
     alert.given_up.dropped &= health.troubles & ~(INT64_C(1) << event->kind);
@@ -304,7 +300,7 @@ static enum status owe_hosts(struct apply *a, const struct owed *owed)
 static bool find_by_hash(void *arg, const struct problem *problem)
 {
     int64_t *hash = arg;
-    if (hash_of_problem(&problem->id) == *hash)
+    if (alert_problem_hash(&problem->id) == *hash)
         *hash = 0;
     return *hash != 0;
 }

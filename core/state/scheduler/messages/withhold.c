@@ -148,11 +148,19 @@ struct review {
     struct state_view view;
     struct threshold threshold;
     struct job_mutes mutes;
+    const struct alert *alert; /* NULL: none */
     int64_t told_ms;
     int64_t withheld, released, fresh; /* troubles; `fresh` ones have lasted long enough only since told_ms */
 };
 
-static void review_trouble(struct review *r, struct trouble_age trouble, int64_t muted_until_ms)
+/* The failure of a disabled job is reported at once. If the job is enabled again, its threshold begins to apply. */
+static bool is_newest_message(const struct alert *alert, const struct problem *problem, enum job_event kind)
+{
+    return alert != NULL && alert->delivered.event == kind && alert->told_problem == alert_problem_hash(&problem->id);
+}
+
+static void review_trouble(struct review *r, const struct problem *problem, struct trouble_age trouble,
+                           int64_t muted_until_ms)
 {
     const int64_t now_ms = r->s->wall_ms, bit = INT64_C(1) << trouble.kind;
     const struct delivery_facts facts = {
@@ -160,7 +168,8 @@ static void review_trouble(struct review *r, struct trouble_age trouble, int64_t
     const struct delivery delivery = delivery_judge(&facts, now_ms);
     if (delivery.state == DELIVERY_DUE) {
         r->released |= bit;
-        r->fresh |= threshold_reached_ms(r->threshold, trouble) > r->told_ms ? bit : 0;
+        const bool is_fresh = threshold_reached_ms(r->threshold, trouble) > r->told_ms;
+        r->fresh |= is_fresh && !is_newest_message(r->alert, problem, trouble.kind) ? bit : 0;
         return;
     }
 
@@ -191,7 +200,7 @@ static bool review_problem(void *arg, const struct problem *problem)
     const int64_t troubles = has_lost_hosts ? 1 << EVENT_HOSTS_LOST : problem->troubles;
     for (trouble.kind = EVENT_FAILED; trouble.kind < EVENT_COUNT; trouble.kind++)
         if ((troubles >> trouble.kind & 1) != 0)
-            review_trouble(r, trouble, mute != NULL ? mute->until_ms : 0);
+            review_trouble(r, problem, trouble, mute != NULL ? mute->until_ms : 0);
     return true;
 }
 
@@ -204,7 +213,7 @@ int64_t withhold_owed(struct scheduler *s, const struct rules *notifier, struct 
     if (!may_withhold && !may_add)
         return owed;
 
-    struct review r = {.s = s, .watched = watched, .threshold = threshold, .told_ms = INT64_MAX};
+    struct review r = {.s = s, .watched = watched, .threshold = threshold, .alert = alert, .told_ms = INT64_MAX};
     if (may_add && notifier_chooses(s, notifier, watched->serial))
         r.told_ms = alert->told_ms;
     if (!begin_view(s, &r.view))
