@@ -17,7 +17,7 @@ ZONES = ("Europe/Berlin", "Europe/Berlin", "Europe/London", "UTC")
 JOBS, STEPS = 9, 5
 SEEDS = range(first := int(os.environ.get("CHRONOS_TEST_SEED", 0)), first + int(os.environ.get("CHRONOS_TEST_SEEDS", 2)))
 KEPT_SEEDS = () if "CHRONOS_TEST_SEED" in os.environ else (158264004, 158264014, 158264046, 158264047, 158264203, 263877532,
-                                                           25831356, 962293061, 425765262, 736952990)  # each has failed once
+                                                           25831356, 962293061, 425765262, 736952990, 840970724)  # each has failed once
 
 
 class Story:
@@ -138,6 +138,16 @@ class Law(TestCase):
         for seed in (*SEEDS, *KEPT_SEEDS):
             with self.subTest(seed=seed):
                 self.check(Story(seed))
+
+    def test_a_step_below_a_join_with_any_waits_for_all_parents(self):
+        story = Story(0)
+        for name in story.jobs:
+            story.jobs[name] = {"schedule": "3 */30 * * * *"} if name.startswith("job") else {"depends_on": ["job-0"]}
+            story.seconds[name] = MINUTE
+        story.seconds["step-0"] = 9 * MINUTE
+        story.jobs["step-1"] = {"depends_on": ["job-0", "step-0"], "depends_match": "any"}
+        story.jobs["step-2"] = {"depends_on": ["step-1"]}
+        self.check(story)
 
     def test_the_same_starts_of_moved_due_times(self):
         runs = []

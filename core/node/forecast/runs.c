@@ -323,19 +323,23 @@ static void end_held_runs(struct forecast_simulation *s, struct forecast_job *jo
     }
 }
 
-/* A step that will wait under `forbid` does the work of an older one that waits. Returns that one, or NULL. */
-static struct forecast_run *supersede(struct forecast_simulation *s, struct forecast_job *job,
-                                      const struct forecast_round *round)
+/* A step that will wait under `forbid` does the work of an older one that waits. */
+static void supersede(struct forecast_simulation *s, struct forecast_run *run)
 {
+    struct forecast_job *job = run->event.job;
+    const struct forecast_undecided *undecided = forecast_find_undecided(s, job, run->round.number);
+    if (undecided != NULL)
+        run->share = undecided->share;
+
     struct forecast_run *older = policy_queues_steps(job->concurrency) && !job->counts_each_run ? job->last_run : NULL;
-    for (; older != NULL && (!older->is_step || !older->is_waiting || older->round.due_ms > round->due_ms);
-         s->model->work++)
+    for (; older != NULL && !forecast_may_supersede(older, run); s->model->work++)
         older = older->previous;
-    if (older != NULL) {
-        forecast_note_skip(s, job, &older->round);
-        forecast_run_close(s, older);
-    }
-    return older;
+    if (older == NULL)
+        return;
+
+    forecast_note_skip(s, job, &older->round);
+    forecast_run_close(s, older);
+    forecast_join_group(s, older, run);
 }
 
 void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
@@ -359,7 +363,8 @@ void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, con
     if (run == NULL)
         return;
     run->is_step = is_step;
-    run->superseded = is_step ? supersede(s, job, round) : NULL;
+    if (is_step)
+        supersede(s, run);
     run->is_waiting = run->superseded != NULL || (is_step && forecast_job_is_paused(job, s->now_ms, &ignored));
     if (!is_step && job->jitter_ms > 0)
         run->not_before_ms = forecast_jitter_end_ms(job, round);

@@ -207,35 +207,9 @@ static void start_next_round(struct forecast_simulation *s, struct forecast_job 
         forecast_run_advance(s, source->first_run);
 }
 
-/* Below a join with `any`, a step can have several runs in one round. It has a result only when none is open. */
-static bool is_open_in_round(struct forecast_simulation *s, const struct forecast_job *job, uint64_t round)
-{
-    if (job->origin != NULL)
-        return false;
-
-    for (const struct forecast_run *open = job->first_run; open != NULL; open = open->next) {
-        s->model->work++;
-        if (open->round.number == round)
-            return true;
-    }
-    return false;
-}
-
-/* To the rounds of the run and of those that it has superseded, the oldest first. Frees them all. */
 static void tell_result(struct forecast_simulation *s, struct forecast_run *run)
 {
-    struct forecast_run *oldest = NULL;
-    for (struct forecast_run *each = run, *older; each != NULL; oldest = each, each = older) {
-        older = each->superseded;
-        each->superseded = oldest;
-    }
-    for (struct forecast_run *each = oldest; each != NULL; each = each->superseded) {
-        each->round.has_started |= run->round.has_started;
-        const bool is_last = each->superseded == NULL || each->superseded->round.number != each->round.number;
-        if (is_last && !is_open_in_round(s, run->event.job, each->round.number))
-            forecast_tell_children(s, run->event.job, &each->round, run->end);
-    }
-    for (struct forecast_run *newer; oldest != NULL; oldest = newer) {
+    for (struct forecast_run *oldest = forecast_tell_result(s, run), *newer; oldest != NULL; oldest = newer) {
         struct forecast_job *source = oldest->round.source;
         newer = oldest->superseded;
         oldest->superseded = NULL;

@@ -31,11 +31,24 @@ enum event_rank { RANK_RESULT, RANK_DUE_TIME, RANK_RUN, EVENT_RANKS };
 
 enum run_stage { STAGE_QUEUED, STAGE_DELAYED, STAGE_LOCKED_OUT, STAGE_RUNNING, STAGE_OVER };
 
+/* The place of a join with `any` among the steps that have superseded each other. */
+struct forecast_share {
+    uint64_t group; /* the number of the group's oldest round; 0: none */
+    bool awaits;    /* the result of a newer step */
+};
+
+/* A join with `any` in a round in which a parent is certain to end later. */
+struct forecast_undecided {
+    struct forecast_share share;
+    struct forecast_run *ended; /* owned; a list as in `superseded`, whose result waits for that parent */
+};
+
 struct forecast_run {
     struct forecast_event event; /* first; the end of a delay or of the run, or the news for the children */
     struct forecast_run *previous, *next;
     struct forecast_run *superseded; /* a list of older steps, whose rounds get its result */
     struct forecast_round round;
+    struct forecast_share share;
     enum run_stage stage;
     bool is_held_by_hours; /* at its last advance */
     enum forecast_end end;
@@ -100,11 +113,22 @@ void forecast_note_run(struct forecast_simulation *s, const struct forecast_run 
 void forecast_note_miss(struct forecast_simulation *s, const struct forecast_job *step,
                         const struct forecast_round *round, int64_t end_ms);
 
+/* --- results.c --- */
+
+bool forecast_may_supersede(const struct forecast_run *older, const struct forecast_run *newer);
+/* `older` is closed, and `newer` takes it over. */
+void forecast_join_group(struct forecast_simulation *s, struct forecast_run *older, struct forecast_run *newer);
+/* Takes over a run that has ended, with those that it has superseded, and tells their rounds. Returns the runs that are
+ * done, for the caller to free: a list in `superseded` that begins with the oldest. */
+struct forecast_run *forecast_tell_result(struct forecast_simulation *s, struct forecast_run *run);
+
 /* --- steps.c --- */
 
 void forecast_tell_children(struct forecast_simulation *s, const struct forecast_job *job,
                             const struct forecast_round *round, enum forecast_end end);
 void forecast_forget_arrivals(struct forecast_job *job);
+struct forecast_undecided *forecast_find_undecided(struct forecast_simulation *s, struct forecast_job *job,
+                                                   uint64_t round); /* or NULL */
 
 /* Whether its schedule is @after. */
 static inline bool counts_from_end(const struct forecast_job *job)

@@ -16,14 +16,41 @@ struct forecast_arrivals {
     uint32_t awaited;
     enum forecast_end end; /* the worst */
     bool has_begun;
+    bool is_exact; /* each awaited parent is certain to end once in the round */
+    struct forecast_undecided undecided;
 };
 
 void forecast_forget_arrivals(struct forecast_job *job)
 {
     for (struct forecast_arrivals *next; job->arrivals != NULL; job->arrivals = next) {
         next = job->arrivals->next;
+        forecast_run_free(job->arrivals->undecided.ended);
         free(job->arrivals);
     }
+}
+
+struct forecast_undecided *forecast_find_undecided(struct forecast_simulation *s, struct forecast_job *job,
+                                                   uint64_t round)
+{
+    for (struct forecast_arrivals *each = job->is_any_join ? job->arrivals : NULL; each != NULL; each = each->next) {
+        s->model->work++;
+        if (each->round.number == round)
+            return each->is_exact ? &each->undecided : NULL;
+    }
+    return NULL;
+}
+
+/* The arrivals must have left the list of their join. */
+static void end_arrivals(struct forecast_simulation *s, struct forecast_arrivals *arrivals)
+{
+    struct forecast_run *ended = arrivals->undecided.ended;
+    free(arrivals);
+    if (ended == NULL)
+        return;
+
+    forecast_set_event(s, &ended->event, s->now_ms);
+    if (ended->event.node.position == 0)
+        forecast_run_free(ended);
 }
 
 /* SUCCEEDED: the condition holds. */
@@ -113,6 +140,19 @@ static uint32_t count_awaited(struct forecast_simulation *s, struct forecast_job
     return (uint32_t)later(1, open > 0 ? earlier(open, reached) : reached);
 }
 
+static bool awaits_exactly(const struct forecast_job *join, const struct forecast_round *round)
+{
+    if ((round->number & ROUND_OF_STATE) != 0 || round->source == NULL)
+        return false;
+
+    for (uint32_t i = 0; i < join->parent_count; i++) {
+        const struct forecast_job *parent = join->parents[i].parent;
+        if (parent->origin == NULL && parent != round->source)
+            return false;
+    }
+    return true;
+}
+
 static void merge(struct forecast_round *sum, const struct forecast_round *round)
 {
     sum->has_started |= round->has_started;
@@ -138,10 +178,11 @@ static struct forecast_arrivals **find_arrivals(struct forecast_simulation *s, s
     s->lacks_memory |= (*at = malloc(sizeof **at)) == NULL;
     if (*at == NULL)
         return NULL;
-    **at = (struct forecast_arrivals){.round = *round, .awaited = count_awaited(s, join, round)};
+    **at = (struct forecast_arrivals){
+        .round = *round, .awaited = count_awaited(s, join, round), .is_exact = awaits_exactly(join, round)};
     if (count == OPEN_ROUNDS_MAX) {
         join->arrivals = oldest->next;
-        free(oldest);
+        end_arrivals(s, oldest);
     }
     return at;
 }
@@ -165,7 +206,7 @@ static void arrive(struct forecast_simulation *s, struct forecast_job *join, con
     *at = arrivals->next;
     if (!arrivals->has_begun)
         begin_step(s, join, &arrivals->round, arrivals->end);
-    free(arrivals);
+    end_arrivals(s, arrivals);
 }
 
 /* --- a join that collects the newest result of each parent --- */
