@@ -117,17 +117,26 @@ void receiver_closed(struct sim *sim, struct model_run *run)
 
 /* --- the receiver --- */
 
+/* The reminder of an open problem names the failure with the latest due time, even if an older run has failed since. */
+static bool is_reminder(const struct heard *heard, const struct told_event *event)
+{
+    return event->kind == EVENT_FAILED && heard->last == EVENT_FAILED && event->run->due_time_ms > heard->due_time_ms;
+}
+
 /* A further attempt repeats all events of its message. */
 static void hear(struct sim *sim, const struct model_run *message, const struct told_event *event, bool is_repeated)
 {
     struct heard *heard = &event->job->heard;
     const uint64_t end_number = event->run != NULL && has_single_runs(event->job) ? event->run->end_number : 0;
     const bool is_result = end_number != 0 && (event->kind == EVENT_FAILED || event->kind == EVENT_RECOVERED);
-    if (message->created_at < heard->message_at || (is_result && !is_repeated && end_number < heard->end_number))
+    const bool is_outdated = is_result && !is_repeated && end_number < heard->end_number && !is_reminder(heard, event);
+    if (message->created_at < heard->message_at || is_outdated)
         sim_fail(sim, "order of messages: `%s` about %s comes after a later `%s`", job_event_name(event->kind),
                  event->job->name, job_event_name(heard->last));
-    if (is_result && end_number > heard->end_number)
+    if (is_result && end_number > heard->end_number) {
         heard->end_number = end_number;
+        heard->due_time_ms = event->run->due_time_ms;
+    }
     heard->message_at = message->created_at;
     heard->last = event->kind;
     heard->troubles = event->kind == EVENT_RECOVERED ? 0 : heard->troubles | INT64_C(1) << event->kind;

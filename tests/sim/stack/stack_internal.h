@@ -106,6 +106,7 @@ struct heard {
     int64_t troubles;    /* a bit for each event since the last `recovered` */
     uint64_t message_at; /* `created_at` of the newest message */
     uint64_t end_number; /* of the newest run that a message has named */
+    int64_t due_time_ms; /* of that run */
     bool has_level_2;    /* the notifier may have reported the job before level 3 */
     bool is_known;       /* a message of level 3 was made about the job */
     bool is_open;        /* ... since the last `recovered` that the notifier knows as delivered */
