@@ -12,7 +12,7 @@
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
 #include "lib/base/codec.h"
-#include "lib/base/file_attributes.h"
+#include "lib/base/file.h"
 #include "lib/base/logging.h"
 
 enum { PLACE_SIZE = 2 * RECORD_SIZE, JOB_HEADER_SIZE = 12, PATH_SIZE = AGENT_PATH_SIZE + 512 };

@@ -12,7 +12,7 @@
 #include "agent/supervisor/recent.h"
 #include "exec/supervisor/report_record.h"
 #include "lib/base/codec.h"
-#include "lib/base/file_attributes.h"
+#include "lib/base/file.h"
 
 enum { NAME_SIZE = 32, RESULT_AT = 512, RECORD_HEADER_SIZE = 8, ORDER_SIZE = 16 };
 static_assert(2 * RESULT_AT + RUN_ERROR_MAX + SUPERVISOR_REPORT_OUTPUT_MAX <= SUPERVISOR_RESULT_SIZE, "a result fits");

@@ -7,8 +7,10 @@
 #include <ftw.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -391,4 +393,24 @@ enum status directory_remove_tree(const char *path, struct error *err)
     if (nftw(path, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT)
         return STATUS_OK;
     return error_set_errno(err, STATUS_IO, errno, "remove %s", path);
+}
+
+static void add_attribute(int fd, int attribute)
+{
+    int attributes = 0;
+    if (ioctl(fd, FS_IOC_GETFLAGS, &attributes) != 0)
+        return;
+
+    attributes |= attribute;
+    (void)ioctl(fd, FS_IOC_SETFLAGS, &attributes);
+}
+
+void file_disable_copy_on_write(int fd)
+{
+    add_attribute(fd, FS_NOCOW_FL);
+}
+
+void file_disable_access_time(int fd)
+{
+    add_attribute(fd, FS_NOATIME_FL);
 }

@@ -62,4 +62,10 @@ enum disk_state {
     DISK_CRITICAL,
 };
 
+/* These set attributes of chattr(1), which only tune a file system. So it is no error if a file system lacks them. */
+/* Writes to the file need no new blocks. Only btrfs has and needs this, and only an empty file can get it. */
+void file_disable_copy_on_write(int fd);
+/* Reads of the file do not update its access time, and so never wait for the journal. */
+void file_disable_access_time(int fd);
+
 #endif

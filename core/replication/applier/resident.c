@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/base/file_attributes.h"
+#include "lib/base/file.h"
 
 static size_t whole_pages(size_t bytes)
 {
