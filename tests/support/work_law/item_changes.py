@@ -73,8 +73,9 @@ class Story(items.Story):
         self.node.clock.step(1)
         self.change_source()
         run = self.api("POST", "/jobs/list/trigger")
-        self.started[int(instant(run["scheduled_time"]))] = self.parents[run["id"]] = run["id"]
-        return run["id"]
+        round_id = run["round"]  # a trigger continues the newest round if its `list` has failed or was cancelled
+        self.started[int(instant(run["scheduled_time"]))] = self.parents[round_id] = round_id
+        return round_id
 
     def draw_round(self):
         return self.numbers.choice(list(self.started.values())[-2:])
