@@ -11,8 +11,9 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from support.documents import findings, schema_errors
+from support.documents import schema_errors
 from support.harness import BUILD, ROOT
+from support.offline_ctl import findings
 
 TESTS = (r"^(unit\.job_(document|rules)|world\.(after|approval|autonomous|calls|conditions|deadlines|fields|hosts_rollout|inputs|notifier_choice|"
          r"outputs_file|ping|pipelines|private_params|retry|rules|sets|units)|integration\.(api|bad_input|commands|edits|expect|job_check|"

@@ -41,6 +41,11 @@ class Rules(unittest.TestCase):
         self.assertIn("support.harness.Agent, which does not exist", errors("# ctest: tier=ci\nfrom support.harness import Agent\n"))
         self.assertIn("write support.harness", errors("# ctest: tier=ci\nimport harness\n"))
 
+    def test_libraries(self) -> None:
+        self.assertIn("test_second.py imports yaml", errors("# ctest: tier=main\nimport yaml\n"))
+        self.assertEqual(errors("# ctest: tier=main\nimport json\nimport aiosmtpd.smtp\n"), "")
+        self.assertEqual(errors("# ctest: tier=ci\nimport yaml\n"), "")
+
 
 if __name__ == "__main__":
     unittest.main()

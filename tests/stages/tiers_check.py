@@ -2,7 +2,8 @@
 
 - Each test of the build, and each Python file that runs tests, has one tier and only known words.
 - A test of the tier `long` names a part, each part has tests, and their files exist.
-- No file imports a test, and each name that a file imports from `support` exists."""
+- No file imports a test, and each name that a file imports from `support` exists.
+- A main test imports only the libraries that `tests/run.sh` installs."""
 import ast
 import functools
 import re
@@ -15,6 +16,7 @@ from imports import imported_files, module_names, python_files
 
 WORD = re.compile(r"tier=(main|ci|long)|once|release|sanitized|builds|computes|container|background|full|peers|parallel"
                   r"|timeout=\d+|search=(crashes|none)|(part|needs|by|skip|[A-Z_]+)=.+")
+MAIN_LIBRARIES = {"aiosmtpd"}  # of the group `test` in packaging/dependencies.txt
 
 
 def check_declaration(test: Test, parts: list[str], root: Path) -> Iterator[str]:
@@ -66,6 +68,20 @@ def check_imports(file: Path, root: Path) -> Iterator[str]:
             yield f"it imports {name}, which does not exist"
 
 
+def check_main_libraries(file: Path, root: Path) -> Iterator[str]:
+    """The gate installs more libraries, so the test itself would not fail there."""
+    seen, todo = {file}, [file]
+    while todo:
+        module = todo.pop()
+        packages = {name.partition(".")[0] for name in module_names(module)}
+        for package in sorted(packages - sys.stdlib_module_names - MAIN_LIBRARIES - {"support"}):
+            if not module.with_name(f"{package}.py").is_file():
+                yield f"it is a main test, but {module.name} imports {package}, which tests/run.sh does not install"
+
+        todo += imported_files(module, root) - seen
+        seen.update(todo)
+
+
 def check_file(file: Path, parts: list[str], started: set[str], root: Path) -> Iterator[str]:
     """`started` has the words of the commands of all tests in the build."""
     declarations = read_declarations(file)
@@ -81,6 +97,8 @@ def check_file(file: Path, parts: list[str], started: set[str], root: Path) -> I
     for test in declarations:
         yield from check_declaration(test, parts, root)
     yield from check_imports(file, root)
+    if any("tier=main" in test.words for test in declarations):
+        yield from check_main_libraries(file, root)
 
 
 def find_errors(tests: list[Test], parts: list[str], root: Path) -> list[str]:

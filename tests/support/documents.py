@@ -1,7 +1,6 @@
 """Documents for `chronosctl validate` and `chronosctl schema`: the examples of the manual, and the verdicts of both."""
 import functools
 import json
-import os
 import re
 import subprocess
 import tempfile
@@ -10,9 +9,9 @@ from pathlib import Path
 
 import yaml
 
-from support.harness import BUILD, DEADLINE_S, ROOT
+from support.harness import ROOT
+from support.offline_ctl import ctl
 
-CTL = BUILD / "bin" / "chronosctl"
 BLOCK = re.compile(r"^( *)```yaml\n(.*?)^\1```$", re.M | re.S)
 
 
@@ -38,19 +37,6 @@ def manual_examples():
             if keys & {"jobs", "calendars", "notifiers"} and "runs-on" not in text or "name" in keys and keys & {"schedule", "depends_on", "ping"}:
                 examples[f"{page.relative_to(ROOT)}:{content.count(chr(10), 0, block.start()) + 1}"] = text
     return examples
-
-
-def ctl(*words, stdin="", cwd=None):
-    """Without a server: none listens on this port."""
-    environment = {"CHRONOSCTL_SERVER": "127.0.0.1:1", **{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}}
-    return subprocess.run([CTL, *map(str, words)], input=stdin, capture_output=True, text=True, env=environment, cwd=cwd, timeout=DEADLINE_S)
-
-
-def findings(text):
-    """Those of validate, for one file."""
-    done = ctl("validate", "-", "-o", "json", stdin=text)
-    assert done.returncode in (0, 1) and done.stderr == "", (text, done)
-    return json.loads(done.stdout)["findings"]
 
 
 @functools.cache

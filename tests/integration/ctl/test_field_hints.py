@@ -5,8 +5,8 @@ import shlex
 import unittest
 
 from support.ctl import REFUSED, CtlCase
-from support.documents import findings
 from support.harness import Receiver, wait_for
+from support.offline_ctl import findings
 
 HEAD = 'name: first\nschedule: "@manually"\n'
 

@@ -8,8 +8,9 @@ from pathlib import Path
 import yaml
 
 from support.ctl import REFUSED, USAGE, CtlCase
-from support.documents import Loader, ctl, findings, manual_examples, schema_errors
+from support.documents import Loader, manual_examples, schema_errors
 from support.harness import BUILD, Node
+from support.offline_ctl import ctl, findings
 
 JOB = {"name": "a", "schedule": "@daily", "command": "true"}
 HOOK = {"name": "a", "schedule": "@daily", "webhook": "https://example.com/"}

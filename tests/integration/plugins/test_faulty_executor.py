@@ -6,9 +6,9 @@ import signal
 import unittest
 
 from support.cases.faulty import NOT_ENDED, FaultyCase
-from support.documents import CTL, ctl
 from support.harness import DEADLINE_S, ENDED, wait_for
 from support.members import QuickCluster
+from support.offline_ctl import CTL, ctl
 from support.terminal import run_on_terminal
 
 FIRST_SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))

@@ -9,9 +9,9 @@ import unittest
 
 from aiosmtpd.controller import Controller
 
-from support.documents import ctl
 from support.harness import Node, TestCase, wait_for
 from support.members import free_port
+from support.offline_ctl import ctl
 from support.values import NASTY
 
 logging.getLogger("mail.log").disabled = True  # the cases provoke errors

@@ -11,9 +11,9 @@ import unittest
 from pathlib import Path
 
 from support.cases.faulty import SOURCES, FaultyCase
-from support.documents import ctl
 from support.harness import wait_for
 from support.members import free_port
+from support.offline_ctl import ctl
 
 CREATE_RULESET, ASK_FOR_VERSION = 444, 1
 LANDLOCK_VERSION = ctypes.CDLL(None).syscall(CREATE_RULESET, None, 0, ASK_FOR_VERSION)

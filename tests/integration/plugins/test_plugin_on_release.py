@@ -5,8 +5,8 @@ import subprocess
 import tempfile
 import unittest
 
-from support.documents import ctl
 from support.harness import ROOT, Node, TestCase, wait_for
+from support.offline_ctl import ctl
 from support.releases import NEWEST_RELEASE, RELEASE_0_7, programs_of
 
 SOURCES = {"hello": "sdk/templates/executor/executor_hello.c", "blocking": "tests/integration/plugins/blocking_executor.c"}

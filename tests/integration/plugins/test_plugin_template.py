@@ -13,9 +13,9 @@ import threading
 import unittest
 from pathlib import Path
 
-from support.documents import ctl
 from support.harness import BUILD, ROOT, Node, TestCase, wait_for
 from support.manual import Page
+from support.offline_ctl import ctl
 
 JOBS = "/api/v1/jobs"
 

@@ -9,8 +9,9 @@ from pathlib import Path
 
 from support.agents import LISTENS, USER, Agent, token
 from support.ctl import CTL, DONE, REFUSED
-from support.documents import ctl, schema_errors
+from support.documents import schema_errors
 from support.harness import BUILD, ROOT, Node, TestCase, wait_for
+from support.offline_ctl import ctl
 
 SOURCE = ROOT / "tests/integration/plugins/blocking_executor.c"
 TEMPLATE = ROOT / "sdk/templates/executor/executor_hello.c"

@@ -7,8 +7,8 @@ import socket
 import subprocess
 from pathlib import Path
 
-from support.documents import ctl
 from support.harness import Node, wait_for
+from support.offline_ctl import ctl
 from support.values import NASTY, Steps
 
 STORE = "--root /run/containers --runroot /run/podman-run --tmpdir /run/podman-tmp --storage-driver vfs --cgroup-manager cgroupfs --events-backend none"
