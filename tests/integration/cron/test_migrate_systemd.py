@@ -49,6 +49,13 @@ def is_in_a_repeated_hour(time, zone):
     return local.replace(fold=0).utcoffset() > local.replace(fold=1).utcoffset()
 
 
+def is_too_rare(text):
+    """A date with a weekday can be 11 years away, and a schedule needs a time within 8 years."""
+    now = datetime.datetime.now(datetime.timezone.utc)
+    times = times_of_systemd(text, now)
+    return bool(times) and times[0] - now > datetime.timedelta(days=8 * 365) and times[0].year < YEAR
+
+
 class Migrated(CtlCase):
     def migrate(self, *words, **more):
         """Returns the jobs by name, and the warnings."""
@@ -83,7 +90,9 @@ class Migrated(CtlCase):
                 theirs = times_of_systemd(text, start)
                 if "systemd ignores it" in said or not VALID_BUT_REFUSED.search(text):
                     self.assertEqual("systemd ignores it" in said, theirs is None)
-                if name not in jobs:
+                if name not in jobs and is_too_rare(text):
+                    self.assertIn("no day matches within 8 years", said)
+                elif name not in jobs:
                     self.assertFalse([time for time in theirs or [] if time.year < YEAR + 8])
                 elif theirs is not None and "whole seconds" not in said and "cannot skip years" not in said:
                     self.compare(jobs[name], text, start, said)
