@@ -3,9 +3,8 @@ import json
 import os
 import subprocess
 
-from support.harness import BUILD, DEADLINE_S
-
-CTL = BUILD / "bin" / "chronosctl"
+from support.ctl import CTL
+from support.harness import DEADLINE_S
 
 
 def ctl(*words, stdin="", cwd=None):

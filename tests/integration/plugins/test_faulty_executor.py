@@ -6,9 +6,10 @@ import signal
 import unittest
 
 from support.cases.faulty import NOT_ENDED, FaultyCase
+from support.ctl import CTL
 from support.harness import DEADLINE_S, ENDED, wait_for
 from support.members import QuickCluster
-from support.offline_ctl import CTL, ctl
+from support.offline_ctl import ctl
 from support.terminal import run_on_terminal
 
 FIRST_SEED = int(os.environ.get("CHRONOS_TEST_SEED", "1"))
