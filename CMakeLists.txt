@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.22)
-project(chronos VERSION 0.9.0 LANGUAGES C)
+project(chronos VERSION 0.10.0 LANGUAGES C)
 
 # First options and checks, then the modules in the order of core/README.md: each includes only those before it.
 set(CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/core/cmake)

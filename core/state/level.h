@@ -10,7 +10,7 @@
 
 #include "lib/base/error.h"
 
-enum { FEATURE_LEVEL = 9 };
+enum { FEATURE_LEVEL = 10 };
 enum { LEVEL_ROUNDS = 3, LEVEL_POLICY = 4, LEVEL_EVERYDAY = 5, LEVEL_REPAIRS = 6, LEVEL_MACHINES = 7 };
 enum { LEVEL_OWNERS = 8, LEVEL_ALERTS = 9 };
 

@@ -1,4 +1,4 @@
-# Builds the image of a commit, in a git clone: `docker build -f packaging/container/Dockerfile -t chronos:0.9.0 .`
+# Builds the image of a commit, in a git clone: `docker build -f packaging/container/Dockerfile -t chronos:0.10.0 .`
 FROM debian:bookworm-slim AS build
 WORKDIR /src
 COPY packaging/install-dependencies.sh packaging/apt-without-services.sh packaging/unpack.sh packaging/dependencies.txt packaging/

@@ -18,4 +18,4 @@ images:
   # The name and tag of your image.
   - name: chronos
     newName: chronos
-    newTag: 0.9.0
+    newTag: 0.10.0

@@ -224,7 +224,7 @@ class Provider(TestCase):
         self.write(HEAD + output + job("a") + job("b") + resource("variable", "V", 'value = "placeholder", secret = true'))
         released = node.work / "released"
         released.mkdir()
-        script = f"git -C {ROOT} archive 9f311b7 sdk/terraform | tar x\n" + BUILD_IT.replace("~", str(released)).replace("0.9.0", "0.4.0")
+        script = f"git -C {ROOT} archive 9f311b7 sdk/terraform | tar x\n" + BUILD_IT.replace("~", str(released)).replace("0.10.0", "0.4.0")
         subprocess.run(["sh", "-ec", script], cwd=released, env=self.tools, check=True)
         self.shell("tofu init && tofu apply", HOME=str(released))
         node.patch("/api/v1/jobs/b", {"timeout": "7m"})

@@ -3755,7 +3755,7 @@ examples:
     node_id: chronos-1, started_at: "2026-12-24T08:00:00.009Z", completed_at: "2026-12-24T08:00:00.012Z", outcome: success, exit_code: 0,
     error: null}], exit_code: 0, output: "hi\n", output_truncated: false, output_bytes: 3, error: null}
   Change: {field: /timeout, from: 5m, to: 10m}
-  Executor: {name: shell, summary: Runs commands, shorthand: command, plugin: executor_shell, version: 0.9.0, abi: "1.1",
+  Executor: {name: shell, summary: Runs commands, shorthand: command, plugin: executor_shell, version: 0.10.0, abi: "1.1",
     isolation: in_process, health: ok, error: null}
   ExecutorTest: {config: {command: echo hi}}
   ExecutorTestResult: {status: success, reason: null, node_id: chronos-1, started_at: "2026-12-24T08:00:00.009Z", duration_ms: 3, exit_code: 0,
@@ -3800,7 +3800,7 @@ examples:
   ETag: '"1"'
   tags: {team: backend}
   tag.KEY: {tag.team: backend}
-  version: 0.9.0
+  version: 0.10.0
   compiler: 12.2.0
   address: 10.0.0.1:7000
   leader_address: 10.0.0.1:7000
