@@ -650,7 +650,7 @@ enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key
     map_init(&s->by_serial);
     *ret = (struct outlook){.kind = OUTLOOK_NONE};
     enum status status = find_round(s, key);
-    if (!status && accepts_later)
+    if (!status && accepts_later && key->serial != 0)
         status = read_deadline(s, key);
     s->top = key->serial != 0 ? key->serial : (uint64_t)s->round.row.first;
     if (!status)

@@ -553,14 +553,17 @@ const char *demand_find_lost_home(const struct scheduler *s, struct demand *dema
 const struct node *demand_find_node_without_executor(const struct scheduler *s, const struct demand *demand)
 {
     const struct demand_parts parts = parts_of(demand);
+    const struct node *first = NULL;
     for (const struct node *node = s->nodes; node < s->nodes + s->node_count; node++) {
         const bool is_running = node->health != NODE_FREE && node->health != NODE_LOST;
         if (!is_running || has_executor(node, parts.executor))
             continue;
-        if (is_selected(s, node, &parts) && serves_team(node, demand->team->team))
-            return node;
+
+        const bool is_wanted = is_selected(s, node, &parts) && serves_team(node, demand->team->team);
+        if (is_wanted && (first == NULL || strcmp(node->name, first->name) < 0))
+            first = node;
     }
-    return NULL;
+    return first;
 }
 
 /* A node that is full or cannot be reached exists; one that the leader has given up does not. */

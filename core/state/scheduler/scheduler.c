@@ -76,6 +76,7 @@ void scheduler_lead(struct scheduler *s, bool leading)
     for (uint32_t i = 0; i < FLIGHTS_MAX; i++)
         if (s->flights[i].used)
             flight_free(s, &s->flights[i]);
+    team_waits_retry(s);
     offers_forget(s);
     leases_begin(s);
     roll_call_reset(s);
@@ -138,6 +139,8 @@ void scheduler_result(struct scheduler *s, uint64_t token, enum status status, c
         s->stats.stale_decisions += result->stale_count;
     if (status != STATUS_OK)
         s->again = true; /* the command is due again, and no change will trigger that */
+    if (flight->type == COMMAND_REPORT && status != STATUS_OK)
+        team_waits_retry(s);
     if (flight->type == COMMAND_SWEEP)
         sweep_result(s, status, result, now_ms);
     if (flight->type == COMMAND_REWIND && status == STATUS_OK)

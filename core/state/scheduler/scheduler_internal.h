@@ -241,7 +241,7 @@ struct run {
     bool pinned;    /* stays on `node`, once it has one */
     bool home_gone; /* `pinned`, but the node is unknown */
     bool in_flight;
-    uint8_t reason;
+    uint8_t reason, stored_reason; /* they differ while the leader proposes another one */
     bool is_warned;                /* as in open_run */
     bool keeps_turn;               /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
     bool is_in_turn;               /* `list` is that of a run_queue */
@@ -888,7 +888,8 @@ struct membership {
 must_use enum status job_set_team(struct scheduler *s, struct job *job, struct membership membership); /* likewise */
 /* Bits of the nodes that fit, with or without free capacity. */
 uint32_t demand_nodes(const struct scheduler *s, struct demand *demand);
-/* A running node that the demand selects, and that lacks its executor; NULL: there is none. */
+/* A running node that the demand selects, and that lacks its executor; NULL: there is none. It is the first by name, so
+ * that each leader names the same one. */
 const struct node *demand_find_node_without_executor(const struct scheduler *s, const struct demand *demand);
 const char *demand_executor(const struct demand *demand);
 /* For a demand that stays, and whose home will not take runs again by itself: the name of that home, and ABSENT_REMOVED
@@ -917,6 +918,7 @@ bool runs_follow_teams(struct scheduler *s); /* false: it continues in the next 
 
 /* team_waits.c */
 void team_wait_watch(const struct scheduler *s, const struct run *run); /* the run has joined its queue */
+void team_waits_retry(struct scheduler *s); /* a REPORT of the leader may not be in the log */
 void team_waits_propose(struct scheduler *s);
 
 /* turns.c */

@@ -107,3 +107,17 @@ void team_waits_propose(struct scheduler *s)
     report_encode(telling.items, telling.count, &s->arena);
     flight_end(s, flight);
 }
+
+void team_waits_retry(struct scheduler *s)
+{
+    uint32_t cursor = 0;
+    for (struct run *run = map_next(&s->runs, &cursor); run != NULL; run = map_next(&s->runs, &cursor)) {
+        if (run->reason == run->stored_reason)
+            continue;
+
+        run_count(s, run, -1);
+        run->reason = run->stored_reason;
+        run_count(s, run, +1);
+        team_wait_watch(s, run);
+    }
+}

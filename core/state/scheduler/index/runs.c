@@ -85,7 +85,7 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     run->phase = (uint8_t)open.phase;
     if (run->reason == REASON_BOOTING || open.reason == REASON_BOOTING)
         s->booting_ms = s->wall_ms;
-    run->reason = (uint8_t)open.reason;
+    run->reason = run->stored_reason = (uint8_t)open.reason;
     run->shows_excluded_hours = run_shown_reason(&open) == REASON_EXCLUDED_HOURS;
     detached_follow(s, run, &open);
     sender_follow_run(s, run, &open);
