@@ -1,4 +1,4 @@
-/* What the rules of feature level 2 allow, derived from the rows alone: bounds, pauses, calendars, counts, delays, and
+/* What the rules of a job allow, derived from the rows alone: bounds, pauses, calendars, counts, delays, and
  * locks. */
 #include "sim.h"
 
@@ -88,6 +88,11 @@ static bool is_inside(const struct sim *sim, const struct sim_job *job, const ch
 
 enum reason allowed_reason(const struct sim *sim, const struct sim_job *job, int64_t due_time_ms)
 {
+    bool is_out = (job->exclude[0] != '\0' && is_inside(sim, job, job->exclude, due_time_ms)) ||
+                  (job->only[0] != '\0' && !is_inside(sim, job, job->only, due_time_ms));
+    if (is_out)
+        return REASON_CALENDAR;
+
     for (size_t i = 0; i < sizeof sim->resources / sizeof sim->resources[0]; i++) {
         const struct sim_resource *pause = &sim->resources[i];
         bool covers = pause->job[0] == '\0' || strcmp(pause->job, job->name) == 0;
@@ -95,9 +100,7 @@ enum reason allowed_reason(const struct sim *sim, const struct sim_job *job, int
             due_time_ms < pause->until_ms)
             return REASON_PAUSED;
     }
-    bool is_out = (job->exclude[0] != '\0' && is_inside(sim, job, job->exclude, due_time_ms)) ||
-                  (job->only[0] != '\0' && !is_inside(sim, job, job->only, due_time_ms));
-    return is_out ? REASON_CALENDAR : REASON_NONE;
+    return REASON_NONE;
 }
 
 /* `range` NULL: the due time has a run. A range that counts "at least" may span due times with other reasons. */

@@ -26,12 +26,15 @@ enum status put_spec(struct world *w, struct job_spec spec)
     bool has_due = false;
     if (row.version != 0)
         OK(scheduler_due(w->scheduler, row.serial, w->f->now_ms, &due, &has_due));
-    job_put_encode(&(struct job_put){.id = spec.id,
-                                     .expected_version = row.version,
-                                     .due = has_due ? &due : NULL,
-                                     .spec = spec,
-                                     .document = {"{\"name\":\"x\"}", 12}},
-                   &command);
+    const bool is_known = row.version != 0 && row.serial < JOBS_KNOWN;
+    job_put_encode(
+        &(struct job_put){.id = spec.id,
+                          .resets_mark = is_known && strcmp(w->jobs[row.serial].schedules[0], spec.schedules[0]) != 0,
+                          .expected_version = row.version,
+                          .due = has_due ? &due : NULL,
+                          .spec = spec,
+                          .document = {"{\"name\":\"x\"}", 12}},
+        &command);
     const enum status status = world_apply(w, &command).status;
     spec.serial = job_of(w, &spec.id).serial;
     if (!status && spec.serial < JOBS_KNOWN)

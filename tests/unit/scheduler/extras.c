@@ -1,4 +1,4 @@
-/* Commands of feature level 2, and what came of them. */
+/* Commands for resources, dependencies, notifiers, pings and backfills, and what came of them. */
 #include "sim.h"
 
 #include <stdio.h>
@@ -116,7 +116,6 @@ void sim_each(void (*scenario)(struct sim *sim, enum sim_trouble trouble))
     for (int trouble = 0; trouble < TROUBLE_COUNT; trouble++) {
         struct sim *sim = sim_new(30 + (uint64_t)trouble);
         (void)fprintf(stderr, "%s\r", names[trouble]);
-        sim->level_2 = true;
         sim->delay_ms = 5;
         sim->has_one_flight = trouble == TROUBLE_ONE_FLIGHT;
         if (sim->has_one_flight)
@@ -153,8 +152,6 @@ static void read_message(struct telling *telling, const cJSON *context)
     telling->told.events += (uint32_t)cJSON_GetObjectItemCaseSensitive(context, "total")->valuedouble;
     cJSON_ArrayForEach(event, cJSON_GetObjectItemCaseSensitive(context, "events")) {
         const cJSON *execution = cJSON_GetObjectItemCaseSensitive(event, "execution");
-        const char *reason = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(event, "reason"));
-        telling->told.disabled += reason != NULL && strcmp(reason, "failures") == 0;
         if (execution != NULL)
             add_name(telling, execution->valuestring);
     }

@@ -6,7 +6,6 @@
 #include "leader.h"
 #include "state/check.h"
 #include "state/hosts/match.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 
 #define READ(w, call)                                                                                                  \
@@ -219,7 +218,6 @@ void world_pass(struct world *w, int64_t ms)
 static struct fixture *open_fixture(const char *backend)
 {
     struct fixture *f = fixture_open(backend, UINT64_C(2) << 30);
-    fixture_raise_to_rounds(f);
     f->unchecked = true;
     return f;
 }
@@ -343,8 +341,32 @@ struct id world_trigger(struct world *w, uint64_t job, const struct id *failed_o
         trigger_cause_encode(&(struct trigger_cause){.trigger = TRIGGER_REPLAY, .failed_hosts_of = *failed_of},
                              &command);
     assert_int_equal(world_apply(w, &command).status, STATUS_OK);
-    world_pass(w, 0);
+    world_pass(w, failed_of != NULL ? REPORTS_ARRIVE_MS : 0);
     return trigger.execution;
+}
+
+struct id world_fire(struct world *w, uint64_t job)
+{
+    world_pass(w, SECOND);
+    const struct decided_due_time due_time = {.execution = scheduler_new_id(w->scheduler, w->f->now_ms),
+                                              .scheduled_ms = w->f->now_ms,
+                                              .trigger = TRIGGER_SCHEDULE,
+                                              .node = NODE_NONE};
+    const struct decision decision = {.serial = job,
+                                      .job_version = spec_of(w->f, job).version,
+                                      .from_mark_ms = marks_of(w->f, job).mark_ms,
+                                      .to_mark_ms = w->f->now_ms,
+                                      .due_time_count = 1,
+                                      .due_times = &due_time};
+    struct buffer command = command_buffer();
+    struct decide_builder builder;
+    decide_begin(&builder, &command, NULL, 0);
+    decide_add(&builder, &decision);
+    decide_end(&builder);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+
+    world_pass(w, 0);
+    return due_time.execution;
 }
 
 enum status world_control(struct world *w, const struct id *execution, enum rollout_action action, uint32_t host)

@@ -8,6 +8,8 @@
 #include "state/scheduler/scheduler.h"
 
 enum { SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE, ROUNDS_MAX = 2048, JOBS_KNOWN = 16 };
+/* A host that has just connected gets repeated work only after this time, in which it can report an earlier success. */
+enum { REPORTS_ARRIVE_MS = 3 * SECOND };
 
 /* What an agent has got and not reported as ended. */
 struct sent {
@@ -60,6 +62,7 @@ enum status world_edit_host(struct world *w, struct host_edit edit);
 struct job_spec host_job(const char *name, const char *pattern, bool on_all);
 uint64_t world_create(struct world *w, struct job_spec spec);
 struct id world_trigger(struct world *w, uint64_t job, const struct id *failed_of); /* and lets the leader work */
+struct id world_fire(struct world *w, uint64_t job); /* the same for a due time, a second later */
 enum status world_control(struct world *w, const struct id *execution, enum rollout_action action, uint32_t host);
 void world_cancel(struct world *w, const struct id *execution);
 

@@ -1,6 +1,5 @@
 #include "host_cases.h"
 #include "state/health/rows.h"
-#include "state/level.h"
 
 int setup(void **state)
 {
@@ -51,13 +50,6 @@ int64_t troubles_of(struct world *w, uint64_t job)
     OK(state_get_health(&view, job, &health, &failure));
     state_view_end(&view);
     return health.troubles;
-}
-
-void raise_to_policy(struct world *w)
-{
-    struct buffer command = command_buffer();
-    feature_level_encode(LEVEL_POLICY, &command);
-    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
 }
 
 enum join_verdict join(struct world *w, struct host_join item)

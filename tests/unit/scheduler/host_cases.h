@@ -9,7 +9,6 @@
 
 int setup(void **state);
 int teardown(void **state);
-void raise_to_policy(struct world *w); /* feature level 4 */
 void end_on(struct world *w, uint32_t host, enum run_status outcome);
 void set_presence(struct world *w, uint32_t host, enum presence_kind kind);
 void assert_member(struct world *w, const struct id *run, const char *key, const char *expected);

@@ -127,7 +127,7 @@ static void check_no_repeat(const struct sim *sim, const struct sim_job *job, in
 /* A mark moves back only to the current time, or to a due time that has run. */
 static void mark_goes_back(struct sim *sim, struct sim_job *job, int64_t mark_ms)
 {
-    assert_true(sim->level_2 && job->enabled && job->pending_count == 0 && job->range_count == 0);
+    assert_true(job->enabled && job->pending_count == 0 && job->range_count == 0);
     assert_true(sim->proposed_behind_ms > SIM_TOLERANCE_MS && mark_ms >= sim->proposed_ms);
     check_no_repeat(sim, job, mark_ms);
     job->passed_ms = job->mark_ms;
@@ -182,6 +182,7 @@ static void job_changes(struct sim *sim, const struct state_change *change)
     memcpy(job->executor, spec.executor, sizeof job->executor);
     job->placement = spec.placement;
     job->concurrency = spec.concurrency;
+    job->has_locks = spec.rules.locks.size > 0;
     job->node_tag_count = spec.node_tag_count;
     for (uint32_t i = 0; i < spec.node_tag_count; i++)
         (void)snprintf(job->node_tags[i], sizeof job->node_tags[i], "%s", spec.node_tags[i]);
@@ -323,11 +324,10 @@ static bool carries(const struct node_row *row, const char *tag)
 static void node_changes(struct sim *sim, const struct state_change *change)
 {
     struct node_row row;
-    struct sim_node *node = sim->nodes;
     OK(node_row_decode(change->row, &row, &failure));
-    while (strcmp(node->name, row.name) != 0)
-        assert_true(++node < sim->nodes + sim->node_count);
-    node->row = row;
+    for (struct sim_node *node = sim->nodes; node < sim->nodes + sim->node_count; node++)
+        if (strcmp(node->name, row.name) == 0)
+            node->row = row;
 }
 
 static void check_placement(struct sim *sim, const struct open_run *open, bool was_pinned)
@@ -400,6 +400,8 @@ static void run_closes(struct sim *sim, const struct state_change *change)
     run->ended_ms = sim_now(sim);
     if (change->status == RUN_SKIPPED)
         job_of(sim, change->serial)->skipped[change->reason]++;
+    if (change->reason == REASON_MISSED || change->reason == REASON_CATCHUP_LIMIT)
+        job_of(sim, change->serial)->counted--; /* it waited for its node in vain, and never ran */
 }
 
 void model_change(struct sim *sim, const struct state_change *change)

@@ -52,7 +52,8 @@ static bool is_queue_full(const struct sim *sim, uint64_t serial)
     return false;
 }
 
-/* A run overlaps a due time only if a node had it, and its turn had come, before the due time was due. */
+/* A run overlaps a due time only if a node had it, and its turn had come, before the due time was due. `forbid`
+ * also skips a due time behind an earlier run that waits for a lock. */
 static void check_skipped(const struct sim *sim, const struct state_change *change)
 {
     int64_t late_ms = sim->proposed_ms > change->scheduled_ms ? sim->proposed_ms - change->scheduled_ms : 0;
@@ -60,6 +61,11 @@ static void check_skipped(const struct sim *sim, const struct state_change *chan
         const struct sim_run *run = sim->runs[i];
         if (run->serial == change->serial && run->status == RUN_PENDING && run->phase != PHASE_WAITING &&
             run->attempt > 0 && run->turn_ms < state_last_stamp(sim->state) - late_ms)
+            return;
+
+        const bool is_at_lock = run->serial == change->serial && run->status == RUN_PENDING && !is_under_way(run) &&
+                                job_of(sim, run->serial)->has_locks;
+        if (is_at_lock && job_of(sim, run->serial)->concurrency == CONCURRENCY_FORBID)
             return;
     }
     fail_msg("job %llu: a slot is skipped as overlap, and nothing was under way when it was due",
@@ -83,8 +89,7 @@ void rules_change(struct sim *sim, const struct state_change *change)
     bool is_overlap =
         change->kind == CHANGE_CLOSED && change->status == RUN_SKIPPED && change->reason == REASON_OVERLAP;
     /* One that was open waited, until an edit gave the job another policy. */
-    if (is_overlap && change->trigger == TRIGGER_SCHEDULE && sim->level_2 && !change->was_open &&
-        !is_queue_full(sim, change->serial))
+    if (is_overlap && change->trigger == TRIGGER_SCHEDULE && !change->was_open && !is_queue_full(sim, change->serial))
         check_skipped(sim, change);
     model_change(sim, change);
     if (change->kind != CHANGE_OPEN)

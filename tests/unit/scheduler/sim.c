@@ -90,6 +90,19 @@ static const struct team *team_of(void *arg, const struct teams *teams, uint64_t
     return team;
 }
 
+static void raise_level(struct sim *sim)
+{
+    struct buffer command;
+    buffer_init(&command, ENTRY_SIZE_MAX);
+    feature_level_encode(FEATURE_LEVEL, &command);
+    command_stamp(command.data, sim_now(sim));
+
+    const struct state_entry entry = {.index = ++sim->index, .term = 1, .command = buffer_bytes(&command)};
+    struct apply_result result;
+    OK(state_apply(sim->state, &entry, 1, &result, &sim->changes, &failure));
+    buffer_deinit(&command);
+}
+
 struct sim *sim_new(uint64_t seed)
 {
     struct store_options options = {.role = CHRONOS_STORAGE_STATE, .directory = "/", .max_readers = 8};
@@ -117,6 +130,7 @@ struct sim *sim_new(uint64_t seed)
                                             .executions_max_bytes = UINT64_C(1) << 40};
     OK(store_open(backend(), "state", NULL, &clock_system, &options, &sim->store, &failure));
     OK(state_new(sim->store, &sim->state, &failure));
+    raise_level(sim);
     sim->scheduler = new_leader(sim);
     sim->leadership = 1;
     return sim;
@@ -175,11 +189,9 @@ void sim_set_clock(struct sim *sim, int64_t by_ms)
 
 static void follow_clock(const struct sim *sim, struct scheduler *scheduler)
 {
-    struct scheduler_clock clock = {.stamp_ahead_ms = sim->level_2 ? stamp_now(sim) - sim_now(sim) : 0,
+    struct scheduler_clock clock = {.stamp_ahead_ms = stamp_now(sim) - sim_now(sim),
                                     .tolerance_ms = SIM_TOLERANCE_MS,
-                                    .feature_level = sim->level_3   ? 3
-                                                     : sim->level_2 ? 2
-                                                                    : 1};
+                                    .feature_level = FEATURE_LEVEL};
     scheduler_follow_clock(scheduler, &clock);
 }
 
@@ -258,13 +270,12 @@ static void propose(struct sim *sim, struct bytes command, uint32_t leadership, 
     buffer_init(&event->command, ENTRY_SIZE_MAX);
     buffer_append(&event->command, command.data, command.size);
     assert_int_equal(event->command.failed, STATUS_OK);
-    if (sim->level_2 && command_format_of(buffer_bytes(&event->command)) == COMMAND_FORMAT)
+    if (command_format_of(buffer_bytes(&event->command)) == COMMAND_FORMAT)
         command_raise(&event->command, NULL);
-    if (command_format_of(buffer_bytes(&event->command)) == COMMAND_FORMAT_TAGGED)
-        command_set_wall(event->command.data, sim_now(sim));
+    command_set_wall(event->command.data, sim_now(sim));
     sim->stamp_ms = stamp_now(sim);
     sim->stamped_ms = sim->real_ms;
-    command_stamp(event->command.data, sim->level_2 ? sim->stamp_ms : sim_now(sim));
+    command_stamp(event->command.data, sim->stamp_ms);
     sim->entries_on_way++;
     if (sim->real_ms + delay > sim->log_tail_ms)
         sim->log_tail_ms = sim->real_ms + delay;
@@ -784,6 +795,15 @@ static bool is_looked_at_later(const struct sim *sim, struct bytes command)
     return is_later;
 }
 
+/* A new leader counts the absence of a stopped node anew until that is stored, so it names another end of a wait. */
+static bool is_new_wait(const struct sim *sim, struct bytes command)
+{
+    bool has_stopped_node = false;
+    for (uint32_t i = 0; i < sim->node_count; i++)
+        has_stopped_node |= sim->nodes[i].row.capacity == 0 && sim->nodes[i].row.absent_ms == 0;
+    return has_stopped_node && command_type_of(command) == COMMAND_AWAIT_NODE;
+}
+
 void sim_check_settled(struct sim *sim)
 {
     const struct scheduler_command *commands;
@@ -803,7 +823,7 @@ void sim_check_settled(struct sim *sim)
     follow_clock(sim, other);
     uint32_t count = scheduler_run(other, sim_now(sim), !sim->no_due_times, &commands);
     for (uint32_t i = 0; i < count; i++)
-        if (!is_looked_at_later(sim, commands[i].command))
+        if (!is_looked_at_later(sim, commands[i].command) && !is_new_wait(sim, commands[i].command))
             fail_msg("another leader would propose a command of type %d", (int)command_type_of(commands[i].command));
     if (count > 0) {
         scheduler_free(other);

@@ -8,7 +8,7 @@
  * - the rules of rules.c about overlap, runs that are not retried, and nodes that stop;
  * - with placement `all` these limits hold per node, a due time has at most one run on each node, and that run never
  *   leaves it;
- * - the rules of feature level 2 (allowed.c): bounds, pauses and calendars drop exactly the due times that they cover,
+ * - the rules of allowed.c: bounds, pauses and calendars drop exactly the due times that they cover,
  * a job has at most max_runs runs, none starts before its delay is over, and a lock has at most its capacity of
  * holders.
  */
@@ -24,6 +24,7 @@
 
 #include "lib/base/heap.h"
 #include "lib/base/map.h"
+#include "state/level.h"
 #include "state/scheduler/scheduler.h"
 #include "state_check.h"
 
@@ -94,7 +95,7 @@ struct sim_job {
     int64_t passed_ms, behind_ms;
     uint32_t passed_under; /* number of that leadership */
     /* was_allowed: the policy was `allow` at some time, so several runs may be active */
-    bool enabled, deleted, was_allowed;
+    bool enabled, deleted, was_allowed, has_locks;
     /* Decided since the mark last moved. */
     int64_t *pending;
     uint32_t pending_count, pending_capacity, decided_runs; /* decided_runs: number of runs when the mark last moved */
@@ -158,8 +159,6 @@ struct sim {
     int64_t proposed_real_ms;     /* the same as real_ms */
     uint32_t proposed_under;      /* leadership that proposed it */
     int64_t set_ms, changed_ms;   /* real_ms when the clock was set, and when a resource changed; 0: never */
-    bool level_2;                 /* commands have feature level 2, and stamps never go back */
-    bool level_3;                 /* the scheduler is told so; the model knows only a part of that level */
     int64_t stamp_ms, stamped_ms; /* the newest stamp, and its time in real_ms */
     struct heap events;
     uint64_t event_order;
@@ -180,6 +179,7 @@ struct sim {
     int64_t start_delay_ms, duration_ms; /* of attempts */
     const char *slow_node;               /* attempts take an hour on this node; NULL: none */
     uint32_t fail_attempts;              /* number of failing first attempts per run */
+    bool has_rules;                      /* test_random.c gives jobs locks, limits and calendars */
     bool random_runs;                    /* random durations and results */
     bool nodes_silent;                   /* nodes do not start their runs */
     bool nodes_detach;                   /* new nodes announce that attempts can outlive them */
@@ -220,7 +220,7 @@ void sim_node_up_tagged(struct sim *sim, const char *name, uint32_t capacity, co
 /* The node is stopping: its session accepts no more runs and ends those that it has. */
 void sim_node_withdraw(struct sim *sim, const char *name);
 
-/* --- rules of feature level 2 (extras.c) --- */
+/* --- resources, dependencies, notifiers, pings and backfills (extras.c) --- */
 /* Documents as core/node/api writes them; "" deletes it. */
 enum status sim_put(struct sim *sim, enum resource_kind kind, const char *name, const char *document);
 /* A job that depends on others. */
@@ -235,7 +235,6 @@ struct id sim_backfill(struct sim *sim, const struct sim_job *job, int64_t from_
 /* All messages of a notifier so far. */
 struct sim_told {
     uint32_t messages, events, runs; /* runs: different ones that they name */
-    uint32_t disabled;               /* those of the events that tell of a job disabled by its failures */
 };
 struct sim_told sim_told(struct sim *sim, const struct sim_job *notifier);
 uint32_t sim_rows(struct sim *sim, enum state_table table);
@@ -282,7 +281,7 @@ void sim_assert_all_ended(struct sim *sim);
 /* model.c */
 void model_change(struct sim *sim, const struct state_change *change);
 void model_free(struct sim *sim);
-/* allowed.c: what rules of feature level 2 do with a due time or a run */
+/* allowed.c: what the rules of a job do with a due time or a run */
 void allowed_resource(struct sim *sim, struct bytes change);
 /* The time is inside start_at and end_at. */
 bool allowed_due_time(const struct sim_job *job, int64_t due_time_ms);

@@ -9,7 +9,6 @@
 static int setup(void **state)
 {
     struct sim *sim = sim_new(18);
-    sim->level_2 = true;
     sim->duration_ms = 10 * MINUTE;
     sim_node_up(sim, "n1", 100, NULL);
     *state = sim;

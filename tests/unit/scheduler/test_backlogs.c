@@ -214,7 +214,6 @@ static struct scene return_together(uint64_t seed, bool shares_entries)
     struct due_report items[TOGETHER_HOSTS * TOGETHER_TIMES + 1];
     uint32_t count = 0;
     random_seed(&w->random, seed);
-    raise_to_policy(w);
     world_add_hosts(w, TOGETHER_HOSTS);
     struct scene s = scene_begin(w, hourly_job("*", true));
     for (uint32_t i = 0; i < TOGETHER_HOSTS; i++) {

@@ -10,7 +10,6 @@
 static int setup(void **state)
 {
     struct sim *sim = sim_new(16);
-    sim->level_2 = true;
     sim_node_up(sim, "n1", 5000, NULL);
     *state = sim;
     return 0;
@@ -274,19 +273,6 @@ static void test_a_small_jump_ahead_and_back_loses_nothing(void **state)
     assert_int_equal(runs_within(sim, hourly, 10 * MINUTE), 1);
 }
 
-static void test_level_1_waits(void **state)
-{
-    struct sim *sim = *state;
-    sim->level_2 = false;
-    struct sim_job *tick = create(sim, "tick", "@every 1s");
-    sim_run_for(sim, SECOND);
-    be_wrong(sim, HOUR);
-    assert_int_equal(runs_within(sim, tick, 50 * MINUTE), 0);
-    sim->level_2 = true; /* the wait ends once all nodes support level 2 */
-    sim->poke = true;
-    assert_int_equal(runs_within(sim, tick, 5 * SECOND), 5);
-}
-
 /* Retries are due by stamps, which follow the monotonic clock. */
 static void test_retries_do_not_wait(void **state)
 {
@@ -357,7 +343,6 @@ int main(void)
         T(test_released_jobs_know_what_ran),
         T(test_five_minutes_repeat_nothing),
         T(test_a_small_jump_ahead_and_back_loses_nothing),
-        T(test_level_1_waits),
         T(test_retries_do_not_wait),
         T(test_made_while_ahead),
         T(test_many_jobs),

@@ -2,8 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "copy_cases.h"
-#include "state/policy/old_rules.h"
+#include "report_cases.h"
 #include "state/health/rows.h"
 #include "state/tables.h"
 #include "state/watched/watched.h"
@@ -175,6 +174,11 @@ static void times_that_the_agent_has_left_run_one_after_the_other(void **state)
     put(w, &spec);
     assert_int_equal(w->sent_count, 0);
     give_back(w, &spec, 1, START_MS + MINUTE);
+    assert_int_equal(w->sent_count, 0); /* the agent's own run may not have ended */
+    struct scene s = {.w = w, .job = spec.id, .serial = 1, .zero_ms = START_MS, .every_ms = MINUTE};
+    const struct due_report ended = attempt_of(&s, DUE_ENDED, 1, 1, RUN_SUCCESS);
+    assert_int_equal(send_reports(&s, &ended, 1).status, STATUS_OK);
+    world_pass(w, 0);
     for (int minute = 2; minute <= 3; minute++) {
         assert_int_equal(w->sent_count, 1);
         assert_int_equal(rollout_of(w, &w->sent[0].execution).scheduled_ms, START_MS + minute * MINUTE);
@@ -261,7 +265,7 @@ static void outdated_and_absurd_confirmations_do_no_harm(void **state)
     assert_int_equal(confirm(w, gone), STATUS_STALE);
     assert_stage(w, spec, 1, COPY_DROPPING);
     give_back(w, &spec, 1, INT64_MAX);
-    assert_int_equal(marks_of(w->f, spec.serial).mark_ms, w->f->now_ms + MARK_AHEAD_MENDED_MS);
+    assert_int_equal(marks_of(w->f, spec.serial).mark_ms, w->f->now_ms);
 }
 
 static void a_released_job_goes_with_its_last_copy(void **state)
@@ -550,7 +554,6 @@ static bool list_line(struct world *w, const char *name)
 static void watched_jobs_and_their_lines_have_limits(void **state)
 {
     struct world *w = *state;
-    raise_to_policy(w);
     set_census(w, &(struct copy_census){.watched_jobs = WATCHED_JOBS_MAX - 1});
     assert_true(list_line(w, "a"));
     assert_false(list_line(w, "b"));
@@ -571,7 +574,7 @@ static void watched_jobs_and_their_lines_have_limits(void **state)
 static void all_copies_and_tombstones_have_limits(void **state)
 {
     struct world *w = *state;
-    set_census(w, &(struct copy_census){.counts = {COPIES_MAX - 2}, .tombstones = OLD_HOST_TOMBSTONES_MAX - 1});
+    set_census(w, &(struct copy_census){.counts = {COPIES_MAX - 2}, .tombstones = HOST_TOMBSTONES_MAX - 1});
     const struct job_spec all = create(w, autonomous_job("a", "*", true)), adopted = create(w, adopted_job("b"));
     assert_int_equal(copies_of(w, &all.id).live, 2);
     assert_int_equal(adopt(w, &adopted, 1), STATUS_TOO_MANY);
@@ -579,7 +582,6 @@ static void all_copies_and_tombstones_have_limits(void **state)
     edit_host(w, (struct host_edit){.host = 5, .changes = HOST_REMOVES});
     assert_false(has_tombstone(w, 6));
     assert_true(has_tombstone(w, 5));
-    raise_to_policy(w);
     set_census(w, &(struct copy_census){.tombstones = HOST_TOMBSTONES_MAX - 1, .newest_tombstone = 2});
     edit_host(w, (struct host_edit){.host = 4, .changes = HOST_REMOVES});
     assert_true(has_tombstone(w, 5));

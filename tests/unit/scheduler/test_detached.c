@@ -21,10 +21,7 @@ static struct buffer new_command(void)
 static struct sim *new_world(uint64_t seed)
 {
     struct sim *sim = sim_new(seed);
-    struct buffer command = new_command();
-    sim->level_2 = sim->level_3 = sim->nodes_silent = sim->nodes_detach = true;
-    feature_level_encode(3, &command);
-    assert_int_equal(sim_user(sim, &command).status, STATUS_OK);
+    sim->nodes_silent = sim->nodes_detach = true;
     sim_node_up(sim, "n1", 10, NULL);
     return sim;
 }

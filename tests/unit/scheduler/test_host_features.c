@@ -21,6 +21,7 @@ static void a_moved_run_gets_a_higher_fencing_number(void **state)
     const struct id run = world_trigger(w, world_create(w, spec), NULL);
     const double first = fencing_number_of(w, &run);
     set_presence(w, 1, PRESENCE_LOST);
+    world_pass(w, REPORTS_ARRIVE_MS);
     assert_member(w, &run, "host", "web-2");
     assert_true(fencing_number_of(w, &run) > first);
 }
@@ -114,7 +115,7 @@ static void a_replay_has_the_timeout_of_its_version(void **state)
                      host_run_of(w, &run, 1).latest_start_ms + 3 * HOUR + HOST_GRACE_MS);
 }
 
-static void edits_leave_an_open_round_as_it_is(void **state)
+static void an_open_round_loses_the_hosts_that_an_edit_takes_away(void **state)
 {
     struct world *w = *state;
     struct job_spec spec = host_job("a", "*", true), on_nodes = host_job("b", "", false);
@@ -123,13 +124,12 @@ static void edits_leave_an_open_round_as_it_is(void **state)
     const uint64_t job = world_create(w, spec);
     const struct id run = world_trigger(w, job, NULL);
     edit(w, job, 1, on_nodes);
-    end_on(w, 1, RUN_SUCCESS);
     world_elect(w);
-    end_on(w, 2, RUN_SUCCESS);
+    end_on(w, 1, RUN_SUCCESS);
+    assert_int_equal(rollout_of(w, &run).counts[RUN_SUCCESS], 1);
+    assert_int_equal(host_run_of(w, &run, 2).reason, REASON_HOST_REMOVED);
+    assert_int_equal(count_rows(w->f, STATE_OPEN), 0);
     edit(w, job, 2, host_job("c", "web-1", false));
-    world_finish_all(w, RUN_SUCCESS);
-    assert_ended(w->f, &run, RUN_SUCCESS, "");
-    assert_int_equal(rollout_of(w, &run).counts[RUN_SUCCESS], 6);
     const struct id next = world_trigger(w, job, NULL);
     assert_member(w, &next, "host", "web-1");
 }
@@ -151,8 +151,9 @@ static void a_drained_host_does_no_work(void **state)
     assert_member(w, &replay, "error", "1 of 2 hosts missed the run: web-1");
     const struct id again = world_trigger(w, all, &replay);
     assert_ended(w->f, &again, RUN_FAILED, "host_draining");
-    (void)world_trigger(w, one, NULL);
-    assert_int_equal(troubles_of(w, one), TROUBLE_MISSED);
+    const struct id excused = world_trigger(w, one, NULL);
+    assert_ended(w->f, &excused, RUN_SKIPPED, "host_draining");
+    assert_int_equal(troubles_of(w, one), 0);
 }
 
 static void pause_all_jobs(struct world *w, int64_t ms)
@@ -279,7 +280,7 @@ static void a_catch_up_gives_each_time_to_each_host(void **state)
     assert_int_equal(troubles_of(w, job), 0);
 }
 
-static void a_time_that_is_due_during_a_catch_up_waits(void **state)
+static void a_time_that_is_due_during_a_catch_up_overlaps(void **state)
 {
     struct world *w = *state;
     struct job_spec spec = hourly();
@@ -294,7 +295,8 @@ static void a_time_that_is_due_during_a_catch_up_waits(void **state)
     world_pass(w, 2 * MINUTE);
     world_finish_all(w, RUN_SUCCESS);
     assert_int_equal(w->round_count, 2);
-    assert_int_equal(hosts_of(w, &w->rounds[1].execution, "success"), 6);
+    assert_int_equal(hosts_of(w, &w->rounds[0].execution, "success"), 6);
+    assert_ended(w->f, &w->rounds[1].execution, RUN_SKIPPED, "overlap");
 }
 
 static void a_replay_of_failed_hosts_includes_cancelled_ones(void **state)
@@ -435,13 +437,13 @@ int main(void)
         CASE(runs_do_not_pile_up_behind_an_unknown_one),
         CASE(a_run_that_never_starts_ends_without_a_timeout),
         CASE(a_replay_has_the_timeout_of_its_version),
-        CASE(edits_leave_an_open_round_as_it_is),
+        CASE(an_open_round_loses_the_hosts_that_an_edit_takes_away),
         CASE(a_drained_host_does_no_work),
         CASE(a_pause_holds_further_hosts_and_retries),
         CASE(a_quarantine_stops_a_round),
         CASE(a_backfill_gives_each_time_to_each_host),
         CASE(a_catch_up_gives_each_time_to_each_host),
-        CASE(a_time_that_is_due_during_a_catch_up_waits),
+        CASE(a_time_that_is_due_during_a_catch_up_overlaps),
         CASE(a_replay_of_failed_hosts_includes_cancelled_ones),
         CASE(delete_on_success_waits_for_each_host),
         CASE(max_runs_counts_rounds),

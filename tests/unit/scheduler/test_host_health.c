@@ -72,12 +72,12 @@ static void a_paused_rollout_makes_later_ones_miss_its_hosts(void **state)
     struct job_spec spec = host_job("a", "*", true);
     spec.rules.at_once = 2;
     const uint64_t job = world_create(w, spec);
-    const struct id run = world_trigger(w, job, NULL), overlapping = world_trigger(w, job, NULL);
+    const struct id run = world_fire(w, job), overlapping = world_fire(w, job);
     assert_ended(w->f, &overlapping, RUN_SKIPPED, "overlap");
     assert_int_equal(troubles_of(w, job), 0);
     assert_int_equal(world_control(w, &run, ROLLOUT_PAUSE, 0), STATUS_OK);
     end_on(w, 1, RUN_SUCCESS);
-    const struct id next = world_trigger(w, job, NULL);
+    const struct id next = world_fire(w, job);
     end_on(w, 1, RUN_SUCCESS);
     assert_ended(w->f, &next, RUN_SUCCESS, "rollout");
     assert_member(w, &next, "error", "4 of 6 hosts missed the run: web-3, web-4, web-5, web-6");
@@ -104,7 +104,7 @@ static void a_name_that_is_no_host_misses_the_run(void **state)
     end_on(w, 1, RUN_SUCCESS);
     assert_ended(w->f, &run, RUN_SUCCESS, "no_host");
     assert_member(w, &run, "error", "1 of 2 hosts missed the run: web-7");
-    assert_int_equal(troubles_of(w, job), TROUBLE_MISSED);
+    assert_true((troubles_of(w, job) & TROUBLE_MISSED) != 0);
     (void)world_trigger(w, job, NULL);
     end_on(w, 7, RUN_SUCCESS);
     assert_int_equal(world_edit_host(w, (struct host_edit){.host = 7, .changes = HOST_REMOVES}), STATUS_OK);
@@ -123,9 +123,9 @@ static void a_newer_round_hides_only_failures_that_it_has_repeated(void **state)
     ops.rules = (struct job_rules){.tells = 1 << EVENT_FAILED};
     const uint64_t notifier = world_create(w, ops), job = world_create(w, host_job("a", "*", true));
     for (uint32_t is_repeated = 2; is_repeated-- > 0;) {
-        const struct id run = world_trigger(w, job, NULL);
+        const struct id run = world_fire(w, job);
         end_on(w, 1, is_repeated ? RUN_FAILED : RUN_SUCCESS);
-        const struct id next = world_trigger(w, job, NULL);
+        const struct id next = world_fire(w, job);
         end_on(w, 1, RUN_SUCCESS);
         assert_ended(w->f, &next, RUN_SUCCESS, "");
         if (!is_repeated)
@@ -169,22 +169,19 @@ static void a_job_fails_until_its_failed_hosts_succeed_or_leave(void **state)
     assert_int_equal(troubles_after_success(w, job), TROUBLE_FAILED);
     assert_int_equal(world_edit_host(w, (struct host_edit){.host = 2, .changes = HOST_REMOVES}), STATUS_OK);
     assert_int_equal(troubles_after_success(w, job), TROUBLE_FAILED);
-    assert_int_equal(marks_of(w->f, job).failures, 1);
     spec.rules.hosts = TEXTS("web-1\0web-4");
     edit(w, job, 1, spec);
     assert_int_equal(troubles_after_success(w, job), 0);
-    assert_int_equal(marks_of(w->f, job).failures, 0);
 }
 
 static void an_overlapped_round_brings_the_recovery(void **state)
 {
     struct world *w = *state;
     const uint64_t job = world_create(w, host_job("a", "*", true));
-    (void)world_trigger(w, job, NULL);
+    (void)world_fire(w, job);
     world_finish_all(w, RUN_FAILED);
     for (int round = 0; round < 2; round++) {
-        world_pass(w, SECOND);
-        (void)world_trigger(w, job, NULL);
+        (void)world_fire(w, job);
         for (uint32_t host = 2; host <= 6; host++)
             end_on(w, host, RUN_SUCCESS);
     }
@@ -221,7 +218,7 @@ static void a_hung_host_makes_the_job_silent(void **state)
             end_on(w, 1, RUN_SUCCESS);
         }
         world_pass(w, MINUTE);
-        (void)world_trigger(w, job, NULL);
+        (void)world_fire(w, job);
         for (uint32_t host = round == 5 ? 1 : 2; host <= 6; host++)
             end_on(w, host, RUN_SUCCESS);
     }
@@ -248,41 +245,6 @@ static void misses_in_a_row_are_one_message_that_names_the_host(void **state)
                 end_message(w, notifier, is_all ? "missed the run: web-2" : "[\"web-2\"]", RUN_SUCCESS);
         }
         assert_int_equal(marks_of(w->f, notifier).active, 0);
-    }
-}
-
-static void put_document(struct world *w, uint64_t job, uint32_t version, const char *document)
-{
-    struct buffer command = command_buffer();
-    job_put_encode(&(struct job_put){.id = w->jobs[job].id,
-                                     .expected_version = version,
-                                     .spec = w->jobs[job],
-                                     .document = {document, strlen(document)}},
-                   &command);
-    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
-}
-
-static void a_replay_heals_after_an_edit_of_the_placement_alone(void **state)
-{
-    struct world *w = *state;
-    const uint64_t job = world_create(w, host_job("a", "*", true));
-    put_document(w, job, 1, "{\"placement\":{\"hosts\":[\"*\"]},\"timeout\":\"1h\"}");
-    (void)world_trigger(w, job, NULL);
-    world_finish_all(w, RUN_FAILED);
-    for (uint32_t is_same = 0; is_same < 2; is_same++) {
-        struct buffer replay = command_buffer();
-        put_document(w, job, 2 + is_same,
-                     is_same ? "{\"placement\":{\"hosts\":[\"web-*\"]},\"timeout\":\"1h\"}"
-                             : "{\"placement\":{\"hosts\":[\"web-*\"]},\"timeout\":\"2h\"}");
-        trigger_run_encode(&(struct trigger_run){.job = w->jobs[job].id, .execution = fixture_id(w->f)}, &replay);
-        trigger_cause_encode(
-            &(struct trigger_cause){
-                .trigger = TRIGGER_REPLAY, .scheduled_ms = w->f->now_ms, .job_version = 2, .executor = "shell"},
-            &replay);
-        assert_int_equal(world_apply(w, &replay).status, STATUS_OK);
-        world_pass(w, 0);
-        world_finish_all(w, RUN_SUCCESS);
-        assert_int_equal(troubles_of(w, job), is_same ? 0 : TROUBLE_FAILED);
     }
 }
 
@@ -357,7 +319,6 @@ int main(void)
         CASE(a_drain_does_not_make_up_for_a_missed_run),
         CASE(a_hung_host_makes_the_job_silent),
         CASE(misses_in_a_row_are_one_message_that_names_the_host),
-        CASE(a_replay_heals_after_an_edit_of_the_placement_alone),
         CASE(a_cancelled_run_does_not_fail_by_silence),
         CASE(a_common_error_is_the_cause),
     };

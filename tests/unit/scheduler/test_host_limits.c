@@ -188,6 +188,8 @@ static void the_search_for_a_host_has_a_limit(void **state)
     assert_int_equal(rollout_of(w, &next).host, HOSTS_COMPARED_MAX + 1);
 }
 
+enum { MANY_HOSTS = 20000 };
+
 static void outputs_have_limits(struct world *w)
 {
     struct job_spec spec = host_job("a", "*", true);
@@ -203,7 +205,7 @@ static void outputs_have_limits(struct world *w)
         world_pass(w, SECOND);
     }
     const uint32_t whole = ROLLOUT_OUTPUT_BYTES_MAX / (sizeof output - 1);
-    assert_int_equal(rollout_of(w, &run).groups, OLD_ROLLOUT_GROUPS_MAX);
+    assert_int_equal(rollout_of(w, &run).groups, 2 * MANY_HOSTS);
     OK(state_view_begin(w->f->state, &view, &failure));
     for (uint32_t more = 0; more < 2; more++) {
         OK(state_get_output_group(&view, &run, whole + more, &group, &failure));
@@ -213,30 +215,23 @@ static void outputs_have_limits(struct world *w)
     for (int i = 0; i < ROLLOUT_ROUNDS_KEPT; i++)
         (void)world_trigger(w, job, &(struct id){{1}}); /* on no host */
     const struct rollout_row row = rollout_of(w, &run);
-    assert_int_equal(count_rows(w->f, STATE_HOST_RUNS), OLD_HOSTS_MAX);
+    assert_int_equal(count_rows(w->f, STATE_HOST_RUNS), MANY_HOSTS);
     assert_in_range(row.kept_bytes, ROLLOUT_OUTPUT_BYTES_KEPT - 1024, ROLLOUT_OUTPUT_BYTES_KEPT);
-    assert_int_equal(host_run_of(w, &run, OLD_HOSTS_MAX).outcome, RUN_FAILED);
+    assert_int_equal(host_run_of(w, &run, MANY_HOSTS).outcome, RUN_FAILED);
 }
 
 static void a_small_round_has_short_steps(void **state)
 {
     struct world *w = *state;
-    uint32_t entries[2];
     world_add_hosts(w, 400 - w->host_count);
     const uint64_t job = world_create(w, host_job("a", "*", true));
-    for (int i = 0; i < 2; i++) {
-        const uint32_t before = w->entries;
-        (void)world_trigger(w, job, NULL);
-        entries[i] = w->entries - before;
-        assert_int_equal(w->sent_count, 400);
-        report_all(w, RUN_SUCCESS, "");
-        if (i == 0)
-            raise_to_policy(w);
-    }
-    assert_int_equal(entries[1], entries[0] + 3);
+    const uint32_t before = w->entries;
+    (void)world_trigger(w, job, NULL);
+    assert_int_equal(w->sent_count, 400);
+    assert_int_equal(w->entries - before, 6); /* steps of HOST_BATCH_MAX would need three entries */
 }
 
-static void level_4_takes_more_hosts(void **state)
+static void hosts_have_a_limit(void **state)
 {
     struct world *w = *state;
     struct buffer row = command_buffer();
@@ -244,17 +239,14 @@ static void level_4_takes_more_hosts(void **state)
     put_raw(w->f, "fleet", "\1", 1, row.data, row.size);
     buffer_deinit(&row);
     w->is_too_large_to_check = true; /* the count is made up */
-    assert_int_equal(join(w, join_of(HOSTS_MAX, NULL)), JOIN_TOO_MANY);
-    raise_to_policy(w);
     assert_int_equal(join(w, join_of(HOSTS_MAX, NULL)), JOIN_DONE);
     assert_int_equal(join(w, join_of(HOSTS_MAX + 1, NULL)), JOIN_TOO_MANY);
 }
 
-static void level_4_keeps_more_outputs(void **state)
+static void groups_of_outputs_have_a_limit(void **state)
 {
     struct world *w = *state;
     struct buffer bytes = command_buffer();
-    raise_to_policy(w);
     const struct id run = world_trigger(w, world_create(w, host_job("a", "*", true)), NULL);
     const struct row_key *key = KEY(&rollouts_table, &run);
     struct rollout_row row = rollout_of(w, &run);
@@ -267,18 +259,17 @@ static void level_4_keeps_more_outputs(void **state)
     assert_int_equal(rollout_of(w, &run).groups, ROLLOUT_GROUPS_MAX);
 }
 
-static void the_largest_fleet(void **state)
+static void a_large_fleet(void **state)
 {
-    struct world *w = world_new("lmdb", NULL, OLD_HOSTS_MAX);
+    struct world *w = world_new("lmdb", NULL, MANY_HOSTS);
     struct job_spec spec = host_job("b", "*", true);
     struct id run;
     (void)state;
-    world_add_hosts(w, OLD_HOSTS_MAX);
-    assert_int_equal(join(w, join_of(OLD_HOSTS_MAX + 1, NULL)), JOIN_TOO_MANY);
+    world_add_hosts(w, MANY_HOSTS);
     outputs_have_limits(w);
     spec.rules.spread_ms = INT64_C(1000000) * HOUR;
     const uint64_t job = world_create(w, spec);
-    for (int i = 0; i <= JOB_HOST_RUNS_MAX / OLD_HOSTS_MAX; i++)
+    for (int i = 0; i <= JOB_HOST_RUNS_MAX / MANY_HOSTS; i++)
         run = world_trigger(w, job, NULL);
     assert_int_equal(census_of(w).open_runs, JOB_HOST_RUNS_MAX);
     assert_int_equal(rollout_of(w, &run).stage, ROLLOUT_SELECTING);
@@ -311,9 +302,9 @@ int main(void)
         CASE(waits_have_limits),
         CASE(the_search_for_a_host_has_a_limit),
         CASE(a_small_round_has_short_steps),
-        CASE(level_4_takes_more_hosts),
-        CASE(level_4_keeps_more_outputs),
-        cmocka_unit_test(the_largest_fleet),
+        CASE(hosts_have_a_limit),
+        CASE(groups_of_outputs_have_a_limit),
+        cmocka_unit_test(a_large_fleet),
         CASE(old_rounds_keep_few_outputs),
     };
     return cmocka_run_group_tests_name("host limits", tests, NULL, NULL);

@@ -2,10 +2,8 @@
 #include <fnmatch.h>
 
 #include "host_cases.h"
-#include "state/level.h"
 #include "state/health/rows.h"
 #include "state/hosts/match.h"
-#include "state/level.h"
 #include "state/tables.h"
 #include "state/trends/trends.h"
 
@@ -141,11 +139,14 @@ static void no_host_is_no_success(void **state)
     const uint64_t job = world_create(w, spec);
     const struct id run = world_trigger(w, job, NULL);
     assert_ended(w->f, &run, RUN_SKIPPED, "no_host");
-    assert_int_equal(troubles_of(w, job), TROUBLE_HELD);
+    assert_int_equal(troubles_of(w, job), TROUBLE_HELD | TROUBLE_MISSED);
     assert_int_equal(
         world_edit_host(w, (struct host_edit){.host = 3, .changes = HOST_SETS_SCOPES, .scopes = TEXTS("team=a")}),
         STATUS_OK);
     world_pass(w, 2 * SECOND);
+    assert_int_equal(troubles_of(w, job), TROUBLE_MISSED);
+    (void)world_trigger(w, job, NULL);
+    end_on(w, 3, RUN_SUCCESS);
     assert_int_equal(troubles_of(w, job), 0);
     set_presence(w, 3, PRESENCE_LOST);
     world_pass(w, HOLD_AFTER_MS + 2 * SECOND);
@@ -160,7 +161,6 @@ static void a_search_for_a_host_takes_several_turns(void **state)
     struct world *w = world_new("lmdb", NULL, 1000);
     struct job_spec spec = host_job("a", "*", true);
     (void)state;
-    raise_to_policy(w);
     world_add_hosts(w, HOSTS);
     for (int i = 0; i < HOST_PATTERNS_MAX; i++)
         memset(patterns[i], i == 0 ? '*' : '?', sizeof *patterns - 1);
@@ -215,7 +215,6 @@ static void histories_of_hosts_have_a_size_and_an_age(void **state)
     enum { HOSTS = 1100, BYTES = 420 };
     struct world *w = world_new("lmdb", NULL, HOSTS);
     (void)state;
-    raise_to_policy(w);
     world_add_hosts(w, HOSTS);
     const uint64_t job = world_create(w, host_job("a", "*", true));
     (void)world_trigger(w, job, NULL);
@@ -416,7 +415,7 @@ static void an_unknown_run_keeps_its_place_and_locks(void **state)
     set_presence(w, 1, PRESENCE_LOST);
     world_pass(w, HOUR);
     assert_int_equal(w->sent_count, 1);
-    world_pass(w, HOST_START_WITHIN_MS + HOST_GRACE_MS);
+    world_pass(w, HOST_START_WITHIN_MS + HOST_GRACE_MS + 5 * SECOND); /* the kill takes time, too */
     for (uint32_t host = 2; host < 6; host++)
         end_on(w, host, RUN_SUCCESS);
     assert_int_equal(world_control(w, &run, ROLLOUT_GIVE_UP, 6), STATUS_CONFLICT);
@@ -459,7 +458,7 @@ static void a_movable_run_leaves_a_dead_node(void **state)
     world_pass(w, MINUTE);
     assert_int_equal(census_of(w).lost, 6);
     set_presence(w, 5, PRESENCE_UP);
-    world_pass(w, SECOND);
+    world_pass(w, SECOND + REPORTS_ARRIVE_MS);
     assert_int_equal(world_report(w, sent_to(w, 1), 1, REPORT_FINISHED, RUN_FAILED, ""), STATUS_STALE);
     end_on(w, 5, RUN_SUCCESS);
     assert_ended(w->f, &run, RUN_SUCCESS, "");
@@ -478,9 +477,9 @@ static void each_host_has_its_own_concurrency(void **state)
         struct job_spec spec = host_job(concurrency_name((enum concurrency)policy), "*", true);
         spec.concurrency = (enum concurrency)policy;
         const uint64_t job = world_create(w, spec);
-        (void)world_trigger(w, job, NULL);
+        (void)world_fire(w, job);
         end_on(w, 1, RUN_SUCCESS);
-        const struct id second = world_trigger(w, job, NULL), run = world_trigger(w, job, NULL);
+        const struct id second = world_fire(w, job), run = world_fire(w, job);
         assert_int_equal(host_run_of(w, &second, 1).phase, HOST_ASSIGNED);
         assert_int_equal(host_run_of(w, &run, 2).reason, third[policy]);
         assert_int_equal(w->sent[sent_to(w, 2)].is_cancelled, policy == CONCURRENCY_REPLACE);
@@ -510,7 +509,8 @@ static void deletion_and_restore_end_a_round(void **state)
     const struct host_run last = host_run_of(w, &open, 6);
     assert_int_equal(host_run_status(&last), HOST_STATUS_UNKNOWN);
     assert_true(hosts_of(w, &open, "unknown") == 6 && hosts_of(w, &open, "failed") == 0);
-    assert_true(census_of(w).open_runs == 0 && census_of(w).lost == 6);
+    assert_int_equal(census_of(w).lost, 6);
+    assert_int_equal(census_of(w).open_runs, 2); /* the hosts that had begun can still report */
 }
 
 int main(void)

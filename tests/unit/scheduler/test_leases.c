@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/level.h"
 #include "state/scheduler/nodes/full_disk.h"
 
 #define LEASE (30 * SECOND)
@@ -141,10 +140,6 @@ static void test_a_cleanup_waits_for_the_full_node(void **state)
 {
     struct sim *sim = *state;
     struct sim_job *job = manual(sim, NODE_LOSS_RETRY);
-    struct buffer command;
-    buffer_init(&command, ENTRY_SIZE_MAX);
-    feature_level_encode(FEATURE_LEVEL, &command);
-    assert_int_equal(sim_user(sim, &command).status, STATUS_OK);
 
     scheduler_node_set_full(sim->scheduler, "n2", true);
     for (uint32_t i = 0; i < 2; i++)
@@ -152,6 +147,7 @@ static void test_a_cleanup_waits_for_the_full_node(void **state)
             scheduler_node_beat(sim->scheduler, sim->nodes[i].name, sim->nodes[i].session, true, true, sim->real_ms));
     scheduler_node_silent(sim->scheduler, "n2");
 
+    struct buffer command;
     buffer_init(&command, ENTRY_SIZE_MAX);
     trigger_run_encode(&(struct trigger_run){.job = job->id,
                                              .execution = scheduler_new_id(sim->scheduler, sim_now(sim)),
@@ -240,16 +236,15 @@ static void test_lost_nodes_make_room(void **state)
     const char *lost[COMMAND_NODES_MAX];
     char name[NODE_TEXT_SIZE];
     struct node_row row = {.capacity = 1, .lease_ms = LEASE, .executor_count = 1, .executors = {"shell"}};
-    struct buffer bytes;
     (void)tenth(sim, 3);
-    buffer_init(&bytes, 4096);
     for (uint64_t i = 0; i < 3 * COMMAND_NODES_MAX; i++) {
         (void)snprintf(name, sizeof name, "pod-%u", (unsigned)i);
         memcpy(row.name, name, sizeof name);
         row.session = 1000 + i;
-        buffer_clear(&bytes);
-        node_row_encode(&row, &bytes);
-        scheduler_change(sim->scheduler, &(struct state_change){.kind = CHANGE_NODE, .row = buffer_bytes(&bytes)});
+        struct buffer command;
+        buffer_init(&command, ENTRY_SIZE_MAX);
+        node_up_encode(&row, &command);
+        assert_int_equal(sim_user(sim, &command).status, STATUS_OK);
         if (i % 10 == 9)
             for (uint32_t t = 0; t < 13; t++) {
                 beat(sim, 0);
@@ -258,7 +253,6 @@ static void test_lost_nodes_make_room(void **state)
                 sim_run_for(sim, TENTH);
             }
     }
-    buffer_deinit(&bytes);
     trigger(sim, job, 2);
     assert_int_equal(on_node(sim, "n1") + on_node(sim, "n2"), 2);
 }

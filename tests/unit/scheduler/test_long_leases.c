@@ -4,7 +4,6 @@
 #include "lib/base/codec.h"
 #include "lib/base/json_get.h"
 #include "state/health/rows.h"
-#include "state/level.h"
 #include "state/notices/notices.h"
 #include "state/rows/members.h"
 #include "state/runs/leases.h"
@@ -257,9 +256,6 @@ static int setup(void **state)
 {
     (void)state;
     w = world_new("lmdb", NULL, 1);
-    struct buffer command = command_buffer();
-    feature_level_encode(FEATURE_LEVEL, &command);
-    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
     announce(FIRST_SESSION, 4, false);
     return 0;
 }

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/level.h"
 #include "state/rounds/offers.h"
 
 enum { COMMIT_MS = 50, RUN_MS = 1000 };
@@ -14,13 +13,8 @@ static const char rule[] = "rule";
 static int setup(void **state)
 {
     struct sim *sim = *state = sim_new(7);
-    struct buffer command;
-    buffer_init(&command, ENTRY_SIZE_MAX);
-    sim->level_2 = sim->level_3 = true;
     sim->delay_ms = COMMIT_MS;
     sim->duration_ms = RUN_MS;
-    feature_level_encode(LEVEL_ROUNDS, &command);
-    assert_int_equal(sim_user(sim, &command).status, STATUS_OK);
     sim_node_up(sim, "n1", 64, NULL);
     return 0;
 }
@@ -207,7 +201,8 @@ static void test_overlap(void **state)
     struct sim_job *top = create(sim, "top"), *step = below(sim, top, spec_named("step"));
     run(sim, top, RUN_MS / 2);
     run(sim, step, MINUTE);
-    assert_int_equal(step_of(sim, step)->reason, REASON_OVERLAP);
+    assert_int_equal(step_of(sim, step)->status, RUN_SUCCESS);
+    assert_true(step_of(sim, step)->assigned_ms >= sim_nth(sim, step, TRIGGER_MANUAL, 0)->ended_ms);
 }
 
 /* An offer for another version of the job, or for another time, is left to the leader. */

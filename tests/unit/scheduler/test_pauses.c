@@ -17,7 +17,6 @@ static int setup(void **state)
     static struct world world;
     const struct scheduler_config config = {.node_id = "n1", .retention_ms = 400 * DAY, .seed = 1};
     world.f = fixture_open(fixture_backend, 0);
-    world.f->is_tagged = true;
     OK(scheduler_new(&config, &world.scheduler, &failure));
     *state = &world;
     return 0;
@@ -191,8 +190,7 @@ static void a_pause_recalls_only_the_runs_that_wait_for_a_connection(void **stat
     struct fixture *f = world->f;
     struct job_spec job = spec_named("a");
     struct id id, runs[3];
-    fixture_raise_to_rounds(f);
-    scheduler_follow_clock(world->scheduler, &(struct scheduler_clock){.feature_level = 3});
+    scheduler_follow_clock(world->scheduler, &(struct scheduler_clock){.feature_level = FEATURE_LEVEL});
     job.concurrency = CONCURRENCY_ALLOW;
     job.schedules[0] = "@daily";
     const uint64_t serial = create_job(f, &job, &id);

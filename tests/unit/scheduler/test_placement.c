@@ -162,8 +162,8 @@ static void test_an_edit_moves_what_waits(void **state)
     sim_assert_all_ended(sim);
 }
 
-/* A waiting run keeps the executor of its job version, but uses the job's current placement. */
-static void test_an_edit_of_the_executor_leaves_what_waits(void **state)
+/* A waiting run takes the executor and the placement of the edit. */
+static void test_a_waiting_run_follows_an_edit(void **state)
 {
     struct sim *sim = *state;
     sim_node_up(sim, "n1", 4, "http");
@@ -172,17 +172,15 @@ static void test_an_edit_of_the_executor_leaves_what_waits(void **state)
     struct job_spec edited = tagged("a", "zone=a");
     (void)snprintf(edited.executor, sizeof edited.executor, "http");
     assert_int_equal(sim_edit(sim, job, &edited, false), STATUS_OK);
-    sim_node_up_tagged(sim, "n2", 4, "http", "disk=ssd zone=a");
-    sim_node_up_tagged(sim, "n3", 4, "shell", "disk=ssd");
+    sim_node_up_tagged(sim, "n3", 4, "shell", "disk=ssd zone=a");
     sim_run_for(sim, SECOND);
     assert_int_equal(run->phase, PHASE_READY);
     sim_rebuild(sim, false, false);
     sim_run_for(sim, SECOND);
     assert_int_equal(run->phase, PHASE_READY);
-    sim_node_up_tagged(sim, "n3", 4, "shell", "zone=a");
+    sim_node_up_tagged(sim, "n2", 4, "http", "zone=a");
     sim_run_for(sim, SECOND);
-    assert_string_equal(run->node, "n3");
-    assert_string_equal(trigger(sim, job)->node, "n2");
+    assert_string_equal(run->node, "n2");
 }
 
 /* A run that waits for others of its job, and one that waits for its next attempt. */
@@ -206,7 +204,7 @@ static void test_an_edit_moves_what_will_wait(void **state)
     sim_run_for(sim, SECOND);
     assert_string_equal(run->node, "n2");
     const struct sim_run *next = trigger(sim, job); /* replaces it */
-    assert_int_equal(run->status, RUN_CANCELLED);
+    assert_int_equal(run->status, RUN_FAILED);      /* it keeps the result of its first attempt */
     assert_string_equal(next->node, "n2");
 }
 
@@ -305,21 +303,24 @@ static void test_a_takeover_keeps_to_the_tags(void **state)
     assert_string_equal(run->node, "n3");
 }
 
-/* A restarted node has the least load, but its lost runs go to another node if there is one. */
+/* A restarted node has the least load, but its lost runs go to another node if there is one. A command would stay
+ * on its home. */
 static void test_a_takeover_goes_elsewhere(void **state)
 {
     struct sim *sim = *state;
-    sim_node_up(sim, "n1", 4, NULL);
-    struct sim_job *job = create(sim, "a", NULL);
+    sim_node_up(sim, "n1", 4, "http");
+    struct job_spec spec = tagged("a", NULL);
+    (void)snprintf(spec.executor, sizeof spec.executor, "http");
+    struct sim_job *job = sim_create(sim, &spec);
     sim->duration_ms = HOUR;
     const struct sim_run *run = trigger(sim, job);
-    sim_node_up(sim, "n1", 4, NULL);
+    sim_node_up(sim, "n1", 4, "http");
     sim_run_for(sim, SECOND);
     assert_string_equal(run->node, "n1");
     assert_int_equal(run->attempt, 2);
-    sim_node_up(sim, "n2", 4, NULL);
+    sim_node_up(sim, "n2", 4, "http");
     (void)trigger(sim, job); /* which then has more load than n1 */
-    sim_node_up(sim, "n1", 4, NULL);
+    sim_node_up(sim, "n1", 4, "http");
     sim_run_for(sim, SECOND);
     assert_string_equal(run->node, "n2");
 }
@@ -335,7 +336,7 @@ int main(void)
         TEST(test_many_wishes),
         TEST(test_those_who_wait_are_served_in_order),
         TEST(test_an_edit_moves_what_waits),
-        TEST(test_an_edit_of_the_executor_leaves_what_waits),
+        TEST(test_a_waiting_run_follows_an_edit),
         TEST(test_an_edit_moves_what_will_wait),
         TEST(test_the_leader),
         TEST(test_who_does_not_lead_does_not_know_the_leader),

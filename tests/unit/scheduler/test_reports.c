@@ -1,6 +1,5 @@
 /* Rounds of autonomous jobs: how long they wait, and what single reports and ranges do to them. */
 #include "report_cases.h"
-#include "state/level.h"
 
 static void a_report_and_the_leader_make_one_run(void **state)
 {
@@ -141,7 +140,7 @@ static void a_due_time_during_the_adoption_is_not_missed(void **state)
     assert_int_equal(world_apply(s.w, &command).status, STATUS_OK);
     pass_to(&s, 1);
     assert_int_equal(troubles_of(s.w, s.serial), 0);
-    assert_round(&s, 1, RUN_SKIPPED, "handover");
+    assert_round(&s, 1, RUN_SKIPPED, "with_cron");
 }
 
 static void a_cancel_reaches_the_hosts_that_run(void **state)
@@ -160,9 +159,16 @@ static void a_cancel_reaches_the_hosts_that_run(void **state)
     assert_int_equal(hosts_of(s.w, &run, "success"), 1);
 }
 
+static struct scene begin_on_all_hosts(struct world *w)
+{
+    struct scene s = scene_begin(w, hourly_job("*", true));
+    scene_pass(&s, SECOND);
+    return s;
+}
+
 static void a_boot_and_an_outdated_schedule_concern_only_their_host(void **state)
 {
-    struct scene s = scene_begin(*state, hourly_job("*", true));
+    struct scene s = begin_on_all_hosts(*state);
     struct job_spec spec = s.w->jobs[s.serial];
     spec.schedules[0] = "@manually";
     assert_int_equal(put_spec(s.w, spec), STATUS_OK);
@@ -176,16 +182,6 @@ static void a_boot_and_an_outdated_schedule_concern_only_their_host(void **state
         assert_int_equal(put_spec(s.w, spec), STATUS_OK);
     }
     assert_int_equal(troubles_of(s.w, s.serial), 0);
-}
-
-static struct scene begin_at_level(struct world *w, uint32_t level)
-{
-    struct buffer command = command_buffer();
-    feature_level_encode(level, &command);
-    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
-    struct scene s = scene_begin(w, hourly_job("*", true));
-    scene_pass(&s, SECOND);
-    return s;
 }
 
 static void edit_job(const struct scene *s, const char *new_schedule)
@@ -202,9 +198,9 @@ static void edit_job(const struct scene *s, const char *new_schedule)
 
 /* Host 1 reports single runs of the old schedule, and host 2 a range. Each has succeeded for the time before the edit.
  * Returns the successes that they get for the new times. */
-static int count_unearned_successes(struct world *w, uint32_t level)
+static int count_unearned_successes(struct world *w)
 {
-    struct scene s = begin_at_level(w, level);
+    struct scene s = begin_on_all_hosts(w);
     pass_to(&s, 2);
     scene_pass(&s, MINUTE);
     edit_job(&s, "30 * * * *");
@@ -227,18 +223,13 @@ static int count_unearned_successes(struct world *w, uint32_t level)
 
 static void successes_by_an_old_schedule_cover_no_new_time(void **state)
 {
-    assert_int_equal(count_unearned_successes(*state, LEVEL_REPAIRS), 0);
-}
-
-static void at_level_5_successes_by_an_old_schedule_cover_new_times(void **state)
-{
-    assert_int_equal(count_unearned_successes(*state, 5), 3);
+    assert_int_equal(count_unearned_successes(*state), 0);
 }
 
 /* A host whose clock is a second ahead still runs the first version. */
-static struct scene report_early_after_edit(struct world *w, uint32_t level, const char *new_schedule)
+static struct scene report_early_after_edit(struct world *w, const char *new_schedule)
 {
-    struct scene s = begin_at_level(w, level);
+    struct scene s = begin_on_all_hosts(w);
     edit_job(&s, new_schedule);
     scene_pass(&s, due_of(&s, 1) - SECOND - w->f->now_ms);
     succeed(&s, 2, 2, 1);
@@ -248,19 +239,13 @@ static struct scene report_early_after_edit(struct world *w, uint32_t level, con
 
 static void an_early_host_with_an_old_schedule_is_alone(void **state)
 {
-    const struct scene s = report_early_after_edit(*state, LEVEL_REPAIRS, "@manually");
-    assert_round(&s, 1, RUN_SUCCESS, "");
-}
-
-static void at_level_5_an_early_host_with_any_old_version_is_alone(void **state)
-{
-    const struct scene s = report_early_after_edit(*state, 5, NULL);
+    const struct scene s = report_early_after_edit(*state, "@manually");
     assert_round(&s, 1, RUN_SUCCESS, "");
 }
 
 static void an_early_host_with_an_old_version_hides_no_other_host(void **state)
 {
-    struct scene s = report_early_after_edit(*state, LEVEL_REPAIRS, NULL);
+    struct scene s = report_early_after_edit(*state, NULL);
     assert_round(&s, 1, RUN_PENDING, "");
 
     const struct id id = run_of(&s, 1);
@@ -277,14 +262,13 @@ static void impossible_reports_change_nothing(void **state)
 {
     struct scene s = scene_begin(*state, hourly_job("web-1", false));
     struct due_report items[] = {attempt_of(&s, DUE_ENDED, 2, 1, RUN_FAILED),
-                                 attempt_of(&s, DUE_ENDED, 1, 4, RUN_FAILED),
                                  attempt_of(&s, DUE_ENDED, 1, 1, RUN_FAILED), range_of(&s, 1, 2, 1, RUN_FAILED),
                                  attempt_of(&s, DUE_ENDED, 1, 1, RUN_RUNNING)};
-    items[2].job.bytes[9]++;
+    items[1].job.bytes[9]++;
     pass_to(&s, 1);
-    const struct apply_result result = send_reports(&s, items, 5);
+    const struct apply_result result = send_reports(&s, items, 4);
     assert_int_equal(result.status, STATUS_STALE);
-    assert_int_equal(result.stale_count, 3); /* the encoder has left out two */
+    assert_int_equal(result.stale_count, 2); /* the encoder has left out two */
     assert_round(&s, 1, RUN_PENDING, "");
     assert_int_equal(ledger_of(&s, 1).count + ledger_of(&s, 2).count, 0);
 }
@@ -361,9 +345,6 @@ static void move_twice(struct world *w, uint32_t story)
     const bool second_runs = story & 1, stays_autonomous = story & 2, returns = story & 4;
     const bool has_selected = story & 8;
     uint32_t turns = story >> 4;
-    struct buffer command = command_buffer();
-    feature_level_encode(LEVEL_REPAIRS, &command);
-    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
     struct scene s = scene_begin(w, hourly_job("web-1", false));
     if (has_selected) {
         pass_to(&s, 1);
@@ -635,9 +616,7 @@ int main(void)
         CASE(a_cancel_reaches_the_hosts_that_run),
         CASE(a_boot_and_an_outdated_schedule_concern_only_their_host),
         CASE(successes_by_an_old_schedule_cover_no_new_time),
-        CASE(at_level_5_successes_by_an_old_schedule_cover_new_times),
         CASE(an_early_host_with_an_old_schedule_is_alone),
-        CASE(at_level_5_an_early_host_with_any_old_version_is_alone),
         CASE(an_early_host_with_an_old_version_hides_no_other_host),
         CASE(impossible_reports_change_nothing),
         CASE(a_deleted_job_leaves_no_rows_and_its_run_ends),

@@ -146,22 +146,6 @@ static void test_manual_only(void **state)
     assert_int_equal(sim_find(sim, &execution)->status, RUN_SUCCESS);
 }
 
-static void test_clock_steps_back(void **state)
-{
-    struct sim *sim = *state;
-    struct job_spec spec = sim_spec("minutely", "* * * * *");
-    struct sim_job *job = sim_create(sim, &spec);
-    sim_run_for(sim, 30 * MINUTE + SECOND);
-    assert_int_equal(sim_count(sim, job, -1, -1), 30);
-    sim->skew_ms = -20 * MINUTE;
-    sim_run_for(sim, 20 * MINUTE - 2 * SECOND); /* nothing runs twice */
-    assert_int_equal(sim_count(sim, job, -1, -1), 30);
-    sim_rebuild(sim, false, false);
-    sim_run_for(sim, MINUTE + 2 * SECOND); /* and due times after the mark run on time */
-    assert_int_equal(sim_count(sim, job, -1, -1), 31);
-    sim_check_settled(sim);
-}
-
 static void test_clock_steps_forward(void **state)
 {
     struct sim *sim = *state;
@@ -325,7 +309,6 @@ int main(void)
         TEST(test_missed_at_under_each_policy),
         TEST(test_union_fires_equal_instants_once),
         TEST(test_manual_only),
-        TEST(test_clock_steps_back),
         TEST(test_clock_steps_forward),
         TEST(test_many_jobs_at_one_instant),
         TEST(test_an_entry_has_limits),

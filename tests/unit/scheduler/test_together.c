@@ -259,18 +259,20 @@ static void tell_a_new_notifier(struct sim *sim, enum sim_trouble trouble)
     assert_int_equal(sim_told(sim, ops).events, 1);
 }
 
-/* While nobody answers, events wait and come together later; none is dropped. */
+/* While nobody answers, messages are given up. Afterwards each failure is reported again. */
 static void wait_for_a_deaf_receiver(struct sim *sim, enum sim_trouble trouble)
 {
     const struct sim_job *ops = sim_notifier(sim, "ops", FAILED, true, 0);
-    (void)create(sim, "a", "* * * * * *", CONCURRENCY_FORBID, false);
+    (void)create(sim, "a", "* 0-14,17-21 8 * * *", CONCURRENCY_FORBID, false);
     sim->fail_attempts = 100;
     sim->duration_ms = 100;
     sim_pass(sim, AT(10), trouble);
     sim->fail_attempts = 1;
-    sim_run_for(sim, 10 * MINUTE);
-    struct sim_told told = sim_told(sim, ops);
-    assert_int_equal(told.events, sim_count(sim, NULL, TRIGGER_SCHEDULE, RUN_FAILED));
+    sim_run_for(sim, 6 * MINUTE);
+    const uint32_t failed = sim_count(sim, NULL, TRIGGER_SCHEDULE, RUN_FAILED), told = sim_told(sim, ops).events;
+    sim_run_for(sim, 7 * MINUTE);
+    assert_int_equal(sim_count(sim, NULL, TRIGGER_SCHEDULE, RUN_FAILED) - failed, 5 * 60);
+    assert_int_equal(sim_told(sim, ops).events - told, 5 * 60);
     assert_true(sim_count(sim, ops, -1, RUN_SKIPPED) == 0);
 }
 
@@ -386,7 +388,7 @@ static void fill_one_by_one(struct sim *sim, enum sim_trouble trouble)
     assert_int_equal(sim_rows(sim, STATE_BACKFILLS), 0);
 }
 
-/* Two at a time, not in a pause; an edit of the schedule ends it. */
+/* Two at a time, not in a pause; an edit of the schedule leaves it its due times. */
 static void fill_two_at_a_time(struct sim *sim, enum sim_trouble trouble)
 {
     struct job_spec spec = sim_spec("a", "0 * * * *");
@@ -405,8 +407,8 @@ static void fill_two_at_a_time(struct sim *sim, enum sim_trouble trouble)
     assert_true(sim_count(sim, job, TRIGGER_BACKFILL, -1) > before);
     spec.schedules[0] = "30 * * * *";
     assert_int_equal(sim_edit(sim, job, &spec, true), STATUS_OK);
-    sim_run_for(sim, 5 * MINUTE);
-    assert_true(sim_count(sim, job, TRIGGER_BACKFILL, -1) < 20);
+    sim_run_for(sim, 15 * MINUTE);
+    assert_int_equal(sim_count(sim, job, TRIGGER_BACKFILL, RUN_SUCCESS), 20);
     assert_int_equal(sim_rows(sim, STATE_BACKFILLS), 0);
 }
 

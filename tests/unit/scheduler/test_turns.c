@@ -17,11 +17,7 @@ static struct buffer command_buffer(void)
 static int setup(void **state)
 {
     struct sim *sim = *state = sim_new(3);
-    struct buffer command = command_buffer();
-    sim->level_2 = sim->level_3 = true;
     sim->duration_ms = HOUR;
-    feature_level_encode(LEVEL_ROUNDS, &command);
-    assert_int_equal(sim_user(sim, &command).status, STATUS_OK);
     return 0;
 }
 
@@ -413,11 +409,28 @@ static void test_a_free_lock_is_not_the_reason(void **state)
     expect_counts(sim, fire(sim, job, 1)->serial, 0, 1, REASON_CAPACITY);
 }
 
-/* One turn in which the leader proposes nothing. Returns the number of runs that a pause holds then. */
+static void test_a_refused_reason_is_proposed_again(void **state)
+{
+    struct sim *sim = *state;
+    sim_node_up(sim, "n1", 4, NULL);
+    const struct sim_job *job = with_runs(sim, "t-a", 5);
+    sim->refuse = STATUS_OVERLOADED;
+    team(sim, "t", ",\"max_running\":2");
+    sim_run_for(sim, SECOND);
+    assert_int_equal(sim_nth(sim, job, -1, 4)->reason, REASON_CAPACITY);
+
+    sim->refuse = STATUS_OK;
+    sim_run_for(sim, 2 * SECOND);
+    assert_int_equal(sim_nth(sim, job, -1, 4)->reason, REASON_TEAM_LIMIT);
+}
+
+/* One turn in which the leader starts nothing. Returns the number of runs that a pause holds then. */
 static uint32_t paused_after_a_turn(struct sim *sim)
 {
     const struct scheduler_command *commands;
-    assert_int_equal(scheduler_run(sim->scheduler, sim_now(sim), false, &commands), 0);
+    const uint32_t count = scheduler_run(sim->scheduler, sim_now(sim), false, &commands);
+    for (uint32_t i = 0; i < count; i++)
+        assert_int_equal(command_type_of(commands[i].command), COMMAND_AWAIT_NODE);
     return sim->scheduler->paused.count;
 }
 
@@ -469,6 +482,7 @@ int main(void)
         TEST(test_node_tags),
         TEST(test_a_pinned_run_keeps_to_the_nodes_of_its_team),
         TEST(test_runs_that_wait_are_counted_apart),
+        TEST(test_a_refused_reason_is_proposed_again),
         TEST(test_a_free_lock_is_not_the_reason),
         TEST(test_runs_follow_a_pause_in_slices),
     };

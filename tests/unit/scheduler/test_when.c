@@ -168,7 +168,8 @@ static void leave_out_a_period(struct sim *sim, enum sim_trouble trouble)
     sim_run_for(sim, 10 * SECOND);
     assert_int_equal(sim_count(sim, out, -1, RUN_SUCCESS), 6);
     assert_int_equal(out->dropped[REASON_CALENDAR], 5);
-    assert_int_equal(sim_count(sim, in, -1, RUN_SUCCESS), 5);
+    assert_int_equal(sim_count(sim, in, -1, RUN_SUCCESS), 3);
+    assert_int_equal(sim_count(sim, in, -1, RUN_SKIPPED), 2); /* their calendar has no further hours */
 }
 
 /* --- pauses --- */
@@ -260,7 +261,6 @@ static void a_pause_of_weeks_takes_no_time(void **state)
     struct sim *sim = sim_new(29);
     struct job_spec spec = sim_spec("a", "* * * * * *");
     (void)state;
-    sim->level_2 = true;
     sim_node_up(sim, "n1", 4, NULL);
     const struct sim_job *job = sim_create(sim, &spec);
     assert_int_equal(sim_put(sim, RESOURCE_PAUSE, "p", "{}"), STATUS_OK);

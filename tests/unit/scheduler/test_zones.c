@@ -65,7 +65,6 @@ static int set_up(void **state)
     (void)state;
     memset(&world, 0, sizeof world);
     world.f = fixture_open("lmdb", 0);
-    world.f->is_tagged = true;
     world.file = "Europe/Berlin";
     return scheduler_new(&config, &world.scheduler, &failure);
 }

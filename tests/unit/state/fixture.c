@@ -54,6 +54,13 @@ static void open_state(struct fixture *f)
 
 struct fixture *fixture_open(const char *backend, uint64_t map_bytes)
 {
+    struct fixture *f = fixture_open_unraised(backend, map_bytes);
+    fixture_raise(f, FEATURE_LEVEL);
+    return f;
+}
+
+struct fixture *fixture_open_unraised(const char *backend, uint64_t map_bytes)
+{
     struct fixture *f = fixture_open_empty(backend, map_bytes);
     OK(state_new(f->store, &f->state, &failure));
     return f;
@@ -111,6 +118,12 @@ void fixture_close(struct fixture *f)
 int fixture_setup(void **state)
 {
     *state = fixture_open(fixture_backend, 0);
+    return 0;
+}
+
+int fixture_setup_unraised(void **state)
+{
+    *state = fixture_open_unraised(fixture_backend, 0);
     return 0;
 }
 
@@ -265,10 +278,10 @@ void fixture_check(struct fixture *f)
     state_view_end(&view);
 }
 
-void fixture_raise_to_rounds(struct fixture *f)
+void fixture_raise(struct fixture *f, uint32_t level)
 {
     struct buffer command = command_buffer();
-    feature_level_encode(3, &command);
+    feature_level_encode(level, &command);
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     f->is_tagged = true;
 }
@@ -500,6 +513,13 @@ struct apply_result report(struct fixture *f, const struct run_report *item)
     struct buffer command = command_buffer();
     report_encode(item, 1, &command);
     return fixture_apply(f, &command);
+}
+
+void start_attempt(struct fixture *f, const struct id *execution)
+{
+    struct run_report started = report_of(f, execution, REPORT_STARTED);
+    started.started_ms = f->now_ms - f->behind_ms;
+    assert_int_equal(report(f, &started).status, STATUS_OK);
 }
 
 struct apply_result finish(struct fixture *f, const struct id *execution, enum run_status outcome)

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "lib/base/json.h"
+#include "state/level.h"
 #include "state/state.h"
 #include "state_check.h"
 
@@ -38,7 +39,7 @@ struct fixture {
     struct id_source ids;
     int64_t now_ms;    /* stamp of the next command */
     int64_t mark_ms;   /* wall clock for edits; 0: the stamp */
-    bool is_tagged;    /* commands are of feature level 2 */
+    bool is_tagged;    /* commands get tagged fields, as at each level but the first */
     int64_t behind_ms; /* in these commands: how far the leader's wall clock is behind the stamp */
     uint64_t map_bytes;
     bool unchecked; /* the test has damaged the state: no checks after batches */
@@ -53,11 +54,15 @@ extern const char *fixture_backend;
 extern int fixture_failures;
 void fixture_use(const char *backend);
 
-struct fixture *fixture_open(const char *backend, uint64_t map_bytes);       /* 0: the default */
+/* Its first entry has raised it to FEATURE_LEVEL. map_bytes 0: the default. */
+struct fixture *fixture_open(const char *backend, uint64_t map_bytes);
+/* At level 1 and without any entry, for tests of old data and of the store itself. */
+struct fixture *fixture_open_unraised(const char *backend, uint64_t map_bytes);
 struct fixture *fixture_open_empty(const char *backend, uint64_t map_bytes); /* opens only `store`, which is empty */
 void fixture_reopen(struct fixture *f);
 void fixture_close(struct fixture *f); /* deletes its directory */
 int fixture_setup(void **state);       /* for cmocka: opens a fixture on fixture_backend */
+int fixture_setup_unraised(void **state);
 int fixture_teardown(void **state);
 struct plugin_component;
 struct store *fixture_store(struct fixture *f); /* opens only the store again; the state is closed */
@@ -67,7 +72,7 @@ void fixture_close_state(struct fixture *f);
 struct apply_result fixture_apply(struct fixture *f, struct buffer *command);
 /* As fixture_apply, for a command that ends the process; nothing may have changed. */
 enum status fixture_apply_fatal(struct fixture *f, struct buffer *command, struct error *err);
-void fixture_raise_to_rounds(struct fixture *f); /* feature level 3 */
+void fixture_raise(struct fixture *f, uint32_t level);
 void fixture_check(struct fixture *f);
 uint64_t fixture_hash(struct fixture *f);
 struct id fixture_id(struct fixture *f);
@@ -96,6 +101,7 @@ struct apply_result assign(struct fixture *f, const struct id *execution, uint32
                            const struct placement_node *node);
 struct run_report report_of(struct fixture *f, const struct id *execution, enum report_kind kind);
 struct apply_result report(struct fixture *f, const struct run_report *item);
+void start_attempt(struct fixture *f, const struct id *execution); /* its node reports that */
 struct apply_result finish(struct fixture *f, const struct id *execution, enum run_status outcome);
 struct apply_result cancel(struct fixture *f, const struct id *execution, enum reason reason);
 struct apply_result close_run(struct fixture *f, const struct id *execution, enum reason reason);

@@ -1,4 +1,4 @@
-/* The counters and references between the tables of feature level 3 and the others. */
+/* The counters and references between the tables of rounds, health and hosts, and the others. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -21,11 +21,8 @@ static const char document[] =
 
 static struct fixture *open_at(uint32_t level)
 {
-    struct fixture *f = fixture_open("lmdb", 0);
-    struct buffer command = command_buffer();
-    feature_level_encode(level, &command);
-    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
-    f->is_tagged = true;
+    struct fixture *f = fixture_open_unraised("lmdb", 0);
+    fixture_raise(f, level);
     return f;
 }
 
@@ -102,7 +99,7 @@ static void the_level_decides_also_in_a_loaded_snapshot(void **state)
 
 static void a_packed_command_gives_the_same_state(void **state)
 {
-    struct fixture *plain = filled(4, false), *packed = filled(4, true);
+    struct fixture *plain = filled(FEATURE_LEVEL, false), *packed = filled(FEATURE_LEVEL, true);
     (void)state;
     assert_int_equal(fixture_hash(packed), fixture_hash(plain));
     fixture_close(plain);
@@ -111,7 +108,7 @@ static void a_packed_command_gives_the_same_state(void **state)
 
 static void a_plain_document_with_the_tag_is_damage(void **state)
 {
-    struct fixture *f = open_at(4);
+    struct fixture *f = open_at(FEATURE_LEVEL);
     struct buffer command = put_command(f, 0, false, true);
     struct error err;
     (void)state;

@@ -15,15 +15,14 @@
 #include "state/snapshot/snapshot.h"
 #include "state/tables.h"
 
-enum { JOBS = 6, NOTIFIER = JOBS - 1 /* its place among the jobs, from level 2 on */, NODES = 3, DUE_TIMES_MAX = 4 };
+enum { JOBS = 6, NOTIFIER = JOBS - 1 /* its place among the jobs */, NODES = 3, DUE_TIMES_MAX = 4 };
 
 struct world {
-    bool has_approvals; /* at level 3; in half of the histories */
+    bool has_approvals; /* in half of the histories */
     struct fixture *f;
     struct random random;
     struct id jobs[JOBS];
     uint64_t session;
-    uint32_t level;
     struct placement_node nodes[NODES];
     /* The history. */
     struct buffer *commands;
@@ -123,7 +122,7 @@ static void choose_rules(struct world *w, uint32_t due_time, struct job_spec *sp
     }
     spec->rules.disable_on_failure = chance(w, 20) ? 1 + below(w, 2) : 0;
     spec->rules.locks = texts_one(chance(w, 20) ? "disk" : "");
-    if (w->has_approvals && w->level > 2 && chance(w, 50)) {
+    if (w->has_approvals && chance(w, 50)) {
         spec->rules.approval_role = 2;
         spec->rules.approval_timeout_ms = below(w, 2) * 20000;
     }
@@ -166,11 +165,9 @@ static void gen_put(struct world *w, struct buffer *out)
     if (chance(w, 10))
         put.expected_version++;
     struct buffer parents = command_buffer();
-    if (w->level > 1)
-        choose_rules(w, due_time, &put.spec, &parents);
+    choose_rules(w, due_time, &put.spec, &parents);
     job_put_encode(&put, out);
-    if (w->level > 1)
-        command_add_field(out, COMMAND_FIELD_DEPENDS, buffer_bytes(&parents));
+    command_add_field(out, COMMAND_FIELD_DEPENDS, buffer_bytes(&parents));
     buffer_deinit(&parents);
 }
 
@@ -377,13 +374,6 @@ static void gen_drain(struct world *w, struct buffer *out)
     drain_encode(&drain, out);
 }
 
-/* Level 2 has a fault that must keep its result: a run that quarantines its job by the loss of its node is stored with
- * the context of another run. For a notifier's message that is no JSON. */
-static bool meets_released_fault(const struct world *w, const struct strike *strike, uint32_t job)
-{
-    return w->level < 3 && strike->ends_node && job == NOTIFIER;
-}
-
 /* Few crashes and nodes, so that some repeat. */
 static void gen_strike(struct world *w, struct buffer *out)
 {
@@ -394,7 +384,7 @@ static void gen_strike(struct world *w, struct buffer *out)
     (void)snprintf(strike.function, sizeof strike.function, "%s", chance(w, 50) ? "start" : "");
     (void)snprintf(strike.node, sizeof strike.node, "node-%u", (unsigned)below(w, NODES));
     for (uint32_t i = 0; i < JOBS; i++)
-        if (chance(w, 50) && find_job(w, &w->jobs[i], &row) && !meets_released_fault(w, &strike, i))
+        if (chance(w, 50) && find_job(w, &w->jobs[i], &row))
             serials[strike.job_count++] = row.serial;
     strike.jobs = serials;
     if (chance(w, 10))
@@ -412,7 +402,7 @@ static bool gen_caused(struct world *w, uint64_t serial, const struct trigger_ca
     const struct job_spec spec = spec_of(w->f, serial);
     struct trigger_run item = {.job = spec.id, .execution = fixture_id(w->f)};
     if (cause->trigger == TRIGGER_DEPENDENCY && chance(w, 10))
-        item.reason = reasons[w->level > 2 ? below(w, 2) : 0];
+        item.reason = reasons[below(w, 2)];
     item.home_count = spec.placement == PLACEMENT_ALL ? 1 + below(w, NODES) : 0;
     for (uint32_t i = 0; i < item.home_count; i++) {
         item.homes[i].execution = i == 0 ? item.execution : fixture_id(w->f);
@@ -487,8 +477,7 @@ static void gen_replay(struct world *w, struct buffer *out)
     const struct table_row *row = &ended.items[ended.count - 1 - below(w, ended.count < 8 ? ended.count : 8)];
     OK(execution_row_decode(row->row, &run, &failure));
     struct trigger_cause cause = {.trigger = TRIGGER_REPLAY, .scheduled_ms = run.scheduled_ms};
-    if (w->level > 2)
-        memcpy(cause.replayed.bytes, id_is_zero(&run.round) ? row->key.data : run.round.bytes, sizeof(struct id));
+    memcpy(cause.replayed.bytes, id_is_zero(&run.round) ? row->key.data : run.round.bytes, sizeof(struct id));
     if (!gen_caused(w, run.serial, &cause, out))
         noop_encode(out);
     table_rows_free(&ended);
@@ -501,9 +490,9 @@ static void gen_notice(struct world *w, struct buffer *out)
     struct open_run run;
     (void)find_job(w, &w->jobs[below(w, JOBS)], &job);
     (void)find_job(w, &w->jobs[NOTIFIER], &notifier);
-    if (w->level > 2 && chance(w, 30))
+    if (chance(w, 30))
         owe_encode(&(struct owed){notifier.serial, job.serial, below(w, 1 << EVENT_COUNT)}, 1, out);
-    else if (w->level > 2 && chance(w, 30))
+    else if (chance(w, 30))
         hold_encode(chance(w, 30) ? &(struct hold){job.serial, "no node"} : &(struct hold){job.serial, ""}, 1, out);
     else if (chance(w, 70) && any_open(w, &run))
         note_encode(&(struct note){EVENT_RUNNING_TOO_LONG, run.serial, run.execution}, 1, out);
@@ -523,7 +512,7 @@ static void gen_decision(struct world *w, struct buffer *out)
 
 static void generate_tagged(struct world *w, struct buffer *out)
 {
-    if (w->has_approvals && w->level > 2 && chance(w, 10))
+    if (w->has_approvals && chance(w, 10))
         gen_decision(w, out);
     else if (chance(w, 60) && count_rows(w->f, STATE_EVENTS) > 0)
         gen_answer(w, out);
@@ -551,25 +540,17 @@ static void step(struct world *w)
         w->f->now_ms -= 4000; /* a new leader with another clock */
     if (below(w, 200) == 0)
         w->f->now_ms += INT64_C(7) * 3600000; /* some keys expire */
-    /* the feature level rises twice; sometimes a clock is behind */
-    const uint32_t level = 1 + (w->count > w->capacity / 6) + (w->count > w->capacity / 2);
-    const bool is_tagged = level > 1, is_rising = level > w->level;
-    w->level = level;
-    if (is_rising)
-        feature_level_encode(level, &command);
-    else if (is_tagged)
-        generate_tagged(w, &command);
+    if (w->count == 0 || w->count == w->capacity / 6)
+        feature_level_encode(w->count == 0 ? LEVEL_FLOOR : FEATURE_LEVEL, &command);
     else
-        generate(w, &command);
-    if (is_tagged) {
-        const struct command_origin client = {.principal = "me", .audit = {.action = {"any", 3}, .after = {"{}", 2}}};
-        if (command_format_of(buffer_bytes(&command)) == COMMAND_FORMAT)
-            command_raise(&command, chance(w, 30) ? &client : NULL);
-        if (command_type_of(buffer_bytes(&command)) == COMMAND_SWEEP)
-            sweep_add_audit(&command, w->f->now_ms - below(w, 3600000));
-        w->f->behind_ms = below(w, 10) == 0 ? below(w, 5000) : 0;
-        command_set_wall(command.data, w->f->now_ms - w->f->behind_ms);
-    }
+        generate_tagged(w, &command);
+    const struct command_origin client = {.principal = "me", .audit = {.action = {"any", 3}, .after = {"{}", 2}}};
+    if (command_format_of(buffer_bytes(&command)) == COMMAND_FORMAT)
+        command_raise(&command, chance(w, 30) ? &client : NULL);
+    if (command_type_of(buffer_bytes(&command)) == COMMAND_SWEEP)
+        sweep_add_audit(&command, w->f->now_ms - below(w, 3600000));
+    w->f->behind_ms = below(w, 10) == 0 ? below(w, 5000) : 0; /* sometimes a clock is behind */
+    command_set_wall(command.data, w->f->now_ms - w->f->behind_ms);
     command_stamp(command.data, w->f->now_ms);
     buffer_append(&copy, command.data, command.size);
     assert_true(w->count < w->capacity);
@@ -579,7 +560,7 @@ static void step(struct world *w)
 
 static void replay(struct world *w, const char *backend, struct random *cuts, uint64_t expected)
 {
-    struct fixture *f = fixture_open(backend, 0);
+    struct fixture *f = fixture_open_unraised(backend, 0);
     enum { BATCH_MAX = 64 };
     struct state_entry entries[BATCH_MAX];
     struct apply_result results[BATCH_MAX];
@@ -643,7 +624,7 @@ static uint64_t number_from(const char *name, uint64_t otherwise)
 
 static void world_run(uint64_t seed, uint32_t steps, const char *backend)
 {
-    struct world w = {.f = fixture_open(backend, 0), .level = 1, .capacity = steps};
+    struct world w = {.f = fixture_open_unraised(backend, 0), .capacity = steps};
     w.has_approvals = seed % 4 == 1 || seed % 4 == 2;
     random_seed(&w.random, seed);
     w.commands = calloc(steps, sizeof *w.commands);

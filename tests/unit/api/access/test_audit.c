@@ -272,7 +272,6 @@ static void each_accepted_change_leaves_a_row(void **state)
 {
     char id[ID_TEXT_SIZE] = "", action[64];
     (void)state;
-    fixture_raise_to_rounds(world.f);
     for (int i = 0; i < SAMPLE_COUNT; i++) {
         if (samples[i].path == NULL)
             continue;

@@ -77,7 +77,6 @@ static void apply_refuses_a_revoked_token(void **state)
     static const char job[] = "{\"name\":\"a\",\"schedule\":\"@manually\",\"command\":\"true\"}";
     char header[HEADER_SIZE];
     (void)state;
-    fixture_raise_to_rounds(world.f);
     make_token("ci", "editor", "", header);
     world.token = header;
     ask(METHOD_POST, "/api/v1/jobs", NULL, job);

@@ -56,7 +56,6 @@ static int setup(void **state)
 {
     int failed = fixture_setup(state);
     job.f = *state;
-    job.f->is_tagged = true;
     job.id = fixture_id(job.f);
     job.version = 0;
     job.serial = 1;

@@ -167,7 +167,6 @@ static void drop(uint64_t serial, int64_t first_ms, int64_t last_ms, uint64_t co
 static void missed_times(void **state)
 {
     (void)state;
-    fixture_raise_to_rounds(world.f);
     uint64_t serial = make_nightly();
     int64_t first_ms = world.f->now_ms + HOUR_MS;
     drop(serial, first_ms, first_ms + 2 * HOUR_MS, 3, REASON_CATCHUP_WINDOW);

@@ -74,6 +74,7 @@ static void test_the_release_of_an_executor(void **state)
                             .version = "1",
                             .function = "start",
                             .node = "n1",
+                            .ends_node = true,
                             .job_count = PLUGIN_JOBS_MAX,
                             .jobs = serials};
     (void)state;

@@ -303,7 +303,6 @@ static void locks_show_the_own_runs(void **state)
     ask(METHOD_PUT, "/api/v1/locks/disk", NULL, "{\"capacity\":2}");
     ask(METHOD_PATCH, "/api/v1/jobs/etl-own", NULL, "{\"locks\":[\"disk\"]}");
     ask(METHOD_PATCH, "/api/v1/jobs/other", NULL, "{\"locks\":[\"disk\"]}");
-    world.f->is_tagged = true;
     const struct placement_node node = node_up(world.f, "n1", 1);
     (void)cancel(world.f, &other_run, REASON_USER);
     other_run = start_run("/api/v1/jobs/other/trigger");

@@ -7,13 +7,6 @@
 
 enum { OPERATOR = 2, HOUR_MS = 3600000 };
 
-static int setup(void **state)
-{
-    int failed = fixture_setup(state);
-    fixture_raise_to_rounds(*state);
-    return failed;
-}
-
 static struct job_spec asking(const char *name)
 {
     struct job_spec spec = spec_named(name);
@@ -186,7 +179,7 @@ static void waiting_runs_have_a_limit(void **state)
     assert_ended(f, &due_times[JOB_WAITING_MAX].execution, RUN_SKIPPED, "queue_full");
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
 
 int main(void)
 {

@@ -89,7 +89,6 @@ static void a_new_job_can_be_its_own_text(void **state)
     struct command_origin origin = origin_of("job.create");
     struct job_put put = {.document = TEXT("{\"name\":\"a\"}"), .mark_ms = f->mark_ms};
     origin.audit.after = (struct bytes){NULL, 0};
-    f->is_tagged = true;
     for (int i = 0; i < 2; i++) {
         struct buffer command = command_buffer();
         put.id = fixture_id(f);
@@ -136,7 +135,6 @@ static void only_changes_of_clients_have_rows(void **state)
         .kind = RESOURCE_LOCK, .name = "a", .expected_version = RESOURCE_VERSION_NONE, .document = TEXT("{}")};
     const struct idempotency key = {.principal = "ana", .key = {1}, .request = {2}, .http_status = 201};
     const enum status expected[] = {STATUS_OK, STATUS_OK, STATUS_EXISTS};
-    f->is_tagged = true;
     for (int i = 0; i < 3; i++) {
         struct buffer command = command_buffer();
         resource_put_encode(&put, &command);

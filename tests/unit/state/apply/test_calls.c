@@ -23,7 +23,6 @@ struct world {
 static void begin(struct world *w, void **state, struct job_rules rules, uint32_t max_concurrent)
 {
     *w = (struct world){.f = *state, .spec = spec_named("remind")};
-    fixture_raise_to_rounds(w->f);
     w->node = node_up(w->f, "node-1", 11);
     w->spec.rules = rules;
     w->spec.schedules[0] = "@manually";
@@ -300,10 +299,11 @@ static void a_lost_call_returns_until_it_has_failed(void **state)
     put_many(&w, "a", 1, "", 0); /* a new call beside it */
     assert_int_equal(change(&w, CALLS_REPEAT, &(struct call){.key = "a0", .id = id}), STATUS_OK);
     assert_int_equal(change(&w, CALLS_REPEAT, &(struct call){.key = "a0", .id = id}), STATUS_STALE);
-    assert_int_equal(health_of(&w).troubles, 0);
+    assert_int_equal(health_of(&w).troubles, TROUBLE_FAILED); /* until the work is done */
     assert_int_equal(list(&w, CALL_WAITING)->count, 2);
     assert_int_equal(change(&w, CALLS_DELETE, &(struct call){.key = "a0"}), STATUS_OK);
     assert_int_equal(count_rows(w.f, STATE_CALLS), 0);
+    assert_int_equal(health_of(&w).troubles, 0);
 }
 
 static void a_failed_call_names_no_deleted_run(void **state)
@@ -323,7 +323,7 @@ static void a_failed_call_names_no_deleted_run(void **state)
     assert_string_equal(take(&w, 1), "a0 ");
 }
 
-static void a_call_heals_the_failure_of_a_trigger(void **state)
+static void a_call_leaves_the_failure_of_a_trigger(void **state)
 {
     struct world w;
     struct id run;
@@ -334,7 +334,7 @@ static void a_call_heals_the_failure_of_a_trigger(void **state)
     put_many(&w, "a", 1, "", 0);
     (void)take(&w, 1);
     end(&w, w.take.due_times[0].execution, RUN_SUCCESS);
-    assert_int_equal(health_of(&w).troubles, 0);
+    assert_int_equal(health_of(&w).troubles, TROUBLE_FAILED);
 }
 
 static void a_restore_puts_running_calls_back(void **state)
@@ -433,7 +433,7 @@ static void play(void **state, uint64_t seed)
         assert_true(running->count <= 4);
         for (uint32_t i = 0; i < running->count; i++)
             assert_true(++of_group[(uint8_t)running->items[i].group[0]] <= 2);
-        assert_int_equal(health_of(&w).troubles, counts.of[CALL_FAILED] > 0 ? TROUBLE_FAILED : 0);
+        assert_int_equal(health_of(&w).troubles, counts.of[CALL_FAILED] + counts.repeated > 0 ? TROUBLE_FAILED : 0);
         OK(state_check(w.f->state, tell_problem, NULL, &contents, &failure));
     }
     while (list(&w, CALL_FAILED)->count > 0) {
@@ -474,7 +474,7 @@ int main(void)
         TEST(a_job_never_has_calls_that_it_cannot_run),
         TEST(a_lost_call_returns_until_it_has_failed),
         TEST(a_failed_call_names_no_deleted_run),
-        TEST(a_call_heals_the_failure_of_a_trigger),
+        TEST(a_call_leaves_the_failure_of_a_trigger),
         TEST(a_restore_puts_running_calls_back),
         TEST(the_calls_of_a_deleted_job_go_in_steps),
         TEST(a_job_has_a_limit_of_calls),

@@ -5,14 +5,8 @@
 
 #include "../fixture.h"
 #include "state/rows/members.h"
+#include "state/rounds/read.h"
 #include "state/tables.h"
-
-static int setup(void **state)
-{
-    int failed = fixture_setup(state);
-    ((struct fixture *)*state)->is_tagged = true;
-    return failed;
-}
 
 static struct job_tally tally_of(struct fixture *f, uint64_t serial)
 {
@@ -193,14 +187,24 @@ static void fire_on_both(struct fixture *f, uint64_t serial, const struct placem
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
 }
 
+static enum run_status end_of_step(struct fixture *f, const struct id *round, uint64_t serial)
+{
+    struct state_view view;
+    struct step_row step;
+    OK(state_view_begin(f->state, &view, &failure));
+    OK(state_get_step(&view, round, serial, &step, &failure));
+    state_view_end(&view);
+    return (enum run_status)step.end.status;
+}
+
 static void a_parent_on_all_nodes_ends_with_its_last_run(void **state)
 {
     static const struct {
-        enum run_status first, second, end; /* end SKIPPED: nobody is told */
+        enum run_status first, second, end;
     } cases[] = {{RUN_SUCCESS, RUN_SUCCESS, RUN_SUCCESS},
                  {RUN_FAILED, RUN_SUCCESS, RUN_FAILED},
                  {RUN_SUCCESS, RUN_TIMEOUT, RUN_TIMEOUT},
-                 {RUN_CANCELLED, RUN_SUCCESS, RUN_SKIPPED}};
+                 {RUN_CANCELLED, RUN_SUCCESS, RUN_CANCELLED}};
     struct fixture *f = *state;
     struct placement_node nodes[] = {node_up(f, "n1", 1), node_up(f, "n2", 2)};
     struct job_spec spec = spec_named("a");
@@ -218,10 +222,9 @@ static void a_parent_on_all_nodes_ends_with_its_last_run(void **state)
         assert_int_equal(finish(f, &runs[1], cases[i].first).status, STATUS_OK);
         assert_int_equal(events_of(f, EVENT_DEPENDENTS, &event), told);
         assert_int_equal(finish(f, &runs[0], cases[i].second).status, STATUS_OK);
-        told += cases[i].end != RUN_SKIPPED;
+        told++;
         assert_int_equal(events_of(f, EVENT_DEPENDENTS, &event), told);
-        if (cases[i].end != RUN_SKIPPED)
-            assert_int_equal(event.status, cases[i].end);
+        assert_int_equal(end_of_step(f, &event.round, serial), cases[i].end);
     }
 }
 
@@ -245,8 +248,8 @@ static void all_runs_that_wait_on_nodes_are_skipped(void **state)
         spec.concurrency = CONCURRENCY_FORBID;
         if (edited)
             assert_int_equal(put_job(f, &spec, &id, 1, false, NULL).status, STATUS_OK);
-        else
-            assert_int_equal(finish(f, &runs[0][0], RUN_FAILED).status, STATUS_OK);
+        for (int node = 0; node < 2 && !edited; node++)
+            assert_int_equal(finish(f, &runs[0][node], RUN_FAILED).status, STATUS_OK);
         for (int i = 1; i < 4; i++)
             for (int node = 0; node < 2; node++)
                 assert_ended(f, &runs[i][node], RUN_SKIPPED, edited ? "overlap" : "failures");
@@ -313,43 +316,15 @@ static void a_search_that_takes_too_long_is_refused(void **state)
     free(parents);
 }
 
-/* --- rows of level 1 --- */
-
-static void a_missed_due_time_has_the_row_of_level_1(void **state)
-{
-    struct fixture *f = *state;
-    struct job_spec spec = spec_named("a");
-    struct table_rows rows;
-    struct state_view view;
-    struct dropped_range kept;
-    uint64_t serial = create_job(f, &spec, NULL);
-    f->now_ms += 60000;
-    struct decided_range range = {.first_ms = f->now_ms, .last_ms = f->now_ms, .count = 1, .reason = REASON_MISSED};
-    struct decision decision = {.serial = serial,
-                                .job_version = 1,
-                                .from_mark_ms = marks_of(f, serial).mark_ms,
-                                .to_mark_ms = f->now_ms,
-                                .range_count = 1,
-                                .ranges = &range};
-    assert_int_equal(decide(f, &decision, NULL).status, STATUS_OK);
-    OK(state_view_begin(f->state, &view, &failure));
-    OK(table_rows_load(&view, STATE_RANGES, &rows, &failure));
-    assert_int_equal(rows.count, 1);
-    OK(dropped_range_decode(rows.items[0].key, rows.items[0].row, &kept, &failure));
-    assert_int_equal(kept.through_ms, 0);
-    table_rows_free(&rows);
-    state_view_end(&view);
-}
-
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_skipped_due_time_does_not_count),       TEST(the_last_run_names_the_version),
-        TEST(silence_counts_from_the_creation),        TEST(tallies_come_after_their_job),
-        TEST(a_calendar_that_is_gone_is_refused),      TEST(a_parent_on_all_nodes_ends_with_its_last_run),
-        TEST(a_search_that_takes_too_long_is_refused), TEST(a_missed_due_time_has_the_row_of_level_1),
-        TEST(all_runs_that_wait_on_nodes_are_skipped), TEST(a_job_that_is_enabled_again_collects_anew),
+        TEST(a_skipped_due_time_does_not_count),         TEST(the_last_run_names_the_version),
+        TEST(silence_counts_from_the_creation),          TEST(tallies_come_after_their_job),
+        TEST(a_calendar_that_is_gone_is_refused),        TEST(a_parent_on_all_nodes_ends_with_its_last_run),
+        TEST(a_search_that_takes_too_long_is_refused),   TEST(all_runs_that_wait_on_nodes_are_skipped),
+        TEST(a_job_that_is_enabled_again_collects_anew),
     };
     return RUN_ON_BACKENDS("counts", tests);
 }

@@ -79,11 +79,7 @@ static void after_is_not_due_beside_a_trigger(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("job");
-    struct buffer command = command_buffer();
     struct id job, triggered, execution;
-    fixture_raise_to_rounds(f);
-    feature_level_encode(4, &command);
-    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     spec.schedules[0] = "@after 1s";
     spec.concurrency = CONCURRENCY_ALLOW;
     const uint64_t serial = create_job(f, &spec, &job);
@@ -126,6 +122,8 @@ static void forbid(void **state)
     uint64_t serial = create_job(f, &spec, NULL);
     struct placement_node node = node_up(f, "n1", 5);
     (void)fire(f, serial, TRIGGER_SCHEDULE, &node, &first);
+    start_attempt(f, &first);
+    f->now_ms += 1000;
     (void)fire(f, serial, TRIGGER_SCHEDULE, &node, &second);
     assert_ended(f, &second, RUN_SKIPPED, "overlap");
     assert_int_equal(count_changes(f, CHANGE_CLOSED), 1);
@@ -138,6 +136,8 @@ static void forbid(void **state)
     assert_int_equal(assign(f, &late, 0, &node).status, STATUS_OK);
     assert_int_equal(marks_of(f, serial).waiting, 0);
     assert_int_equal(marks_of(f, serial).active, 1);
+    start_attempt(f, &late);
+    f->now_ms += 1000;
     (void)fire(f, serial, TRIGGER_SCHEDULE, &node, &released);
     assert_ended(f, &released, RUN_SKIPPED, "overlap");
     struct job_marks marks = marks_of(f, serial);
@@ -385,7 +385,7 @@ static void chain_of_a_job(void **state)
     struct job_spec spec = spec_named("job");
     struct id executions[3];
     uint64_t serial = create_job(f, &spec, NULL);
-    for (int i = 0; i < 3; i++)
+    for (int i = 0; i < 3; i++, f->now_ms += 1000)
         /* The first run stays open, and the others are skipped. */
         (void)fire(f, serial, TRIGGER_SCHEDULE, NULL, &executions[i]);
     struct state_view view;

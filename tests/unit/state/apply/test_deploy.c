@@ -1,19 +1,10 @@
 /* DEPLOY: the lock of a source, its fence, and the rows that a taken document leaves. */
 #include "../fixture.h"
 
-#include "state/level.h"
 #include "state/sources/record.h"
 #include "state/tables.h"
 
 static const struct id nobody;
-
-static void raise_level(struct fixture *f)
-{
-    fixture_raise_to_rounds(f);
-    struct buffer command = command_buffer();
-    feature_level_encode(LEVEL_EVERYDAY, &command);
-    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
-}
 
 static enum status begin(struct fixture *f, const struct deployment *deployment, const struct id *replaced)
 {
@@ -63,7 +54,6 @@ static void a_replaced_deployment_writes_nothing(void **state)
 {
     struct fixture *f = *state;
     const struct deployment first = {"shop", 0, fixture_id(f)}, second = {"shop", 0, fixture_id(f)};
-    raise_level(f);
     assert_int_equal(begin(f, &first, &nobody), STATUS_OK);
     assert_int_equal(begin(f, &second, &nobody), STATUS_BUSY);
 
@@ -82,7 +72,6 @@ static void a_settled_conflict_leaves_no_row(void **state)
     const struct deployment shop = {"shop", 0, fixture_id(f)}, wiki = {"wiki", 0, fixture_id(f)};
     const struct row_table *tables[] = {&absences_table, &absence_counts_table, &conflicts_table, &taken_table,
                                         &problems_table};
-    raise_level(f);
     assert_int_equal(begin(f, &shop, &nobody), STATUS_OK);
     assert_int_equal(begin(f, &wiki, &nobody), STATUS_OK);
     assert_int_equal(put_variable(f, &shop), STATUS_OK);

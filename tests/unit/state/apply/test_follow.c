@@ -1,17 +1,10 @@
-/* Events of feature level 2: dependencies between jobs, and what notifiers are told. */
+/* Events: dependencies between jobs, and what notifiers are told. */
 #include <stdio.h>
 #include <string.h>
 
 #include "../fixture.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
-
-static int setup(void **state)
-{
-    int failed = fixture_setup(state);
-    ((struct fixture *)*state)->is_tagged = true;
-    return failed;
-}
 
 /* --- dependencies --- */
 
@@ -310,7 +303,7 @@ static void what_only_a_clock_tells_is_noted_once(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(all_or_any_parent),
         TEST(a_start_becomes_one_run),

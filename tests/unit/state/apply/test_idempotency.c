@@ -247,10 +247,7 @@ static void limit_of_a_hook(void **state)
 {
     struct fixture *f = *state;
     struct idempotency first = key_of("hook:a", 1, 0), last = key_of("hook:a", 2, 0), beyond = key_of("hook:a", 3, 0);
-    struct buffer command = command_buffer();
     uint8_t nearly_full[5] = {1};
-    feature_level_encode(4, &command);
-    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     assert_int_equal(nothing(f, &first).status, STATUS_OK);
     store_le32(nearly_full + 1, HOOK_DELIVERIES_MAX - 1);
     put_raw(f, "idempotency_counts", "\6hook:a", 7, nearly_full, sizeof nearly_full);

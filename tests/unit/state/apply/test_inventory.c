@@ -34,13 +34,6 @@ struct cost {
     size_t bytes;
 };
 
-static int setup(void **state)
-{
-    fixture_setup(state);
-    fixture_raise_to_rounds(*state);
-    return 0;
-}
-
 /* Their serials count from 1. */
 static void add_hosts(struct fixture *f, uint32_t count)
 {
@@ -277,11 +270,13 @@ static void a_host_cannot_store_more_than_its_bytes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(equal_entries_are_stored_once_and_changes_cost_little, setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(places_keep_their_order_and_notes_are_replaced, setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(an_upload_begins_again_after_a_race, setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(a_full_host_comes_and_goes_in_steps, setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(a_host_cannot_store_more_than_its_bytes, setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(equal_entries_are_stored_once_and_changes_cost_little, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(places_keep_their_order_and_notes_are_replaced, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(an_upload_begins_again_after_a_race, fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(a_full_host_comes_and_goes_in_steps, fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(a_host_cannot_store_more_than_its_bytes, fixture_setup, fixture_teardown),
     };
     return RUN_ON_BACKENDS("inventory", tests);
 }

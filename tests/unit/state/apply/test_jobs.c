@@ -135,34 +135,27 @@ static void mark_follows_the_edit(void **state)
     assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
 }
 
-/* The node that takes the request believes that the leader's clock is ahead. Level 4 must keep its result. */
+/* The node that takes the request believes that the leader's clock is ahead. */
 static void mark_is_not_beyond_the_leader(void **state)
 {
     struct fixture *f = *state;
-    for (uint32_t level = 4; level <= 5; level++) {
-        struct buffer command = command_buffer();
-        feature_level_encode(level, &command);
-        assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
-        f->is_tagged = true;
+    const int64_t ahead_ms = 10000;
+    struct job_spec spec = spec_named("job");
+    struct id id;
+    f->mark_ms = f->now_ms + ahead_ms;
+    const uint64_t serial = create_job(f, &spec, &id);
+    assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
 
-        const int64_t ahead_ms = 10000, lost_ms = level == 4 ? ahead_ms : 0;
-        struct job_spec spec = spec_named(level == 4 ? "old" : "new");
-        struct id id;
-        f->mark_ms = f->now_ms + ahead_ms;
-        const uint64_t serial = create_job(f, &spec, &id);
-        assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms + lost_ms);
+    f->now_ms += 60000;
+    f->mark_ms = f->now_ms + ahead_ms;
+    assert_int_equal(put_job(f, &spec, &id, 1, true, NULL).status, STATUS_OK);
+    assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
 
-        f->now_ms += 60000;
-        f->mark_ms = f->now_ms + ahead_ms;
-        assert_int_equal(put_job(f, &spec, &id, 1, true, NULL).status, STATUS_OK);
-        assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms + lost_ms);
-
-        assert_int_equal(enable_job(f, &id, false, NULL).status, STATUS_OK);
-        f->now_ms += 60000;
-        f->mark_ms = f->now_ms + ahead_ms;
-        assert_int_equal(enable_job(f, &id, true, NULL).status, STATUS_OK);
-        assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms + lost_ms);
-    }
+    assert_int_equal(enable_job(f, &id, false, NULL).status, STATUS_OK);
+    f->now_ms += 60000;
+    f->mark_ms = f->now_ms + ahead_ms;
+    assert_int_equal(enable_job(f, &id, true, NULL).status, STATUS_OK);
+    assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
 }
 
 /* ADR 0009. A mark that is ahead by up to MARK_AHEAD_MENDED_MS may be correct; above that a clock was wrong. */
@@ -226,7 +219,7 @@ static void marks_at_the_ends_of_time(void **state)
     assert_int_equal(marks_of(f, serial).mark_ms, INT64_MIN);
     f->mark_ms = INT64_MAX;
     assert_int_equal(put_job(f, &spec, &id, 1, true, NULL).status, STATUS_OK);
-    assert_int_equal(marks_of(f, serial).mark_ms, INT64_MAX);
+    assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
     f->mark_ms = INT64_MIN;
     assert_int_equal(put_job(f, &spec, &id, 2, true, NULL).status, STATUS_OK);
     assert_int_equal(marks_of(f, serial).mark_ms, INT64_MIN);
@@ -255,7 +248,7 @@ static void edit_with_due_due_times(void **state)
     due.from_mark_ms = START_MS;
     assert_int_equal(put_job(f, &spec, &id, 1, true, &due).status, STATUS_OK);
     struct open_run run = need_open_run(f, &due_time.execution);
-    assert_int_equal(run.job_version, 1); /* created under the old version */
+    assert_int_equal(run.job_version, 2); /* it has not started, so it follows the edit */
     assert_int_equal(run.phase, PHASE_READY);
     assert_int_equal(run.reason, REASON_CAPACITY);
     assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
@@ -271,7 +264,8 @@ static void versions_are_pruned_but_not_used_ones(void **state)
     struct id id, execution;
     uint64_t serial = create_job(f, &spec, &id);
     assert_int_equal(put_job(f, &spec, &id, 1, false, NULL).status, STATUS_OK);
-    assert_int_equal(trigger(f, &id, false, NULL, &execution).status, STATUS_OK); /* of version 2 */
+    const struct placement_node node = node_up(f, "n1", 5);
+    assert_int_equal(trigger(f, &id, false, &node, &execution).status, STATUS_OK); /* of version 2 */
     for (uint32_t version = 2; version < 30; version++)
         assert_int_equal(put_job(f, &spec, &id, version, false, NULL).status, STATUS_OK);
     assert_int_equal(count_rows(f, STATE_VERSIONS), JOB_VERSIONS_KEPT);
@@ -283,7 +277,7 @@ static void versions_are_pruned_but_not_used_ones(void **state)
     assert_int_equal(state_get_version(&view, serial, 10, &stored, &failure), STATUS_NOT_FOUND);
     OK(state_get_version(&view, serial, 29, &stored, &failure));
     state_view_end(&view);
-    assert_int_equal(cancel(f, &execution, REASON_USER).status, STATUS_OK);
+    assert_int_equal(finish(f, &execution, RUN_SUCCESS).status, STATUS_OK);
     assert_int_equal(put_job(f, &spec, &id, 30, false, NULL).status, STATUS_OK);
     OK(state_view_begin(f->state, &view, &failure));
     assert_int_equal(state_get_version(&view, serial, 2, &stored, &failure), STATUS_NOT_FOUND);

@@ -1,14 +1,8 @@
-/* Feature level 3: what only a race or a long time shows of ping keys and of runs that retention keeps. */
+/* What only a race or a long time shows of ping keys and of runs that retention keeps. */
 #include "../fixture.h"
 
 #include "state/retention/history.h"
 #include "state/rows/members.h"
-
-static struct fixture *at_level_3(void **state)
-{
-    fixture_raise_to_rounds(*state);
-    return *state;
-}
 
 static struct job_spec ping_job(const char *name, const char *key)
 {
@@ -30,7 +24,7 @@ static enum status find(struct fixture *f, const char *key)
 
 static void two_jobs_never_share_a_key(void **state)
 {
-    struct fixture *f = at_level_3(state);
+    struct fixture *f = *state;
     struct job_spec first = ping_job("first", "old"), second = ping_job("second", "old");
     struct id id = fixture_id(f);
     (void)create_job(f, &first, NULL);
@@ -39,7 +33,7 @@ static void two_jobs_never_share_a_key(void **state)
 
 static void an_edit_does_not_undo_a_renewal(void **state)
 {
-    struct fixture *f = at_level_3(state);
+    struct fixture *f = *state;
     struct job_spec spec = ping_job("job", "old");
     struct buffer command = command_buffer();
     struct id id;
@@ -54,7 +48,7 @@ static void an_edit_does_not_undo_a_renewal(void **state)
 static void the_chain_leads_past_deleted_runs_from_an_open_one(void **state)
 {
     static const enum run_status ends[] = {RUN_FAILED, RUN_SUCCESS, RUN_SUCCESS, RUN_PENDING, RUN_SUCCESS};
-    struct fixture *f = at_level_3(state);
+    struct fixture *f = *state;
     struct job_spec spec = spec_named("job");
     struct placement_node node = node_up(f, "n1", 5);
     struct id job, runs[ARRAY_COUNT(ends)];
@@ -73,17 +67,16 @@ static void the_chain_leads_past_deleted_runs_from_an_open_one(void **state)
     assert_memory_equal(need_open_run(f, &runs[3]).previous.bytes, runs[0].bytes, sizeof runs[0].bytes);
 }
 
-static void the_search_for_the_newest_failure_has_a_limit(void **state)
+static void the_search_for_the_newest_success_has_a_limit(void **state)
 {
-    struct fixture *f = at_level_3(state);
+    struct fixture *f = *state;
     struct job_spec spec = spec_named("job");
     struct placement_node node = node_up(f, "n1", 5);
     struct state_view view;
-    struct id job, failed, other;
-    spec.retry.max_attempts = 1;
+    struct id job, success, other;
     (void)create_job(f, &spec, &job);
-    assert_int_equal(trigger(f, &job, false, &node, &failed).status, STATUS_OK);
-    assert_int_equal(finish(f, &failed, RUN_FAILED).status, STATUS_OK);
+    assert_int_equal(trigger(f, &job, false, &node, &success).status, STATUS_OK);
+    assert_int_equal(finish(f, &success, RUN_SUCCESS).status, STATUS_OK);
     f->unchecked = true; /* the checks read all rows after each command */
     for (uint32_t newer = 1; newer <= HISTORY_SEARCH_MAX; newer++) {
         bool is_kept;
@@ -91,7 +84,7 @@ static void the_search_for_the_newest_failure_has_a_limit(void **state)
         if (newer < HISTORY_SEARCH_MAX - 1)
             continue;
         OK(state_view_begin(f->state, &view, &failure));
-        OK(history_keeps_output(&view, &failed, &is_kept, &failure));
+        OK(history_keeps_output(&view, &success, &is_kept, &failure));
         state_view_end(&view);
         assert_int_equal(is_kept, newer < HISTORY_SEARCH_MAX);
     }
@@ -104,7 +97,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_edit_does_not_undo_a_renewal, fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(the_chain_leads_past_deleted_runs_from_an_open_one, fixture_setup,
                                         fixture_teardown),
-        cmocka_unit_test_setup_teardown(the_search_for_the_newest_failure_has_a_limit, fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(the_search_for_the_newest_success_has_a_limit, fixture_setup, fixture_teardown),
     };
-    return RUN_ON_BACKENDS("level 3", tests);
+    return RUN_ON_BACKENDS("kept", tests);
 }

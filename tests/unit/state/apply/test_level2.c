@@ -1,4 +1,6 @@
-/* Where commands of feature level 2 differ from level 1: late due times, times after a clock was set back, reports. */
+/* Where commands of feature level 2 differ from level 1: late due times, times after a clock was set back, reports.
+ * No release of these levels has recorded its logs for tests/replay. Results that still hold are also tested at the
+ * newest level. */
 #include "../fixture.h"
 
 #include <string.h>
@@ -32,13 +34,6 @@ static struct apply_result fire_late(struct fixture *f, uint64_t serial, const s
     return decide(f, &decision, node);
 }
 
-static void start(struct fixture *f, const struct id *run)
-{
-    struct run_report started = report_of(f, run, REPORT_STARTED);
-    started.started_ms = f->now_ms - f->behind_ms;
-    assert_int_equal(report(f, &started).status, STATUS_OK);
-}
-
 static void late_due_times_take_turns(void **state)
 {
     struct fixture *f = *state;
@@ -54,7 +49,7 @@ static void late_due_times_take_turns(void **state)
         struct open_run run = need_open_run(f, &ids[i]);
         assert_true(run.phase == PHASE_WAITING && run.trigger == TRIGGER_SCHEDULE);
     }
-    start(f, &ids[0]);
+    start_attempt(f, &ids[0]);
     f->now_ms += SECOND_MS; /* the first run is still active when the next due time is due, so that one overlaps */
     assert_int_equal(fire_late(f, serial, &node, 1, &next).status, STATUS_OK);
     assert_ended(f, &next, RUN_SKIPPED, "overlap");
@@ -97,7 +92,7 @@ static void a_run_from_before_overlaps(void **state)
     uint64_t serial = create_job(f, &spec, NULL);
     struct placement_node node = node_up(f, "n1", 5);
     (void)fire_late(f, serial, &node, 1, &first);
-    start(f, &first);
+    start_attempt(f, &first);
     f->now_ms += 3 * SECOND_MS;
     assert_int_equal(fire_late(f, serial, &node, 3, ids).status, STATUS_OK);
     for (uint32_t i = 0; i < 3; i++)
@@ -198,18 +193,19 @@ static void times_are_those_of_the_clock(void **state)
     assert_int_equal(need_open_run(f, &run).scheduled_ms, f->now_ms - f->behind_ms);
 }
 
-#define T(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
+#define T(test) cmocka_unit_test_setup_teardown(test, fixture_setup_unraised, fixture_teardown)
+#define BOTH(test) T(test), cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(late_due_times_take_turns),
+        BOTH(late_due_times_take_turns),
         T(late_due_times_of_level_1_are_skipped),
-        T(a_run_from_before_overlaps),
-        T(a_run_that_has_not_begun_is_no_overlap),
-        T(late_due_times_take_turns_on_each_node),
+        BOTH(a_run_from_before_overlaps),
+        BOTH(a_run_that_has_not_begun_is_no_overlap),
+        BOTH(late_due_times_take_turns_on_each_node),
         T(lost_without_retry_is_over),
-        T(times_are_those_of_the_clock),
+        BOTH(times_are_those_of_the_clock),
     };
     return RUN_ON_BACKENDS("level 2", tests);
 }

@@ -10,14 +10,6 @@
 #define ADMINISTRATOR "\"owner\":{\"is_administrator\":true}"
 #define ENDED(year) "\"until\":\"" year "-01-01T00:00:00.000Z\","
 
-static int setup(void **state)
-{
-    struct fixture *f = *state = fixture_open(fixture_backend, 0);
-    f->is_tagged = true;
-    fixture_raise_to_rounds(f);
-    return 0;
-}
-
 static enum status put_pause(struct fixture *f, const char *name, const char *document)
 {
     struct buffer command = command_buffer();
@@ -174,7 +166,7 @@ static void members_are_found_at_the_top_only(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(one_scope_leaves_pauses_to_others),
         TEST(ended_pauses_make_space),

@@ -10,14 +10,6 @@
 #include "state/homes/programs.h"
 #include "state/level.h"
 
-static void raise_level(struct fixture *f, uint32_t level)
-{
-    struct buffer command = command_buffer();
-    feature_level_encode(level, &command);
-    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
-    f->is_tagged = true;
-}
-
 /* PROGRAM_NONE: the node has no program. */
 static enum status announce(struct fixture *f, const char *node, enum program_kind kind)
 {
@@ -49,14 +41,14 @@ static bool has_home(struct fixture *f, uint64_t job)
 static void test_stored_jobs_follow_the_nodes(void **state)
 {
     struct fixture *f = *state;
-    raise_level(f, LEVEL_OWNERS);
+    fixture_raise(f, LEVEL_OWNERS);
     (void)node_up(f, "a", 1);
     (void)node_up(f, "b", 2);
     const uint64_t stored = create(f, "stored", "upload", PROGRAM_LOCAL);
     const uint64_t other = create(f, "other", "compiled", PROGRAM_NONE);
     assert_false(has_home(f, stored));
 
-    raise_level(f, LEVEL_ALERTS);
+    fixture_raise(f, FEATURE_LEVEL);
     assert_true(has_home(f, create(f, "before-the-announcement", "upload", PROGRAM_LOCAL)));
     assert_int_equal(announce(f, "unknown", PROGRAM_LOCAL), STATUS_NOT_FOUND);
     assert_int_equal(announce(f, "a", PROGRAM_LOCAL), STATUS_OK);
@@ -80,7 +72,7 @@ static void test_stored_jobs_follow_the_nodes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_stored_jobs_follow_the_nodes, fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(test_stored_jobs_follow_the_nodes, fixture_setup_unraised, fixture_teardown),
     };
     return RUN_ON_BACKENDS("programs", tests);
 }

@@ -55,9 +55,9 @@ static void success(void **state)
     assert_int_equal(count_changes(s.f, CHANGE_CLOSED), 1);
     cJSON *text = text_of(s.f, &s.execution);
     static const char *const members[] = {
-        "id",       "job_id",    "job_name", "job_version",      "scheduled_time", "trigger",
-        "status",   "reason",    "node_id",  "started_at",       "completed_at",   "duration_ms",
-        "attempts", "exit_code", "output",   "output_truncated", "output_bytes",   "error"};
+        "id",     "job_id",           "job_name",     "job_version",  "scheduled_time", "trigger",  "status",
+        "reason", "node_id",          "started_at",   "completed_at", "duration_ms",    "attempts", "exit_code",
+        "output", "output_truncated", "output_bytes", "error",        "round"};
     assert_int_equal(cJSON_GetArraySize(text), ARRAY_COUNT(members));
     for (uint32_t i = 0; i < ARRAY_COUNT(members); i++)
         assert_string_equal(cJSON_GetArrayItem(text, (int)i)->string, members[i]);
@@ -157,25 +157,20 @@ static void retry_as_the_executor_says(void **state)
     cJSON_Delete(text);
 }
 
-/* "status_code": null marks a request without a response; a process has no exit code instead. Entries of level 1
- * have neither. */
+/* "status_code": null marks a request without a response; a process has no exit code instead. */
 static void request_without_an_answer(void **state)
 {
-    for (int level = 1; level <= 2; level++) {
-        struct job_spec spec = spec_named(level == 1 ? "one" : "two");
-        struct scene s = scene_of(state, &spec);
-        s.f->is_tagged = level == 2;
-        struct run_report item = report_of(s.f, &s.execution, REPORT_FINISHED);
-        item.outcome = RUN_FAILED;
-        item.retry = CHRONOS_RETRY_NO;
-        item.exit_code = item.status_code = -1;
-        assert_int_equal(report(s.f, &item).status, STATUS_OK);
-        cJSON *text = text_of(s.f, &s.execution);
-        assert_true(cJSON_IsNull(cJSON_GetObjectItemCaseSensitive(text, "exit_code")));
-        const cJSON *status_code = cJSON_GetObjectItemCaseSensitive(text, "status_code");
-        assert_true(level == 1 ? status_code == NULL : cJSON_IsNull(status_code));
-        cJSON_Delete(text);
-    }
+    struct job_spec spec = spec_named("job");
+    struct scene s = scene_of(state, &spec);
+    struct run_report item = report_of(s.f, &s.execution, REPORT_FINISHED);
+    item.outcome = RUN_FAILED;
+    item.retry = CHRONOS_RETRY_NO;
+    item.exit_code = item.status_code = -1;
+    assert_int_equal(report(s.f, &item).status, STATUS_OK);
+    cJSON *text = text_of(s.f, &s.execution);
+    assert_true(cJSON_IsNull(cJSON_GetObjectItemCaseSensitive(text, "exit_code")));
+    assert_true(cJSON_IsNull(cJSON_GetObjectItemCaseSensitive(text, "status_code")));
+    cJSON_Delete(text);
 }
 
 static void no_retry_when_cancelled(void **state)
@@ -295,7 +290,6 @@ static void times_are_by_the_wall_clock(void **state)
     spec.retry = (struct job_retry){
         .max_attempts = 2, .initial_interval_ms = 2000, .max_interval_ms = 2000, .multiplier_thousandths = 1000};
     struct scene s = scene_of(state, &spec);
-    s.f->is_tagged = true;
     s.f->behind_ms = 3600000;
     struct buffer command = command_buffer();
     rewind_encode(NULL, 0, &command);

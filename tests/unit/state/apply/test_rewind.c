@@ -68,7 +68,6 @@ static void marks_go_back(void **state)
     uint64_t serial = create_job(f, &spec, NULL);
     int64_t from = START_MS + HOUR, to = START_MS + SECOND;
     struct id run;
-    f->is_tagged = true;
     f->now_ms = from;
     struct placement_node node = node_up(f, "n1", 5);
     (void)fire(f, serial, TRIGGER_SCHEDULE, &node, &run);
@@ -90,7 +89,6 @@ static void what_has_changed_stays(void **state)
     struct id job;
     uint64_t serial = create_job(f, &spec, &job);
     int64_t mark = marks_of(f, serial).mark_ms;
-    f->is_tagged = true;
     const struct rewind items[] = {
         {serial, 2, mark, mark - 1, 0}, {serial, 1, mark + 1, mark, 0}, {serial + 1, 1, mark, mark - 1, 0}};
     for (uint32_t i = 0; i < ARRAY_COUNT(items); i++)
@@ -107,7 +105,6 @@ static void anchors_go_back(void **state)
     struct job_spec spec = spec_named("job");
     uint64_t serial = create_job(f, &spec, NULL);
     int64_t anchor = spec_of(f, serial).anchor_ms, mark = marks_of(f, serial).mark_ms;
-    f->is_tagged = true;
     assert_int_equal(rewind_marks(f, &(struct rewind){serial, 1, mark, mark - HOUR, anchor - HOUR}, 1).status,
                      STATUS_OK);
     assert_int_equal(count_changes(f, CHANGE_JOB), 1);
@@ -122,7 +119,6 @@ static void dropped_ranges_are_cut(void **state)
     struct fixture *f = *state;
     struct job_spec spec = spec_named("job"), other = spec_named("other");
     uint64_t serial = create_job(f, &spec, NULL), next = create_job(f, &other, NULL);
-    f->is_tagged = true;
     pass(f, serial, START_MS + 1 * SECOND, START_MS + 2 * SECOND, 2);
     pass(f, serial, START_MS + 3 * SECOND, START_MS + 9 * SECOND, 7);
     pass(f, serial, START_MS + 10 * SECOND, START_MS + 12 * SECOND, 3);
@@ -150,7 +146,6 @@ static void the_clock_is_known(void **state)
     struct fixture *f = *state;
     struct job_spec spec = spec_named("job");
     uint64_t serial = create_job(f, &spec, NULL);
-    f->is_tagged = true;
     assert_int_equal(clock_behind(f), 0);
     uint32_t rows = count_rows(f, STATE_META);
     f->behind_ms = HOUR;
@@ -176,25 +171,13 @@ static void the_clock_is_known(void **state)
     assert_int_equal(clock_behind(f), 0);
 }
 
-/* Level 1 has no such command. */
-static void level_1_has_none(void **state)
-{
-    struct fixture *f = *state;
-    struct buffer command = command_buffer();
-    struct error err;
-    noop_encode(&command);
-    command.data[0] = COMMAND_REWIND;
-    put_u32(&command, 0);
-    assert_int_equal(fixture_apply_fatal(f, &command, &err), STATUS_CORRUPT);
-}
-
 #define T(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(marks_go_back),          T(what_has_changed_stays), T(anchors_go_back),
-        T(dropped_ranges_are_cut), T(the_clock_is_known),     T(level_1_has_none),
+        T(dropped_ranges_are_cut), T(the_clock_is_known),
     };
     return RUN_ON_BACKENDS("rewind", tests);
 }

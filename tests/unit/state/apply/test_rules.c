@@ -1,15 +1,8 @@
-/* Rules of feature level 2 in apply: limits on runs, queues, locks, resources, pings, backfills, replays. */
+/* Rules of jobs in apply: limits on runs, queues, locks, resources, pings, backfills, replays. */
 #include <string.h>
 
 #include "../fixture.h"
 #include "state/rows/members.h"
-
-static int setup(void **state)
-{
-    int failed = fixture_setup(state);
-    ((struct fixture *)*state)->is_tagged = true;
-    return failed;
-}
 
 static bool is_enabled(struct fixture *f, const struct id *id, enum disabled_reason *ret_reason)
 {
@@ -457,8 +450,9 @@ static void a_key_leads_to_its_job(void **state)
     assert_true(leads_to(f, "abcdefgh-1", serial) && leads_to(f, "abcdefgh-2", other_serial));
     assert_false(leads_to(f, "abcdefgh-3", serial) || leads_to(f, "abcdefgh-", serial) ||
                  leads_to(f, "abcdefgh-11", serial) || leads_to(f, "", serial));
-    spec.rules.ping_key = (struct bytes){"zyx", 4};
-    assert_int_equal(put_job(f, &spec, &id, 1, false, NULL).status, STATUS_OK);
+    struct buffer renewal = command_buffer();
+    ping_key_encode(&(struct ping_key){.serial = serial, .expected_version = 1, .key = "zyx"}, &renewal);
+    assert_int_equal(fixture_apply(f, &renewal).status, STATUS_OK);
     assert_true(leads_to(f, "zyx", serial) && !leads_to(f, "abcdefgh-1", serial));
     assert_int_equal(enable_job(f, &id, false, NULL).status, STATUS_OK);
     assert_true(leads_to(f, "zyx", serial));
@@ -502,7 +496,7 @@ static void a_backfill_goes_on_from_its_cursor(void **state)
     backfill.row.position = 1;
     assert_int_equal(step(f, &backfill, (const int64_t[]){1000}, 1, runs).status, STATUS_OK);
     assert_int_equal(step(f, &backfill, (const int64_t[]){1000}, 1, &runs[2]).status, STATUS_STALE); /* said twice */
-    assert_int_equal(need_open_run(f, &runs[0]).extras.triggered_by.size, 0); /* rows of level 2 lack it */
+    assert_int_equal(need_open_run(f, &runs[0]).extras.triggered_by.size, sizeof "ann");
     run_to_end(f, &runs[0], &node, RUN_SUCCESS);
     assert_int_equal(count_rows(f, STATE_BACKFILLS), 1);
     backfill.from_cursor_ms = 1000;
@@ -537,21 +531,35 @@ static void another_placement_leaves_the_due_times(void **state)
     assert_int_equal(step(f, &backfill, (const int64_t[]){1000}, 1, &run).status, STATUS_OK);
 }
 
-/* Its bits count the due times, so every field that moves them ends it. */
-static void another_schedule_ends_a_backfill(void **state)
+static uint32_t backfills_with_own_schedule(struct fixture *f)
+{
+    struct state_view view;
+    struct backfill_row backfill;
+    uint32_t count = 0;
+    OK(state_view_begin(f->state, &view, &failure));
+    struct rows rows = rows_of(&view, KEY(&backfills_table), &failure);
+    while (rows_next(&rows, &backfill))
+        count += backfill.schedule.size > 0;
+    OK(rows_end(&rows, STATUS_OK));
+    state_view_end(&view);
+    return count;
+}
+
+/* Its bits count the due times, so it stores the old schedule when any field moves them. */
+static void a_backfill_keeps_its_schedule(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("a");
     struct id id;
     uint32_t version = 1;
     (void)create_job(f, &spec, &id);
-    for (int i = 0; i < 4; i++) {
+    for (uint32_t i = 0; i < 4; i++) {
         struct backfill backfill = {
             .step = BACKFILL_BEGIN, .job = id, .id = fixture_id(f), .row = {.parallel = 1, .total = 2}};
         assert_int_equal(step(f, &backfill, NULL, 0, NULL).status, STATUS_OK);
         spec.timeout_ms++;
         assert_int_equal(put_job(f, &spec, &id, version++, false, NULL).status, STATUS_OK);
-        assert_int_equal(count_rows(f, STATE_BACKFILLS), 1);
+        assert_int_equal(backfills_with_own_schedule(f), i);
         if (i == 0)
             spec.schedules[0] = "0 * * * *";
         else if (i == 1)
@@ -561,31 +569,28 @@ static void another_schedule_ends_a_backfill(void **state)
         else
             spec.rules.end_ms = INT64_MAX;
         assert_int_equal(put_job(f, &spec, &id, version++, true, NULL).status, STATUS_OK);
-        assert_int_equal(count_rows(f, STATE_BACKFILLS), 0);
+        assert_int_equal(backfills_with_own_schedule(f), i + 1);
     }
 }
 
-/* The row of an ended run has what a replay needs; at level 1 it is as before. */
+/* The row of an ended run has what a replay needs. */
 static void an_ended_run_keeps_its_overrides(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("a");
     struct id id;
     (void)create_job(f, &spec, &id);
-    for (int level = 1; level <= 2; level++) {
-        struct trigger_run trigger = {.job = id, .execution = fixture_id(f), .overrides = {"{\"x\":1}", 7}};
-        struct buffer command = command_buffer();
-        struct state_view view;
-        struct execution_row row;
-        f->is_tagged = level == 2;
-        trigger_run_encode(&trigger, &command);
-        assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
-        assert_int_equal(cancel(f, &trigger.execution, REASON_USER).status, STATUS_OK);
-        OK(state_view_begin(f->state, &view, &failure));
-        OK(state_get_execution(&view, &trigger.execution, &row, &failure));
-        assert_int_equal(row.overrides.size, level == 2 ? 7 : 0);
-        state_view_end(&view);
-    }
+    struct trigger_run trigger = {.job = id, .execution = fixture_id(f), .overrides = {"{\"x\":1}", 7}};
+    struct buffer command = command_buffer();
+    struct state_view view;
+    struct execution_row row;
+    trigger_run_encode(&trigger, &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+    assert_int_equal(cancel(f, &trigger.execution, REASON_USER).status, STATUS_OK);
+    OK(state_view_begin(f->state, &view, &failure));
+    OK(state_get_execution(&view, &trigger.execution, &row, &failure));
+    assert_int_equal(row.overrides.size, 7);
+    state_view_end(&view);
 }
 
 static void a_replay_has_its_old_version(void **state)
@@ -662,7 +667,7 @@ static void drops_of_a_pause_share_a_range(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(max_runs_disables_the_job),
         TEST(due_times_beyond_max_runs_are_dropped),
@@ -681,7 +686,7 @@ int main(void)
         TEST(a_key_leads_to_its_job),
         TEST(a_backfill_goes_on_from_its_cursor),
         TEST(another_placement_leaves_the_due_times),
-        TEST(another_schedule_ends_a_backfill),
+        TEST(a_backfill_keeps_its_schedule),
         TEST(an_ended_run_keeps_its_overrides),
         TEST(a_replay_has_its_old_version),
         TEST(a_job_knows_who_changed_it),

@@ -6,13 +6,6 @@
 #include "state/rows/members.h"
 #include "state/tables.h"
 
-static int setup(void **state)
-{
-    int failed = fixture_setup(state);
-    ((struct fixture *)*state)->is_tagged = true;
-    return failed;
-}
-
 static uint64_t create_with(struct fixture *f, const char *name, const char *document)
 {
     struct job_put put = {.id = fixture_id(f), .spec = spec_named(name), .document = {document, strlen(document)}};
@@ -191,7 +184,7 @@ static void there_is_a_limit_for_tokens_and_variables(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(names_and_tags_choose_jobs), TEST(a_value_may_need_escapes),
         TEST(a_notifier_in_use_stays),    TEST(a_test_has_a_sample),

@@ -5,22 +5,10 @@
 #include <string.h>
 
 #include "state/command_decode.h"
-#include "state/level.h"
 #include "state/tables.h"
 
 static const int64_t window_ms = INT64_C(3600000) * STRIKE_HOURS;
 _Static_assert(JOB_STRIKES_MAX == 2 && PLUGIN_JOBS_MAX == 3, "the tests count so many");
-
-static int setup(void **state)
-{
-    int result = fixture_setup(state);
-    struct fixture *f = *state;
-    struct buffer command = command_buffer();
-    feature_level_encode(2, &command);
-    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
-    f->is_tagged = true;
-    return result;
-}
 
 static struct strike strike_on(struct fixture *f, const char *node, const uint64_t *serials, uint32_t count)
 {
@@ -150,9 +138,6 @@ static void an_edit_keeps_the_quarantine(void **state)
 static void several_suspects(void **state)
 {
     struct fixture *f = *state;
-    struct buffer command = command_buffer();
-    feature_level_encode(LEVEL_ALERTS, &command);
-    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     struct job_spec first = spec_named("a"), second = spec_named("b");
     struct id guilty, healthy;
     const uint64_t serials[] = {create_job(f, &first, &guilty), create_job(f, &second, &healthy)};
@@ -306,6 +291,7 @@ static void three_jobs(void **state)
     assert_false(plugin_is_quarantined(f, "1.2"));
     assert_int_equal(release(f, "ftp").status, STATUS_NOT_FOUND);
     struct strike both = strike_on(f, "n1", serials, 4);
+    both.ends_node = true; /* otherwise a crash with several suspects is no strike */
     assert_int_equal(apply(f, &both).status, STATUS_OK);
     assert_int_equal(count_changes(f, CHANGE_PLUGIN), 0);
     strike_once(f, serials[3], "n2");
@@ -360,7 +346,7 @@ static void keys(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(two_strikes),
         TEST(old_strikes_do_not_count),

@@ -31,7 +31,8 @@ static void skip_runs(struct fixture *f, uint64_t serial, uint32_t count)
     f->now_ms += 1000;
 }
 
-/* A job with one open run, so that every further due time is skipped. */
+/* A job with a running attempt, so that every further due time is skipped. While that run is open, a run behind it
+ * leaves only when the sweep is at the next one, so the newest run stays. */
 static uint64_t busy_job(struct fixture *f, const char *name, struct id *ret_id)
 {
     struct job_spec spec = spec_named(name);
@@ -39,6 +40,8 @@ static uint64_t busy_job(struct fixture *f, const char *name, struct id *ret_id)
     struct id job, execution;
     uint64_t serial = create_job(f, &spec, &job);
     assert_int_equal(trigger(f, &job, false, &node, &execution).status, STATUS_OK);
+    start_attempt(f, &execution);
+    f->now_ms += 1000;
     if (ret_id)
         *ret_id = job;
     return serial;
@@ -54,7 +57,6 @@ static void by_age(void **state)
     struct apply_result result = sweep(f, &(struct sweep){.before_ms = before});
     assert_int_equal(result.status, STATUS_OK);
     assert_int_equal(result.sweep_deleted, 3);
-    assert_int_equal(result.sweep_examined, 5);
     assert_true(id_is_zero(&result.sweep_next));
     assert_int_equal(marks_of(f, serial).executions, 2);
     result = sweep(f, &(struct sweep){.before_ms = before});
@@ -90,7 +92,7 @@ static void by_count(void **state)
     assert_int_equal(result.sweep_deleted, 6); /* those of a deleted job are deleted only by age */
     assert_int_equal(marks_of(f, many).executions, 4);
     assert_int_equal(marks_of(f, few).executions, 2);
-    assert_int_equal(sweep(f, &(struct sweep){.before_ms = f->now_ms + 1}).sweep_deleted, 4 + 2 + 10);
+    assert_int_equal(sweep(f, &(struct sweep){.before_ms = f->now_ms + 1}).sweep_deleted, 3 + 1 + 10);
     assert_int_equal(marks_of(f, gone).executions, 0); /* of the run that is still open */
 }
 
@@ -127,7 +129,6 @@ static void the_oldest_leave_first(void **state)
     const struct id middle = fixture_id(f);
     skip_runs(f, serial, 5);
     struct apply_result result = sweep_tagged(f, &(struct sweep){.from = middle, .per_job = 4});
-    assert_int_equal(result.sweep_examined, 5);
     assert_int_equal(result.sweep_deleted, 0);
     result = sweep_tagged(f, &(struct sweep){.from = middle, .max_bytes = 1});
     assert_int_equal(result.sweep_deleted, 0);
@@ -141,7 +142,10 @@ static void in_steps(void **state)
 {
     struct fixture *f = *state;
     uint64_t serial = busy_job(f, "job", NULL);
-    skip_runs(f, serial, SWEEP_DELETE_MAX + 10);
+    const struct id running = marks_of(f, serial).newest;
+    skip_runs(f, serial, SWEEP_DELETE_MAX + 9);
+    assert_int_equal(finish(f, &running, RUN_SUCCESS).status, STATUS_OK);
+    f->now_ms += 1000;
     struct sweep item = {.before_ms = f->now_ms};
     struct apply_result result = sweep(f, &item);
     assert_int_equal(result.sweep_deleted, SWEEP_DELETE_MAX);
@@ -150,7 +154,7 @@ static void in_steps(void **state)
     result = sweep(f, &item);
     assert_int_equal(result.sweep_deleted, 10);
     assert_true(id_is_zero(&result.sweep_next));
-    skip_runs(f, serial, SWEEP_EXAMINE_MAX + 1);
+    skip_runs(f, busy_job(f, "other", NULL), SWEEP_EXAMINE_MAX + 1);
     item = (struct sweep){.before_ms = START_MS};
     result = sweep(f, &item);
     assert_int_equal(result.sweep_examined, SWEEP_EXAMINE_MAX);

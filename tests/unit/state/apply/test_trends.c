@@ -26,7 +26,6 @@ static void add_job(struct world *w, const char *name)
 static struct world begin(void **state)
 {
     struct world w = {.f = *state};
-    fixture_raise_to_rounds(w.f);
     w.node = node_up(w.f, "n1", 5);
     add_job(&w, "job");
     return w;
@@ -131,22 +130,6 @@ static void a_run_counts_on_the_day_of_its_due_time(void **state)
     assert_int_equal(finish(w.f, &manual, RUN_SUCCESS).status, STATUS_OK);
     assert_int_equal(day_of(&w, w.serial, first + 1).runs, 1);
     assert_int_equal(day_of(&w, w.serial, first + 1).late_ms.count, 0);
-}
-
-static void level_2_has_no_trends(void **state)
-{
-    struct world w = {.f = *state};
-    struct buffer command = command_buffer();
-    feature_level_encode(2, &command);
-    assert_int_equal(fixture_apply(w.f, &command).status, STATUS_OK);
-    w.f->is_tagged = true;
-    w.node = node_up(w.f, "n1", 5);
-    add_job(&w, "job");
-    struct id execution;
-    assert_int_equal(fire(w.f, w.serial, TRIGGER_SCHEDULE, &w.node, &execution).status, STATUS_OK);
-    assert_int_equal(finish(w.f, &execution, RUN_SUCCESS).status, STATUS_OK);
-    assert_int_equal(put_job(w.f, &w.spec, &w.job, 1, false, NULL).status, STATUS_OK);
-    assert_int_equal(count_days(&w), 0);
 }
 
 static void a_day_marks_its_first_edits_and_the_newest(void **state)
@@ -333,7 +316,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_day_outlives_its_runs),
         TEST(a_run_counts_on_the_day_of_its_due_time),
-        TEST(level_2_has_no_trends),
         TEST(a_day_marks_its_first_edits_and_the_newest),
         TEST(the_oldest_days_go_by_age_and_by_size),
         TEST(days_go_with_their_job_in_steps),

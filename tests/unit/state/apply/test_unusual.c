@@ -83,7 +83,6 @@ static void sweep_all(const struct world *w)
 static void a_slight_job_has_no_rows_until_a_run_is_not(void **state)
 {
     struct world w = begin(state);
-    fixture_raise_to_rounds(w.f);
     for (int i = 0; i < USUAL_RUNS_MIN; i++)
         assert_string_equal(run(&w, MINUTE_MS, 20, 0), "");
     assert_int_equal(rows(&w), 0);
@@ -96,14 +95,13 @@ static void runs_of_older_levels_get_no_note_but_are_history(void **state)
     for (int i = 0; i < 10; i++)
         assert_string_equal(run(&w, DAY_MS, i < 9 ? 50 * MINUTE_MS : 7, 40000), "");
     assert_int_equal(rows(&w), 0);
-    fixture_raise_to_rounds(w.f);
+    fixture_raise(w.f, FEATURE_LEVEL);
     assert_string_equal(run(&w, DAY_MS, 2000, 0), "succeeded in 2 s, usually 50 min; printed nothing, usually 40 kB");
 }
 
 static void the_history_outlives_the_runs_and_goes_with_the_job(void **state)
 {
     struct world w = begin(state);
-    fixture_raise_to_rounds(w.f);
     for (int day = 0; day < 20; day++)
         assert_string_equal(run(&w, DAY_MS, day % 7 == 6 ? 50 * MINUTE_MS : 4 * MINUTE_MS, 0), "");
     sweep_all(&w);
@@ -118,7 +116,6 @@ static void the_history_outlives_the_runs_and_goes_with_the_job(void **state)
 static void failed_attempts_and_lost_output_do_not_count(void **state)
 {
     struct world w = begin(state);
-    fixture_raise_to_rounds(w.f);
     for (int i = 0; i < USUAL_RUNS_MIN; i++)
         assert_string_equal(run(&w, HOUR_MS, 10000, 40000), "");
     start_run(&w, HOUR_MS);
@@ -133,7 +130,6 @@ static void a_job_has_one_event_in_six_hours(void **state)
     struct world w = begin(state);
     struct job_spec notifier = spec_named(NOTIFIER_PREFIX "ops");
     struct id id;
-    fixture_raise_to_rounds(w.f);
     notifier.rules.tells = 1 << EVENT_UNUSUAL;
     (void)create_job(w.f, &notifier, &id);
     for (int hour = 1; hour <= 16; hour++) {
@@ -150,7 +146,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_slight_job_has_no_rows_until_a_run_is_not),
-        TEST(runs_of_older_levels_get_no_note_but_are_history),
+        cmocka_unit_test_setup_teardown(runs_of_older_levels_get_no_note_but_are_history, fixture_setup_unraised,
+                                        fixture_teardown),
         TEST(the_history_outlives_the_runs_and_goes_with_the_job),
         TEST(failed_attempts_and_lost_output_do_not_count),
         TEST(a_job_has_one_event_in_six_hours),

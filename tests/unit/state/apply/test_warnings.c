@@ -21,15 +21,7 @@ static struct world begin(void **state)
     const struct job_spec spec = spec_named("job");
     w.node = node_up(w.f, "n1", 5);
     w.serial = create_job(w.f, &spec, &w.job);
-    w.f->is_tagged = true;
     return w;
-}
-
-static void raise_level(struct world *w, uint32_t level)
-{
-    struct buffer command = command_buffer();
-    feature_level_encode(level, &command);
-    assert_int_equal(fixture_apply(w->f, &command).status, STATUS_OK);
 }
 
 /* Ends a run that has printed this, with a report as that of 0.7.0. Returns the id of the job's warning, or "". */
@@ -61,14 +53,15 @@ static uint32_t writes_of_steady_success(struct world *w, const char *output)
     return faults_committed_writes;
 }
 
+/* Level 7 has no warnings of successes, so it is the measure. */
 static void a_steady_success_writes_no_further_row(void **state)
 {
     struct world w = begin(state);
-    raise_level(&w, LEVEL_MACHINES);
+    fixture_raise(w.f, LEVEL_MACHINES);
     const uint32_t before = writes_of_steady_success(&w, "");
     assert_true(before > 0);
 
-    raise_level(&w, LEVEL_OWNERS);
+    fixture_raise(w.f, FEATURE_LEVEL);
     assert_int_equal(writes_of_steady_success(&w, "done"), before);
     assert_int_equal(writes_of_steady_success(&w, ""), before);
 }
@@ -77,7 +70,6 @@ static void a_steady_success_writes_no_further_row(void **state)
 static void a_warning_begins_lasts_ends_and_goes_with_its_job(void **state)
 {
     struct world w = begin(state);
-    raise_level(&w, LEVEL_OWNERS);
     (void)writes_of_steady_success(&w, "");
     assert_string_equal(succeed(&w, "removed 12 files"), "output-449a14df");
     assert_string_equal(succeed(&w, "removed 7 files"), "output-449a14df");
@@ -109,7 +101,8 @@ static void only_whole_ids_and_kinds_are_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_steady_success_writes_no_further_row),
+        cmocka_unit_test_setup_teardown(a_steady_success_writes_no_further_row, fixture_setup_unraised,
+                                        fixture_teardown),
         TEST(a_warning_begins_lasts_ends_and_goes_with_its_job),
         cmocka_unit_test(only_whole_ids_and_kinds_are_read),
     };

@@ -12,7 +12,6 @@ struct pipeline *pipeline_new(const char *backend, uint64_t seed)
     struct pipeline *p = calloc(1, sizeof *p);
     assert_non_null(p);
     p->f = fixture_open(backend, 0);
-    fixture_raise_to_rounds(p->f);
     p->node = node_up(p->f, "n1", 1);
     p->principal = "ann";
     random_seed(&p->random, seed);
@@ -164,12 +163,12 @@ static void end_run(struct pipeline *p, const struct id *execution)
     job->ended_tick = ++p->tick;
     (void)decimal_format(100 + p->tick, number);
     values_add(&outputs, "v", VALUE_TEXT, number);
-    item.outputs = buffer_bytes(&outputs); /* also of a failure, which must not publish them */
+    item.outputs = buffer_bytes(&outputs);
     item.outcome = run.cancel != REASON_NONE ? RUN_CANCELLED : job->outcome;
     item.exit_code = job->exit_code;
     job->runs++;
     job->successes += item.outcome == RUN_SUCCESS;
-    job->gave = item.outcome == RUN_SUCCESS ? 100 + p->tick : 0;
+    job->gave = item.outcome != RUN_CANCELLED ? 100 + p->tick : 0;
     assert_int_equal(report(p->f, &item).status, STATUS_OK);
     buffer_deinit(&outputs);
 }

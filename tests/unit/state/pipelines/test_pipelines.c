@@ -75,7 +75,7 @@ static void parameters_flow_down_and_not_sideways(void **state)
     assert_string_equal(JOB(p, 'd')->params, "{\"r\":\"us\",\"s\":1,\"x\":\"c\"}");
     assert_member(p, &round, "params", "{\"r\":\"us\",\"s\":1}");
     assert_member(p, &round, "outputs", "{\"v\":\"102\"}");
-    assert_member(p, &JOB(p, 'd')->run, "outputs", "");
+    assert_member(p, &JOB(p, 'd')->run, "outputs", "{\"v\":\"108\"}"); /* a failure has them too */
 
     JOB(p, 'c')->spec.rules.params = LIST("x\0tnew\0y\0tnew"); /* an edit changes no value of the round */
     JOB(p, 'c')->spec.timeout_ms++;
@@ -184,7 +184,7 @@ static void a_replay_sees_no_old_output_of_a_step_that_it_repeats(void **state)
     assert_string_equal(steps_of(p, &replay), "-sfs");
     assert_int_equal(JOB(p, 'd')->saw[0], JOB(p, 'a')->gave);
     assert_int_equal(JOB(p, 'd')->saw[1], JOB(p, 'b')->gave);
-    assert_int_equal(JOB(p, 'd')->saw[2], 0);
+    assert_int_equal(JOB(p, 'd')->saw[2], JOB(p, 'c')->gave);
     assert_int_equal(status_of(p, &round), RUN_SUCCESS);
 }
 

@@ -111,7 +111,9 @@ static void check_runs(struct pipeline *p, const char *steps)
             if (job->on[k] == 0)
                 continue;
             assert_true(p->jobs[k].ended_tick < job->created_tick);
-            assert_int_equal(job->saw[k], steps[k] == 's' ? p->jobs[k].gave : steps[k] == 'd' ? 7 : 0);
+            assert_int_equal(job->saw[k], steps[k] == 's' || steps[k] == 'f' ? p->jobs[k].gave
+                                          : steps[k] == 'd'                  ? 7
+                                                                             : 0);
         }
         if (job->runs > 0)
             assert_string_equal(job->params, "{\"x\":\"given\"}");

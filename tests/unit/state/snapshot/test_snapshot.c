@@ -131,14 +131,33 @@ static void assert_says(const char *part)
         fail_msg("\"%s\" does not say \"%s\"", err.message, part);
 }
 
-/* The tables that feature level 2 brought. */
-static void fill_level2(struct fixture *f)
+/* The first event is a failure. Its message opens an alert. */
+static void fill_alerts(struct fixture *f, const struct id *notifier)
+{
+    struct state_view view;
+    struct table_rows events;
+    struct caused_event item = {.is_last = true};
+    OK(state_view_begin(f->state, &view, &failure));
+    OK(table_rows_load(&view, STATE_EVENTS, &events, &failure));
+    state_view_end(&view);
+    assert_int_not_equal(events.count, 0);
+    memcpy(item.key.bytes, events.items[0].key.data, sizeof item.key.bytes);
+    table_rows_free(&events);
+
+    struct buffer command = command_buffer();
+    trigger_run_encode(&(struct trigger_run){.job = *notifier, .execution = fixture_id(f)}, &command);
+    trigger_cause_encode(&(struct trigger_cause){.trigger = TRIGGER_NOTIFICATION, .event_count = 1, .events = &item},
+                         &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
+}
+
+/* Resources, locks, a backfill, a strike, a notifier and the audit log. */
+static void fill_rules(struct fixture *f)
 {
     static const char locks[] = "disk";
     struct job_spec spec = spec_named("four");
     struct placement_node node = node_up(f, "node-1", 12);
     struct id id, run;
-    f->is_tagged = true;
     spec.retry.max_attempts = 1;
     spec.rules = (struct job_rules){.max_runs = 2, .locks = {locks, sizeof locks}, .exclude = {"holidays", 9}};
     struct buffer command = command_buffer();
@@ -168,6 +187,11 @@ static void fill_level2(struct fixture *f)
     notifier.rules.tells = 1 << EVENT_FAILED;
     (void)create_job(f, &notifier, &id);
     (void)finish(f, &run, RUN_FAILED);
+    fill_alerts(f, &id);
+    struct job_spec broken = spec_named("failing"); /* its event stays */
+    broken.retry.max_attempts = 1;
+    assert_int_equal(fire(f, create_job(f, &broken, NULL), TRIGGER_SCHEDULE, &node, &run).status, STATUS_OK);
+    (void)finish(f, &run, RUN_FAILED);
     f->now_ms += 1000;
     assert_int_equal(fire(f, serial, TRIGGER_SCHEDULE, NULL, &run).status, STATUS_OK);
     assert_int_equal(assign(f, &run, 0, &node).status, STATUS_OK);
@@ -178,15 +202,13 @@ static void fill_level2(struct fixture *f)
         command_raise(&command, &origin);
         assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
     }
-    f->is_tagged = false;
 }
 
-/* The rise of the level finds the failure that the notifier has told; a run on each node has a round. */
-static void fill_level3(struct fixture *f)
+/* A run on each node has a round. */
+static void fill_round(struct fixture *f)
 {
     struct job_spec spec = spec_named("five");
     struct id id;
-    fixture_raise_to_rounds(f);
     spec.placement = PLACEMENT_ALL;
     (void)create_job(f, &spec, &id);
     struct trigger_run run = {.job = id, .execution = fixture_id(f), .home_count = 1, .homes = {{.node = "node-1"}}};
@@ -194,7 +216,6 @@ static void fill_level3(struct fixture *f)
     run.homes[0].execution = run.execution;
     trigger_run_encode(&run, &command);
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
-    f->is_tagged = false;
 }
 
 /* A run on one host. */
@@ -292,13 +313,14 @@ static void fill(struct fixture *f)
     command = command_buffer();
     drain_encode(&(struct drain){5, true, "node-5"}, &command);
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK);
-    fill_level2(f);
-    fill_level3(f);
+    fill_rules(f);
+    fill_round(f);
     fill_hosts(f, &node);
     fill_copies(f);
     fill_calls(f);
     for (int table = 0; table < STATE_TABLE_COUNT; table++)
-        assert_int_not_equal(count_rows(f, (enum state_table)table), 0);
+        if (count_rows(f, (enum state_table)table) == 0)
+            fail_msg("table %s is empty", state_table_name((enum state_table)table));
 }
 
 /* Writes executions that fill several blocks directly into the tables. */
