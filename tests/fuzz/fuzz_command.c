@@ -1,12 +1,15 @@
 /* Forged log commands: each is refused, or applied to a state that stays readable. The input is a list of commands,
- * each after its length in two bytes; the state is empty at first. */
+ * each after its length in two bytes; the state is empty at first. A node replays any level, so each input is applied
+ * at level 1 and at the newest level. */
 #include <string.h>
 
 #include "check.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
 #include "lib/plugin/registry.h"
 #include "lib/plugin/store.h"
+#include "state/level.h"
 #include "state/state.h"
 
 enum { COMMANDS_MAX = 64 };
@@ -63,7 +66,7 @@ static bool apply(struct state *state, uint64_t index, struct bytes command)
     return status == STATUS_OK;
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void apply_all(uint32_t level, const uint8_t *data, size_t size)
 {
     struct store_options options = {.role = CHRONOS_STORAGE_STATE, .directory = "/", .max_readers = 8};
     struct store *store;
@@ -72,6 +75,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint64_t index = 1;
     CHECK(store_open(backend(), "state", NULL, &clock_system, &options, &store, &err) == STATUS_OK);
     CHECK(state_new(store, &state, &err) == STATUS_OK);
+
+    auto_buffer struct buffer raise = {.limit = ENTRY_SIZE_MAX};
+    feature_level_encode(level, &raise);
+    CHECK(apply(state, index++, buffer_bytes(&raise)));
+
     while (size >= 2 && index <= COMMANDS_MAX) {
         size_t length = (size_t)data[0] | (size_t)data[1] << 8;
         length = length > size - 2 ? size - 2 : length;
@@ -83,5 +91,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     read_all(state);
     state_free(state);
     store_close(store);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    apply_all(1, data, size);
+    apply_all(FEATURE_LEVEL, data, size);
     return 0;
 }

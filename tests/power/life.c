@@ -14,6 +14,7 @@
 #include "lib/base/logging.h"
 #include "replication/cluster/cluster_internal.h"
 #include "replication/cluster/store_check.h"
+#include "state/level.h"
 #include "threads.h"
 
 enum {
@@ -277,6 +278,7 @@ void life_run(const struct life_plan *plan, struct promises *promises)
     WAIT_UNTIL(life.is_leader);
     note_term();
     check_jobs();
+    WAIT_UNTIL(cluster_feature_level(life.cluster) == FEATURE_LEVEL);
     for (uint32_t i = 0; i < plan->steps; i++)
         step();
     if (plan->saves)

@@ -117,9 +117,9 @@ static void print_summary(const struct exploration *e)
     printf("%" PRIu64 " packets, %" PRIu64 " commits, %" PRIu64 " elections, %" PRIu64 " reads, %" PRIu64
            " installs (%" PRIu64 " failed), %" PRIu64 " changes of membership, %" PRIu64 " boots\n",
            s->packets, s->commits, s->elections, s->reads, s->installs, s->install_failures, s->conf_changes, s->boots);
-    printf("full stack in %" PRIu64 " runs (%" PRIu64 " reach feature level 2, %" PRIu64 " the newest level): %" PRIu64
+    printf("full stack in %" PRIu64 " runs (%" PRIu64 " reach the newest feature level): %" PRIu64
            " slots decided, %" PRIu64 " runs, %" PRIu64 " attempts started, %" PRIu64 " planned stops\n",
-           s->full_runs, s->raised, s->upgraded, s->decided, s->runs, s->starts, s->stops);
+           s->full_runs, s->upgraded, s->decided, s->runs, s->starts, s->stops);
     printf("healed within %u ticks at worst; liveness not asked of %" PRIu64 " runs\n", s->worst_heal_ticks,
            s->liveness_skipped);
     printf("coverage: %u of %u (role, message, progress), %u with faults; faults:", plain, all, cells);

@@ -275,7 +275,7 @@ struct coverage {
 struct statistics {
     uint64_t events, commits, elections, reads, installs, install_failures, boots, packets, conf_changes,
         liveness_skipped;
-    uint64_t full_runs, raised, upgraded, decided, runs, starts, stops; /* for the full stack */
+    uint64_t full_runs, upgraded, decided, runs, starts, stops; /* for the full stack */
     uint32_t worst_heal_ticks;
 };
 

@@ -1,6 +1,5 @@
-/* Rules of feature level 2 for jobs: users create jobs that have them, and pauses, and the model checks what comes of
- * it. Before level 3 a run has pauses or a notifier, so that nothing keeps the notifier quiet. One job depends on
- * another. */
+/* Locks, delays, limits and pauses: users create jobs that have them, and the model checks what comes of it. One job
+ * depends on another, and a notifier reports on all. */
 #include "stack_internal.h"
 
 #include <stdio.h>
@@ -68,14 +67,9 @@ static void create_child(struct sim *sim, struct node *node, const struct model_
 static void create_notifier(struct sim *sim, struct node *node, struct buffer *command)
 {
     struct job_put put = put_of(sim, node, NOTIFIER_PREFIX "ops");
-    put.spec.rules.tells = 1 << EVENT_FAILED;
-    put.spec.rules.tells_repeats = 1;
-    if (sim->model->upgrades_at != UINT64_MAX)
-        put.spec.rules.tells |= 1 << EVENT_RECOVERED;
-    if (sim->model->level >= LEVEL_ROUNDS) {
-        put.spec.rules.tells |= sim_below(sim, 2) == 0 ? 1 << EVENT_MISSED | 1 << EVENT_HELD | 1 << EVENT_BLOCKED : 0;
-        put.spec.rules.tells_repeats = (int64_t)sim_below(sim, 2);
-    }
+    put.spec.rules.tells = 1 << EVENT_FAILED | 1 << EVENT_RECOVERED;
+    put.spec.rules.tells |= sim_below(sim, 2) == 0 ? 1 << EVENT_MISSED | 1 << EVENT_HELD | 1 << EVENT_BLOCKED : 0;
+    put.spec.rules.tells_repeats = (int64_t)sim_below(sim, 2);
     put.spec.rules.group_wait_ms = (int64_t)sim_below(sim, 5000);
     job_put_encode(&put, command);
 }
@@ -109,7 +103,7 @@ bool duties_command(struct sim *sim, struct node *node, struct buffer *command)
         return false;
     if (duties->child == 0 && has_room && parent != NULL)
         create_child(sim, node, parent, command);
-    else if (duties->notifier == 0 && has_room && (!duties->has_pauses || sim->model->level >= LEVEL_ROUNDS))
+    else if (duties->notifier == 0 && has_room)
         create_notifier(sim, node, command);
     else if (duties->has_pauses && (!sim->calm || duties->paused_until_ms != 0))
         set_pause(sim, node, command);
@@ -173,7 +167,6 @@ void duties_job(struct sim *sim, struct model_job *job, const struct job_spec *s
     duties->child = job->serial;
     while (id_compare(&parent->id, &duties->parent_id) != 0)
         parent++;
-    duties->parent = parent->serial;
     job->parents[job->parent_count++] = parent;
     job->on = LINK_ON_ANY;
 }
@@ -188,15 +181,6 @@ void duties_due_time(struct sim *sim, const struct model_job *job, int64_t due_t
     if (is_inside != is_paused && is_settled && !sim->model->sets_clock)
         sim_fail(sim, "pauses: a slot of job %llu is decided as if there were %s pause",
                  (unsigned long long)job->serial, is_inside ? "no" : "a");
-}
-
-static uint64_t count_told(const struct open_run *open)
-{
-    static const char failed[] = "\"failed\":"; /* in "counts" */
-    const char *at = open->extras.context.size > 0
-                         ? memmem(open->extras.context.data, open->extras.context.size, failed, sizeof failed - 1)
-                         : NULL;
-    return at != NULL ? strtoull(at + sizeof failed - 1, NULL, 10) : 0;
 }
 
 static void check_lock(struct sim *sim)
@@ -224,23 +208,18 @@ static void check_delay(struct sim *sim, const struct model_job *job, const stru
                  (long long)(open->scheduled_ms + delay_ms - sim->model->wall_ms));
 }
 
-/* Level 2 counts a due time once if it runs again right after the clock was set back. Its results must not change. */
-static void count_run(struct sim *sim, struct model_job *job, int64_t due_time_ms)
+static void count_run(struct sim *sim, struct model_job *job)
 {
-    job->counted += sim->model->level >= LEVEL_ROUNDS || job->counted == 0 || due_time_ms != job->counted_due_time_ms;
-    job->counted_due_time_ms = due_time_ms;
+    job->counted++;
     if (job->max_runs > 0 && job->counted > job->max_runs)
         sim_fail(sim, "max_runs: job %llu has %lld runs", (unsigned long long)job->serial, (long long)job->counted);
 }
 
 void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, const struct open_run *open)
 {
-    struct duties *duties = &sim->model->duties;
     bool is_new = run->phase == 0, is_due_time = open->trigger == TRIGGER_SCHEDULE || open->trigger == TRIGGER_CATCHUP;
     if (is_new && is_due_time && !job->on_all)
-        count_run(sim, job, open->scheduled_ms);
-    if (is_new && open->trigger == TRIGGER_NOTIFICATION)
-        duties->told += count_told(open);
+        count_run(sim, job);
     run->has_lock = open->extras.locks.size > 0;
     if (run->has_lock)
         check_lock(sim);
@@ -248,32 +227,8 @@ void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, 
         check_delay(sim, job, open);
 }
 
-void duties_follow(struct sim *sim, const struct model_run *run, const struct id *round)
-{
-    sim->model->duties.followed += run->trigger == TRIGGER_DEPENDENCY && rounds_is_of_level_2(run, round);
-}
-
 void duties_closed(struct sim *sim, const struct state_change *change)
 {
-    struct duties *duties = &sim->model->duties;
-    bool has_failed = change->status == RUN_FAILED || change->status == RUN_TIMEOUT || change->status == RUN_LOST;
     if (change->reason == REASON_MISSED || change->reason == REASON_CATCHUP_LIMIT)
         model_job_of(sim, change->serial)->counted--; /* it waited for its node in vain, and never ran */
-    if (!sim->model->is_tagged || sim->model->level >= LEVEL_ROUNDS)
-        return; /* an entry from before the rules, or one for rounds.c and receiver.c */
-    if (change->serial == duties->parent && duties->parent != 0 && (has_failed || change->status == RUN_SUCCESS))
-        duties->ended++;
-    if (duties->notifier != 0 && has_failed && change->trigger != TRIGGER_NOTIFICATION)
-        duties->failed++;
-}
-
-void duties_end(struct sim *sim)
-{
-    const struct duties *duties = &sim->model->duties;
-    if (duties->followed != duties->ended)
-        sim_fail(sim, "dependencies: %llu ends of a job have started %llu runs", (unsigned long long)duties->ended,
-                 (unsigned long long)duties->followed);
-    if (duties->told != duties->failed && sim->model->level < LEVEL_ROUNDS)
-        sim_fail(sim, "messages: %llu runs failed, and %llu were told", (unsigned long long)duties->failed,
-                 (unsigned long long)duties->told);
 }

@@ -18,11 +18,6 @@ static bool is_on(const struct sim *sim)
     return sim->options.leases && sim->seed >= FAILOVER_SEEDS_FROM;
 }
 
-static bool has_rules(const struct sim *sim, const struct node *leader)
-{
-    return is_on(sim) && state_feature_level(leader->stack->state) >= LEVEL_MACHINES;
-}
-
 static void name_node(uint32_t slot, char out[NODE_TEXT_SIZE])
 {
     (void)snprintf(out, NODE_TEXT_SIZE, "node-%u", slot + 1U);
@@ -99,9 +94,9 @@ void failover_call_roll(struct sim *sim, struct node *leader)
 
 /* --- users --- */
 
-void failover_draw(struct sim *sim, const struct node *leader, struct job_spec *spec)
+void failover_draw(struct sim *sim, struct job_spec *spec)
 {
-    if (has_rules(sim, leader) && sim_below(sim, 4) > 0)
+    if (is_on(sim) && sim_below(sim, 4) > 0)
         spec->rules.failover_after = (struct failover_after){.is_set = 1, .ms = 1000 * (int64_t)sim_below(sim, 25)};
 }
 
@@ -145,7 +140,7 @@ static bool disturb(struct sim *sim, struct state_view *view, struct buffer *com
 
 bool failover_command(struct sim *sim, struct node *leader, struct buffer *command)
 {
-    if (!has_rules(sim, leader) || sim->model->job_count == 0)
+    if (!is_on(sim) || sim->model->job_count == 0)
         return false;
 
     struct state_view view;
@@ -220,7 +215,7 @@ void failover_check(struct sim *sim, struct node *leader, struct bytes command)
 {
     const enum command_type type = command_type_of(command);
     const bool assigns = type == COMMAND_DECIDE || type == COMMAND_ASSIGN;
-    if (!assigns || !has_rules(sim, leader))
+    if (!assigns || !is_on(sim))
         return;
 
     struct proposal p = {.sim = sim, .leader = leader};

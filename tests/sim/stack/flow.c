@@ -1,4 +1,4 @@
-/* Feature level 3: users build a flow of jobs that depend on each other. rounds.c checks its runs.
+/* Users build a flow of jobs that depend on each other. rounds.c checks its runs.
  *
  *   top ─┬─ left ──┬─ last ── tail      `last` joins left and right; `either` runs after each of them
  *        └─ right ─┘                    `rescue` runs if left has failed
@@ -62,7 +62,7 @@ static void create(struct sim *sim, struct node *node, const struct shape *shape
 
 bool flow_is_busy(const struct sim *sim)
 {
-    return sim->model->flow.is_wanted && sim->model->level >= LEVEL_ROUNDS && !sim->calm;
+    return sim->model->flow.is_wanted && !sim->calm;
 }
 
 bool flow_command(struct sim *sim, struct node *node, struct buffer *command)

@@ -252,7 +252,7 @@ void hosts_run(struct sim *sim, struct node *node)
     struct state_view view;
     struct host_census census;
     struct buffer command;
-    if (!sim->options.hosts || state_feature_level(node->stack->state) < LEVEL_ROUNDS ||
+    if (!sim->options.hosts || state_feature_level(node->stack->state) < LEVEL_FLOOR ||
         (sim->users_quiet && sim->model->open_count == 0))
         return;
     buffer_init(&command, COMMAND_BYTES_MAX);

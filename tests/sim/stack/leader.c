@@ -22,11 +22,16 @@ static bool propose(struct sim *sim, struct node *node, struct bytes command, st
     return status == STATUS_OK;
 }
 
+/* A new cluster is at level 1 until its first leader has raised it. */
+static bool is_working(const struct node *node)
+{
+    return state_feature_level(node->stack->state) >= LEVEL_FLOOR;
+}
+
 static void stamp(struct sim *sim, struct node *node, struct buffer *command)
 {
     int64_t stamp_ms = stack_stamp(sim, node);
-    if (state_feature_level(node->stack->state) >= COMMAND_FORMAT_TAGGED &&
-        command_format_of(buffer_bytes(command)) == COMMAND_FORMAT)
+    if (is_working(node) && command_format_of(buffer_bytes(command)) == COMMAND_FORMAT)
         command_raise(command, NULL);
     command_stamp(command->data, stamp_ms);
     if (command_format_of(buffer_bytes(command)) == COMMAND_FORMAT_TAGGED)
@@ -55,6 +60,8 @@ bool leader_forward(struct sim *sim, const struct node *from, struct buffer *com
     if (leader == NULL || leader->paused_until > sim->now || leader->disk.full_until > sim->now)
         return false;
     if (leader->status.last.index > leader->status.commit + BACKLOG_MAX)
+        return false;
+    if (!is_working(leader) && command_type_of(buffer_bytes(command)) != COMMAND_FEATURE_LEVEL)
         return false;
     if (from != NULL && from->broken)
         return false; /* a removed node never learns that its report was accepted, and would repeat it for ever */
@@ -276,8 +283,8 @@ static void close_lost(struct sim *sim, struct node *node)
 static void raise_level(struct sim *sim, struct node *node)
 {
     struct buffer command;
-    const uint32_t level = sim->now >= sim->model->upgrades_at ? FEATURE_LEVEL : COMMAND_FORMAT_TAGGED;
-    if (sim->now < sim->model->raises_at || state_feature_level(node->stack->state) >= level || sim_below(sim, 10) > 0)
+    const uint32_t level = sim->now >= sim->model->upgrades_at ? FEATURE_LEVEL : LEVEL_FLOOR;
+    if (state_feature_level(node->stack->state) >= level || sim_below(sim, 10) > 0)
         return;
     buffer_init(&command, COMMAND_BYTES_MAX);
     feature_level_encode(level, &command);
@@ -292,11 +299,13 @@ void leader_run(struct sim *sim, struct node *node)
     bool leads = node->status.role == RAFT_LEADER;
     if (stack->scheduler != NULL && (!leads || stack->lead_term != node->status.term))
         leader_end(node);
-    if (stack->scheduler == NULL && leads && node->machine.applied.term == node->status.term)
+    if (!leads || node->machine.applied.term != node->status.term)
+        return;
+    if (stack->scheduler == NULL && is_working(node))
         lead(sim, node);
+    raise_level(sim, node);
     if (stack->scheduler == NULL || node->status.last.index > node->status.commit + BACKLOG_MAX)
         return;
-    raise_level(sim, node);
     if (sim->options.leases)
         leases_watch(sim, node);
     schedule_due(sim, node);
@@ -334,10 +343,9 @@ struct job_spec leader_draw_spec(struct sim *sim, uint32_t number)
 static void user_create(struct sim *sim, struct node *node, struct buffer *command)
 {
     struct job_spec spec = leader_draw_spec(sim, (uint32_t)sim_below(sim, DRAWN_JOBS_MAX));
-    if (state_feature_level(node->stack->state) >= COMMAND_FORMAT_TAGGED)
-        duties_draw(sim, &spec);
+    duties_draw(sim, &spec);
     leases_draw(sim, &spec);
-    failover_draw(sim, node, &spec);
+    failover_draw(sim, &spec);
     struct job_put put = {.id = id_next(&sim->model->ids, stack_now(sim, node)),
                           .mark_ms = stack_now(sim, node),
                           .spec = spec,
@@ -384,7 +392,7 @@ static bool user_command(struct sim *sim, struct node *node, struct buffer *comm
     const struct model_job *job = model->job_count > 0 ? &model->jobs[sim_below(sim, model->job_count)] : NULL;
     if (failover_command(sim, node, command))
         return true;
-    if (state_feature_level(node->stack->state) >= COMMAND_FORMAT_TAGGED && duties_command(sim, node, command))
+    if (duties_command(sim, node, command))
         return true;
     if (flow_command(sim, node, command))
         return true;

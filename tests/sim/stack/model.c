@@ -280,7 +280,6 @@ static struct model_run *add_open_run(struct sim *sim, const struct state_change
 {
     struct model_run *run = add_run(sim, change, open->trigger, open->scheduled_ms);
     rounds_open(sim, run, open);
-    duties_follow(sim, run, run_round(open));
     if (open->trigger == TRIGGER_NOTIFICATION)
         receiver_open(sim, run, open);
     return run;
@@ -289,8 +288,7 @@ static struct model_run *add_open_run(struct sim *sim, const struct state_change
 static struct model_run *add_skipped_run(struct sim *sim, struct node *node, const struct state_change *change)
 {
     struct model_run *run = add_run(sim, change, change->trigger, change->scheduled_ms);
-    struct id round = rounds_skipped(sim, node, run, change->reason);
-    duties_follow(sim, run, &round);
+    rounds_skipped(sim, node, run, change->reason);
     return run;
 }
 
@@ -392,15 +390,6 @@ static void change_one(struct sim *sim, struct node *node, const struct state_ch
     }
 }
 
-static void follow_level(struct sim *sim, uint32_t level)
-{
-    sim->model->level = level;
-    if (level < LEVEL_ROUNDS || sim->model->rounds_at != 0)
-        return;
-    sim->model->rounds_at = sim->model->applied;
-    receiver_upgrade(sim);
-}
-
 void model_apply(struct sim *sim, struct node *node, const struct blob *blob)
 {
     struct bytes command = {blob->entry.data, blob->entry.size};
@@ -408,10 +397,8 @@ void model_apply(struct sim *sim, struct node *node, const struct blob *blob)
     sim->model->wall_ms = command_wall_of(command);
     sim->model->applied_ms = stack_now(sim, node);
     sim->model->behind_ms = state_last_stamp(node->stack->state) - sim->model->wall_ms;
-    follow_level(sim, state_feature_level(node->stack->state));
-    sim->model->is_tagged = command_format_of(command) == COMMAND_FORMAT_TAGGED || sim->model->level >= LEVEL_ROUNDS;
+    sim->model->level = state_feature_level(node->stack->state);
     sim->model->type = command_type_of(command);
-    sim->model->is_raised |= sim->model->is_tagged;
     if (command_format_of(command) == COMMAND_FORMAT_TAGGED) /* other commands lack the wall clock */
         follow_clock(sim->model);
     rules_entry(sim, command);
@@ -446,7 +433,6 @@ void model_free(struct sim *sim)
     sim->stats.runs += model->run_count;
     sim->stats.starts += model->starts;
     sim->stats.stops += model->stops;
-    sim->stats.raised += model->is_raised;
     sim->stats.upgraded += model->level == FEATURE_LEVEL;
     map_deinit(&model->runs);
     map_deinit(&model->flow.rounds);

@@ -1,4 +1,4 @@
-/* The receiver of the notifier's messages, and the rules for what it gets (feature level 3). It is down for long
+/* The receiver of the notifier's messages, and the rules for what it gets. It is down for long
  * periods, refuses messages about one job, and loses answers. In the end it works. */
 #include "stack_internal.h"
 
@@ -18,7 +18,6 @@ struct told_event {
 };
 
 struct model_message {
-    bool is_of_level_3;
     uint32_t count;
     struct told_event events[];
 };
@@ -67,14 +66,12 @@ void receiver_open(struct sim *sim, struct model_run *run, const struct open_run
     const cJSON *events = cJSON_GetObjectItemCaseSensitive(context, "events");
     const size_t count = (size_t)cJSON_GetArraySize(events);
     struct model_message *message = sim_alloc(sim, sizeof *message + count * sizeof message->events[0]);
-    message->is_of_level_3 = sim->model->level >= LEVEL_ROUNDS;
     cJSON_ArrayForEach(item, events) {
         struct told_event event = read_event(sim, item);
         if (event.kind == EVENT_UNUSUAL) /* an interrupted run opens no alert */
             continue;
         message->events[message->count++] = event;
-        event.job->heard.is_open |= message->is_of_level_3;
-        event.job->heard.is_known |= message->is_of_level_3;
+        event.job->heard.is_open = true;
     }
     cJSON_Delete(context);
     run->message = message;
@@ -84,7 +81,7 @@ void receiver_open(struct sim *sim, struct model_run *run, const struct open_run
 static void end_message(struct sim *sim, const struct model_run *run)
 {
     const struct model_message *message = run->message;
-    for (uint32_t i = 0; i < message->count && message->is_of_level_3; i++) {
+    for (uint32_t i = 0; i < message->count; i++) {
         const struct told_event *event = &message->events[i];
         if (run->status == RUN_SUCCESS)
             event->job->heard.is_open = event->kind != EVENT_RECOVERED;
@@ -101,14 +98,14 @@ static void end_run(struct sim *sim, struct model_job *job, struct model_run *ru
     if (run->status == RUN_SKIPPED || !has_single_runs(job))
         return;
     job->newest_ms = run->due_time_ms > job->newest_ms ? run->due_time_ms : job->newest_ms;
-    job->result = is_newest && sim->model->level >= LEVEL_ROUNDS ? run->status : RUN_PENDING;
+    job->result = is_newest ? run->status : RUN_PENDING;
     run->is_untold =
         run_status_is_failure(job->result) && duties->notifier != 0 && duties->tells_repeats && !duties->has_pauses;
 }
 
 void receiver_closed(struct sim *sim, struct model_run *run)
 {
-    run->end_number = sim->model->level >= LEVEL_ROUNDS ? ++sim->model->receiver.ends : 0;
+    run->end_number = ++sim->model->receiver.ends;
     if (run->message != NULL)
         end_message(sim, run);
     else if (run->trigger != TRIGGER_NOTIFICATION)
@@ -160,7 +157,7 @@ static int32_t answer(struct sim *sim, const struct model_message *message)
 void receiver_request(struct sim *sim, struct attempt *attempt)
 {
     struct model_run *run = model_find(sim, &attempt->execution);
-    if (run->message == NULL || !run->message->is_of_level_3)
+    if (run->message == NULL)
         return;
     bool has_lease = run->status == RUN_PENDING && run->attempt == attempt->attempt && run->phase == PHASE_ASSIGNED;
     attempt->status_code = has_lease ? answer(sim, run->message) : NO_RESPONSE;
@@ -176,7 +173,7 @@ void receiver_request(struct sim *sim, struct attempt *attempt)
 void receiver_disturb(struct sim *sim)
 {
     struct model *model = sim->model;
-    if (model->level < LEVEL_ROUNDS || model->duties.notifier == 0 || sim_below(sim, 30) > 0)
+    if (model->duties.notifier == 0 || sim_below(sim, 30) > 0)
         return;
     if (sim_below(sim, 2) == 0)
         model->receiver.down_until = sim->now + sim_below(sim, 3 * ALERT_RETRY_MS / WAIT_DIVISOR);
@@ -216,9 +213,8 @@ static void check_last(struct sim *sim, const struct model_job *job, int64_t tro
     const int64_t reported = troubles & sim->model->duties.tells;
     bool is_right = troubles != 0 || heard->troubles == 0;
     if (reported != 0 && (job->enabled || heard->is_open))
-        is_right = (reported >> heard->last & 1) != 0 &&
-                   (heard->has_level_2 || (most_serious(reported) & heard->troubles) != 0);
-    if (!is_right && (heard->is_known || !heard->has_level_2))
+        is_right = (reported >> heard->last & 1) != 0 && (most_serious(reported) & heard->troubles) != 0;
+    if (!is_right)
         sim_fail(sim, "last message: it is `%s`, and %s has the troubles %#llx", job_event_name(heard->last), job->name,
                  (unsigned long long)troubles);
 }
@@ -235,11 +231,4 @@ void receiver_end(struct sim *sim, struct state_view *view)
         if (run->is_untold)
             sim_fail(sim, "messages: not all failures of %s were told", model_job_of(sim, run->serial)->name);
     notices_end(sim);
-}
-
-/* What level 2 has reported counts as delivered, also if it was not. */
-void receiver_upgrade(struct sim *sim)
-{
-    for (uint32_t i = 0; i < sim->model->job_count; i++)
-        sim->model->jobs[i].heard.has_level_2 = sim->model->duties.notifier != 0;
 }

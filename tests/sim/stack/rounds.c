@@ -1,4 +1,4 @@
-/* Rules for rounds and joins (feature level 3). They use only what the API shows of a run: its round, its parents and
+/* Rules for rounds and joins. They use only what the API shows of a run: its round, its parents and
  * how it ended. A turn is the runs of one job that one entry creates in a round: one, or one for each node.
  *
  * Under `forbid`, a newer waiting turn supersedes an older turn, whose round continues with the newer result. So one
@@ -336,17 +336,12 @@ static void join_turn(struct sim *sim, struct model_run *run, const struct run_c
         step->newest = turn;
         round->is_catchup |= cause->trigger == TRIGGER_CATCHUP;
         trace_step(sim, turn, "begins", run_trigger_name(cause->trigger));
-        if (cause->trigger == TRIGGER_DEPENDENCY && !rounds_is_of_level_2(run, &cause->round))
+        if (cause->trigger == TRIGGER_DEPENDENCY)
             check_dependent(sim, turn, cause);
     }
     run->turn = step->newest;
     run->turn->open++;
     follow_superseded(sim, run->turn);
-}
-
-bool rounds_is_of_level_2(const struct model_run *dependent, const struct id *round)
-{
-    return id_compare(round, &dependent->execution) == 0;
 }
 
 void rounds_open(struct sim *sim, struct model_run *run, const struct open_run *open)
@@ -372,7 +367,7 @@ static uint32_t read_parents(struct sim *sim, struct bytes json, struct id ret[E
     return count;
 }
 
-struct id rounds_skipped(struct sim *sim, struct node *node, struct model_run *run, enum reason reason)
+void rounds_skipped(struct sim *sim, struct node *node, struct model_run *run, enum reason reason)
 {
     struct id parents[EVENTS_LISTED_MAX];
     struct run_cause cause = {.trigger = run->trigger, .skipped_as = reason, .parents = parents};
@@ -384,7 +379,6 @@ struct id rounds_skipped(struct sim *sim, struct node *node, struct model_run *r
     cause.parent_count = run->trigger == TRIGGER_DEPENDENCY ? read_parents(sim, row.json, parents) : 0;
     state_view_end(&view);
     join_turn(sim, run, &cause);
-    return cause.round;
 }
 
 void rounds_closed(struct sim *sim, const struct model_run *run, enum reason reason)
@@ -424,8 +418,6 @@ static void check_step(struct sim *sim, const struct model_round *round, const s
     uint32_t willing = 0, unused = 0;
     for (uint32_t i = 0; i < job->parent_count; i++) {
         const struct turn *above = newest_turn(sim, round, job->parents[i]);
-        if (above != NULL && above->ended_at <= sim->model->rounds_at)
-            return; /* duties.c counts the ends of level 2 */
         const struct turn *result = result_of(above);
         const bool is_willing = is_as_asked(result, job) && is_plain(sim, round, job->parents[i]) &&
                                 is_plain(sim, result->round, job->parents[i]);

@@ -41,10 +41,9 @@ static void note_report(struct sim *sim, const struct run_report *report)
         run->is_final = true;
 }
 
-/* The rule exists since feature level 2. */
 void rules_entry(struct sim *sim, struct bytes command)
 {
-    if (sim->model->type != COMMAND_REPORT || !sim->model->is_tagged)
+    if (sim->model->type != COMMAND_REPORT)
         return;
     struct reader body = command_body(command);
     for (uint32_t count = take_u32(&body); count > 0; count--) {
@@ -110,14 +109,13 @@ static bool is_place_taken(const struct sim *sim, const struct model_run *run)
     return false;
 }
 
-/* From level 5 on, `forbid` also skips a due time behind an earlier run that waits for the lock. A due time that is
+/* `forbid` also skips a due time behind an earlier run that waits for the lock. A due time that is
  * decided late needs a holder as proof, because the run may only have waited for a leader. */
 static bool is_behind_lock(struct sim *sim, uint64_t serial, int64_t late_ms)
 {
     enum { PUNCTUAL_MS = 2000 };
     const struct model_job *job = model_job_of(sim, serial);
-    const bool has_rule = sim->model->level >= LEVEL_EVERYDAY && job->forbids_overlap;
-    if (!has_rule || !job->needs_lock)
+    if (!job->forbids_overlap || !job->needs_lock)
         return false;
 
     bool is_held = false, has_waited = false;
@@ -159,7 +157,7 @@ void rules_open(struct sim *sim, struct model_run *run, const struct open_run *o
         fail_run(sim, run->serial, open->node, "stops: all were planned, and an attempt is lost");
     if (is_new)
         run->decided_ms = stamp_ms(sim);
-    if (is_new || (has_waited && sim->model->is_tagged))
+    if (is_new || has_waited)
         run->turn_ms = stamp_ms(sim);
 }
 
@@ -169,6 +167,6 @@ void rules_closed(struct sim *sim, const struct state_change *change)
         fail_run(sim, change->serial, "", "stops: all were planned, and a run is lost");
     bool is_overlap =
         change->status == RUN_SKIPPED && change->reason == REASON_OVERLAP && change->trigger == TRIGGER_SCHEDULE;
-    if (is_overlap && sim->model->is_tagged)
+    if (is_overlap)
         check_skipped(sim, change);
 }

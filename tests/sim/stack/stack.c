@@ -243,23 +243,6 @@ void stack_event(struct sim *sim, struct node *node)
 
 /* --- the run --- */
 
-/* Of the runs that leave level 1, a quarter stays at level 2, a quarter goes on later, and the others begin with level
- * 3 early. Uses separate random numbers, so that the runs without level 3 don't depend on its rules. */
-static void plan_upgrade(struct sim *sim, struct model *model)
-{
-    struct random random;
-    random_seed(&random, sim->seed ^ UINT64_C(0x3333333333333333));
-    uint64_t way = model->raises_at != UINT64_MAX ? random_below(&random, 4) : 0;
-    model->upgrades_at = UINT64_MAX;
-    if (way == 0)
-        return;
-    model->raises_at /= 4;
-    model->upgrades_at = model->raises_at + (way == 1 ? random_below(&random, sim->options.end / 2) : 0);
-    model->flow.is_wanted = random_below(&random, 4) > 0;
-    if (model->flow.is_wanted) /* to save time */
-        model->wanted = 1 + model->wanted / 4;
-}
-
 void stack_world_begin(struct sim *sim)
 {
     struct model *model = calloc(1, sizeof *model);
@@ -273,21 +256,21 @@ void stack_world_begin(struct sim *sim)
     id_source_init(&model->ids, sim->seed | 1);
     STACK_OK(sim, zone_table_new((struct zone_loader){.load = NULL}, &model->zones, &stack_error));
     STACK_OK(sim, zone_table_get(model->zones, "UTC", &model->utc, &stack_error));
-    model->raises_at = sim_below(sim, 4) == 0 ? UINT64_MAX : sim_below(sim, sim->options.end);
-    model->sets_clock = model->raises_at != UINT64_MAX && sim_below(sim, 2) == 0;
+    model->upgrades_at = sim_below(sim, 4) == 0 ? sim_below(sim, sim->options.end) : 0;
+    model->sets_clock = sim_below(sim, 8) < 3;
     model->stops_nodes = sim->options.orderly || sim_below(sim, 2) == 0;
     model->wanted = 1 + (uint32_t)sim_below(sim, DRAWN_JOBS_MAX);
-    model->duties.has_rules = model->raises_at != UINT64_MAX && sim_below(sim, 3) > 0;
+    model->duties.has_rules = sim_below(sim, 3) > 0;
     model->duties.has_pauses = model->duties.has_rules && sim_below(sim, 2) == 0;
-    plan_upgrade(sim, model);
+    model->flow.is_wanted = sim_below(sim, 2) == 0;
+    if (model->flow.is_wanted) /* to save time */
+        model->wanted = 1 + model->wanted / 4;
     if (sim->options.leases) {
-        model->raises_at = model->upgrades_at = 0;
         model->duties.has_rules = true;
         model->duties.has_pauses = model->flow.is_wanted = model->stops_nodes = false;
     }
     if (!sim->options.hosts && !sim->options.items)
         return;
-    model->raises_at = model->upgrades_at = 0;
     model->wanted = 1;
     model->duties.has_rules = model->duties.has_pauses = model->flow.is_wanted = false;
 }
@@ -412,9 +395,7 @@ void stack_liveness(struct sim *sim)
     }
     sim->client_calm = false;
     sim->options.chunk_bytes = chunk_bytes;
-    duties_end(sim);
-    if (sim->model->level >= LEVEL_ROUNDS)
-        check_quiet(sim);
+    check_quiet(sim);
     check_states(sim);
 }
 

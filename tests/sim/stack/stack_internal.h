@@ -107,9 +107,7 @@ struct heard {
     uint64_t message_at; /* `created_at` of the newest message */
     uint64_t end_number; /* of the newest run that a message has named */
     int64_t due_time_ms; /* of that run */
-    bool has_level_2;    /* the notifier may have reported the job before level 3 */
-    bool is_known;       /* a message of level 3 was made about the job */
-    bool is_open;        /* ... since the last `recovered` that the notifier knows as delivered */
+    bool is_open;        /* a message was made since the last `recovered` that the notifier knows as delivered */
 };
 
 struct model_job {
@@ -122,7 +120,7 @@ struct model_job {
     int64_t passed_ms, behind_ms;  /* the mark before it moved back, and how far the clock was behind the stamps then */
     bool was_set_forward;          /* since then, the clock was set to a time after passed_ms */
     bool enabled, deleted, on_all; /* on_all: placement `all` */
-    int64_t max_runs, counted, counted_due_time_ms, jitter_ms;
+    int64_t max_runs, counted, jitter_ms;
     bool forbids_overlap, needs_lock;
     bool lets_one_wait; /* `queue`: further due times are skipped */
     int64_t *due_times; /* due times that became runs since the mark last moved */
@@ -158,7 +156,7 @@ struct model_run {
     bool has_lock;
     uint64_t started[2]; /* bits: attempts that were started */
     uint64_t created_at; /* index of the entry */
-    uint64_t end_number; /* counts the runs that end at level 3 */
+    uint64_t end_number; /* counts the runs that have ended */
     struct turn *turn;
     struct model_message *message; /* NULL: it is none */
     bool was_received;             /* of a message */
@@ -167,13 +165,11 @@ struct model_run {
     struct model_run *next;
 };
 
-/* What users do with the rules of feature level 2 in one run (duties.c). */
+/* What users do with locks, delays, limits and pauses in one run (duties.c). */
 struct duties {
-    bool has_rules, has_pauses;       /* before level 3 there is a notifier only without pauses */
-    uint64_t parent, child, notifier; /* serials; 0: none yet */
-    struct id parent_id;              /* of the job that `child` is about to depend on */
-    uint64_t ended, followed;         /* ends of the parent, and runs of the child */
-    uint64_t failed, told;            /* runs that failed, and those in messages */
+    bool has_rules, has_pauses;
+    uint64_t child, notifier; /* serials; 0: none yet */
+    struct id parent_id;      /* of the job that `child` is about to depend on */
     int64_t paused_from_ms, paused_until_ms, changed_ms;
     int64_t tells; /* the notifier's events */
     bool tells_repeats;
@@ -210,12 +206,10 @@ struct model {
     int64_t wall_ms, behind_ms; /* for the current entry: the leader's clock, and how far it was behind the stamp */
     int64_t applied_ms;         /* the clock of the node that applies it first */
     int64_t clock_behind_ms;    /* value in the state */
-    bool is_tagged;             /* the current entry has feature level 2 */
     enum command_type type;
-    bool sets_clock, stops_nodes, is_raised;
-    uint32_t level;                  /* feature level of the current entry */
-    uint64_t raises_at, upgrades_at; /* when it may rise to 2, and to the newest; UINT64_MAX: never */
-    uint64_t rounds_at;              /* index of the entry that brought level 3; 0: none */
+    bool sets_clock, stops_nodes;
+    uint32_t level;       /* feature level of the current entry */
+    uint64_t upgrades_at; /* from then on the level may rise from the floor to the newest one */
     uint64_t stops;
     int64_t clock_ms; /* how far all wall clocks are ahead */
     struct id_source ids;
@@ -272,7 +266,7 @@ bool stop_is_any(const struct sim *sim);
 /* --- failover.c --- */
 void failover_lead(struct sim *sim, struct node *leader, struct state_view *view);
 void failover_call_roll(struct sim *sim, struct node *leader); /* before each turn of the scheduler */
-void failover_draw(struct sim *sim, const struct node *leader, struct job_spec *spec);
+void failover_draw(struct sim *sim, struct job_spec *spec);
 bool failover_command(struct sim *sim, struct node *leader, struct buffer *command); /* false: another one, please */
 void failover_check(struct sim *sim, struct node *leader, struct bytes command);     /* of the scheduler */
 
@@ -302,7 +296,7 @@ struct model_run *model_find(struct sim *sim, const struct id *execution);
 void model_start(struct sim *sim, const struct node *node, const struct id *execution, uint32_t attempt);
 void model_free(struct sim *sim);
 
-/* --- duties.c: rules of feature level 2 for jobs --- */
+/* --- duties.c: locks, delays, limits and pauses --- */
 void duties_draw(struct sim *sim, struct job_spec *spec);
 bool duties_command(struct sim *sim, struct node *node, struct buffer *command); /* false: another one, please */
 bool duties_stay(const struct sim *sim, const struct model_job *job);            /* the job is never disabled */
@@ -311,10 +305,8 @@ void duties_job(struct sim *sim, struct model_job *job, const struct job_spec *s
 void duties_due_time(struct sim *sim, const struct model_job *job, int64_t due_time_ms, bool is_paused);
 void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, const struct open_run *open);
 void duties_closed(struct sim *sim, const struct state_change *change);
-void duties_follow(struct sim *sim, const struct model_run *run, const struct id *round); /* call it for a new run */
-void duties_end(struct sim *sim);                                                         /* all runs have ended */
 
-/* --- flow.c: jobs that depend on each other, at feature level 3 --- */
+/* --- flow.c: jobs that depend on each other --- */
 bool flow_is_busy(const struct sim *sim);                                      /* users work on the flow */
 bool flow_command(struct sim *sim, struct node *node, struct buffer *command); /* false: another one, please */
 void flow_job(struct sim *sim, struct model_job *job);                         /* call it for a new job */
@@ -334,11 +326,9 @@ void items_end(struct sim *sim);                                            /* a
 
 /* --- rounds.c: rules for rounds and joins --- */
 void rounds_open(struct sim *sim, struct model_run *run, const struct open_run *open); /* call it for a new run */
-/* The same for a run that is skipped at once. Returns its round. */
-struct id rounds_skipped(struct sim *sim, struct node *node, struct model_run *run, enum reason reason);
+/* The same for a run that is skipped at once. */
+void rounds_skipped(struct sim *sim, struct node *node, struct model_run *run, enum reason reason);
 void rounds_closed(struct sim *sim, const struct model_run *run, enum reason reason);
-/* A dependent run that an end of level 2 has started begins a round of its own. */
-bool rounds_is_of_level_2(const struct model_run *dependent, const struct id *round);
 void rounds_end(struct sim *sim, struct state_view *view); /* all is quiet */
 
 /* --- receiver.c: rules for messages --- */
@@ -346,7 +336,6 @@ void receiver_open(struct sim *sim, struct model_run *run, const struct open_run
 void receiver_closed(struct sim *sim, struct model_run *run);                            /* for any run */
 void receiver_request(struct sim *sim, struct attempt *attempt); /* decides the outcome, if the run is a message */
 void receiver_disturb(struct sim *sim);                          /* may begin a fault of the receiver */
-void receiver_upgrade(struct sim *sim);                          /* level 3 begins */
 void receiver_end(struct sim *sim, struct state_view *view);     /* all is quiet */
 
 /* --- rules.c: rules for runs; model.c calls them before it applies a change to the model --- */
