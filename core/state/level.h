@@ -1,8 +1,8 @@
 /* Feature levels: nodes may write something new only once every member of the cluster understands it
  * (docs/internals/adr/0017-feature-level.md).
  *
- * state/policy/old_rules.h lists what each level has brought. Write a new type of entry or a new format of a row only
- * once its level is in force; read it always. */
+ * state/policy/old_rules.h lists the results that each level has changed. Write a new type of entry or a new format of
+ * a row only once its level is in force; read it always. */
 #ifndef CHRONOS_STATE_LEVEL_H
 #define CHRONOS_STATE_LEVEL_H
 

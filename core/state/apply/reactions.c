@@ -75,7 +75,7 @@ static const struct job_deletion_reaction {
     {.by_serial = forget_health, .since = RULE_HEALTH},
     {.by_job = delete_deadline, .since = RULE_JOB_RULES},
     {.by_serial = usual_forget_job, .since = RULE_TRENDS},
-    {.by_serial = results_forget, .since = RULE_HOSTS},
+    {.by_serial = results_forget},
     {.by_serial = release_failed_round, .since = RULE_ROUNDS},
     {.by_job = deleted_job_keep, .since = RULE_NAMES_FOLLOW},
     {.by_job = alerts_keep_name, .since = RULE_HEALTH},
@@ -86,14 +86,14 @@ static const struct job_deletion_reaction {
     {.by_job = trends_forget_job},
     {.by_serial = history_forget_job},
     {.by_serial = preflight_forget_job},
-    {.table = &lapses_table, .since = RULE_LAPSES},
-    {.by_serial = delete_lockouts, .since = RULE_LOCKOUTS},
+    {.table = &lapses_table},
+    {.by_serial = delete_lockouts},
     {.by_serial = homes_forget_job},
     {.by_job = trials_forget_job},
     {.by_job = warnings_delete_job, .since = RULE_RUN_WARNINGS},
     {.by_job = job_delete_rows}, /* The rows below cannot read the job from the tables. */
     {.by_job = copies_follow_delete},
-    {.by_serial = overlaps_delete_job, .since = RULE_OVERLAP_NOTICES},
+    {.by_serial = overlaps_delete_job},
 };
 
 enum status react_to_job_deletion(struct apply *a, const struct job *job)
@@ -124,7 +124,7 @@ static const struct job_edit_reaction {
     {.run = restart_counts},
     {.run = round_turn_follow_edit, .since = RULE_JOB_RULES},
     {.run = sets_follow_edit, .since = RULE_JOB_RULES},
-    {.run = host_health_follow_edit, .since = RULE_HOSTS},
+    {.run = host_health_follow_edit},
     {.run = collected_follow_edit, .since = RULE_JOB_RULES},
     {.run = calls_follow_edit, .needs_put = true},
     {.run = warnings_follow_edit, .since = RULE_RUN_WARNINGS},

@@ -1,6 +1,9 @@
 /* The rules that entries of an old feature level do not follow. Each has the value of its first level, and its comment
- * says what happens below that level. An entry of a released level must keep its result for ever (tests/replay/), so
- * each change of a result gets a rule here, with the level that is not released. */
+ * says what happens below that level. Only apply, and the readers that it calls, ask for a rule up to LEVEL_FLOOR.
+ *
+ * An entry of a released level must keep its result for ever (tests/replay/). So add a rule, with the level that is not
+ * released, only when an existing command changes its result. A new command, field or table needs no rule, because no
+ * old entry can contain it: the node that proposes it checks the level. */
 #ifndef CHRONOS_STATE_POLICY_OLD_RULES_H
 #define CHRONOS_STATE_POLICY_OLD_RULES_H
 
@@ -17,7 +20,6 @@ enum rule {
     RULE_HOSTS = 3,          /* no hosts, copies or results of agents */
     RULE_CALLS = 3,          /* no calls */
     RULE_APPROVAL = 3,       /* no run waits for a person */
-    RULE_DEADLINES = 3,      /* no rows of deadlines */
     RULE_TRENDS = 3,         /* no trends and no notes about unusual runs */
     RULE_TEAMS = 3,          /* no teams, no limits of pauses by owner, and no check of a command's token */
     RULE_NAMES_FOLLOW = 3,   /* pauses and retention forget a job that is renamed or deleted */
@@ -94,7 +96,6 @@ enum rule {
      * value, and an approval binds no output. The people of other rounds may approve a join. */
     RULE_INPUTS = 4,
     RULE_HISTORY_SHARES = 4,      /* the size limit of the history deletes the oldest runs, whoever has filled it */
-    RULE_AFTER = 4,               /* no schedule counts from the end of a run */
     RULE_HOOKS = 4,               /* no job has a hook */
     RULE_SOURCES = 4,             /* no document has a source */
     RULE_MORE_HOSTS = 4,          /* the limits OLD_* below apply */
@@ -107,9 +108,7 @@ enum rule {
     RULE_SKIPS_KEPT_APART = 5,
     RULE_SUCCESS_DUE = 5,    /* the marks forget the due time of a success when a later run ends */
     RULE_SOURCE_RECORDS = 5, /* a source is only a label on each document */
-    RULE_ONE_ROUND = 5,      /* no job has `one_round_at_a_time` */
     RULE_ON_CALL = 5, /* there are no thresholds, mutes, reports or events of successes; a dismissal has no reason */
-    RULE_HOOK_EVENTS = 5,     /* no hook has `in_order`, and refused events are no problem */
     RULE_DECLARED_RIGHTS = 5, /* the options for administrators are OLD_RESTRICTED_OPTIONS, whatever plugins declare */
     RULE_SYSTEM_PROBLEMS = 5, /* each problem belongs to a job or to hosts */
     /* Watched lines: guards are guessed, and a decline is a success. Those that fail from the takeover on and a stopped

@@ -181,9 +181,6 @@ enum status apply_preflight(struct apply *a)
 
 enum status preflight_forget_job(struct apply *a, uint64_t job)
 {
-    if (!has_rule(a, RULE_PREFLIGHT))
-        return STATUS_OK;
-
     TRY(end_warnings(a, job, KEY(&early_warnings_table, job)));
     return apply_drop(a, KEY(&script_changes_table, job));
 }

@@ -173,7 +173,7 @@ enum status apply_restore(struct apply *a)
     enum status status = has_times ? enter_level_3(a, &restore) : STATUS_OK;
     if (!status && has_rule(a, RULE_RESTORE_REASON))
         status = stop_backfills(a);
-    if (!status && has_rule(a, RULE_HOSTS))
+    if (!status)
         status = hosts_restore(a);
     if (!status)
         status = apply_each_key(a, &open_table, end_run);

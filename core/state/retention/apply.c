@@ -137,7 +137,7 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
     enum status status = apply_delete(a, KEY(&executions_table, id));
     if (!status && failed)
         status = apply_delete(a, KEY(&failed_table, id));
-    if (!status && has_rule(a, RULE_HOSTS))
+    if (!status)
         status = rollout_expire(a, id);
     if (!status && has_rule(a, RULE_TRENDS) && (marks == NULL || (marks->flags & MARKS_HAS_USUAL) != 0))
         status = unusual_forget_run(a, id);
@@ -461,7 +461,7 @@ enum status apply_sweep(struct apply *a)
     enum status status = sweep_executions(a, &sweep);
     if (!status && has_rule(a, RULE_ALL_EXPIRES))
         status = calls_sweep(a, &sweep, &a->result->sweep_next);
-    if (!status && has_rule(a, RULE_DEADLINES))
+    if (!status)
         status = deadlines_sweep(a, &sweep.from, &a->result->sweep_next);
     if (!status)
         status = sweep_ranges(a, &sweep);

@@ -312,8 +312,6 @@ enum status source_follow_put(struct apply *a, unsigned kind, const char *name, 
 enum status source_follow_rename(struct apply *a, const char *before, const char *after)
 {
     struct source_row source;
-    if (!has_rule(a, RULE_SOURCES))
-        return STATUS_OK;
     TRY(apply_get_or_zeros(a, KEY(&sources_table, MANAGED_JOB, before), &source));
 
     /* A deployment may take and rename a job at once. The former name then belongs to the new source. */
@@ -337,8 +335,6 @@ enum status source_forget(struct apply *a, unsigned kind, const char *name)
 {
     const struct place place = place_of(kind, name);
     struct source_row source;
-    if (!has_rule(a, RULE_SOURCES))
-        return STATUS_OK;
     const enum status status = apply_get(a, KEY_AT(&sources_table, place), &source);
     if (status)
         return or_absent(status);

@@ -93,8 +93,7 @@ static enum status share_lock(struct apply *a, uint64_t saved, uint64_t trial)
 enum status trials_follow_edit(struct apply *a, uint64_t serial)
 {
     bool has_trials = false;
-    if (has_rule(a, RULE_PREFLIGHT))
-        TRY(rows_exist(&a->view, KEY(&trials_table, serial), &has_trials, a->err));
+    TRY(rows_exist(&a->view, KEY(&trials_table, serial), &has_trials, a->err));
     if (!has_trials)
         return STATUS_OK;
     return set_lock(a, serial, lock_of(serial), true);

@@ -17,7 +17,7 @@ static bool takes_calls(const struct job_spec *spec)
 enum status calls_judge_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
     struct call_queue q;
-    if (!has_rule(a, RULE_CALLS) || takes_calls(after) || !takes_calls(before))
+    if (takes_calls(after) || !takes_calls(before))
         return STATUS_OK;
     TRY(queue_open(a, before, &q));
     if ((q.counts.of[CALL_WAITING] | q.counts.of[CALL_RUNNING] | q.counts.of[CALL_FAILED]) == 0)
@@ -28,10 +28,9 @@ enum status calls_judge_edit(struct apply *a, const struct job_spec *before, con
 enum status calls_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
     struct call_queue q;
-    if (!has_rule(a, RULE_CALLS) ||
-        (before->max_concurrent == after->max_concurrent && before->rules.hook_in_order == after->rules.hook_in_order &&
-         before->rules.calls_group_max_concurrent == after->rules.calls_group_max_concurrent &&
-         calls_interval_us(&before->rules) == calls_interval_us(&after->rules)))
+    if (before->max_concurrent == after->max_concurrent && before->rules.hook_in_order == after->rules.hook_in_order &&
+        before->rules.calls_group_max_concurrent == after->rules.calls_group_max_concurrent &&
+        calls_interval_us(&before->rules) == calls_interval_us(&after->rules))
         return STATUS_OK;
     TRY(queue_open(a, after, &q));
     if (q.counts.tickets == 0) /* it has no groups */

@@ -9,7 +9,7 @@ enum { GROUP_PLACES_DEFAULT = 100 };
 enum status queue_open(struct apply *a, const struct job_spec *spec, struct call_queue *ret)
 {
     *ret = (struct call_queue){.a = a, .serial = spec->serial, .group_max = spec->rules.calls_group_max_concurrent};
-    ret->has_ordered_hook = spec->rules.hook_in_order && has_rule(a, RULE_HOOK_EVENTS);
+    ret->has_ordered_hook = spec->rules.hook_in_order;
     buffer_init(&ret->withdrawn, ENTRY_SIZE_MAX); /* holds the ids of all open runs of a job */
     enum status status = apply_get(a, KEY(&call_counts_table, spec->serial), &ret->counts);
     ret->counts.most = spec->max_concurrent > 0 ? spec->max_concurrent : JOB_CONCURRENT_MAX;

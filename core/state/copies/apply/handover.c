@@ -153,7 +153,7 @@ static enum status take_anchor(struct job_of_copies *j, struct job_spec *after)
 static enum status has_copies(struct apply *a, const struct job_spec *spec, bool *ret)
 {
     const struct row_key *key = KEY(&job_copies_table, &spec->id);
-    enum status status = has_rule(a, RULE_HOSTS) ? apply_find(a, key) : STATUS_NOT_FOUND;
+    enum status status = apply_find(a, key);
     *ret = status == STATUS_OK || spec->rules.is_autonomous || job_runs_once(&spec->rules);
     return or_absent(status);
 }

@@ -35,8 +35,7 @@ static enum status find_job(struct apply *a, uint64_t notifier, uint64_t serial)
 enum status subscriptions_note_success(struct apply *a, uint64_t serial, const struct job_result *result)
 {
     const bool is_success = result->end.status == RUN_SUCCESS && !result->is_message;
-    const bool may_be_wanted = a->state->work.notifier_count > 0 && has_rule(a, RULE_ON_CALL);
-    if (!is_success || !may_be_wanted)
+    if (!is_success || a->state->work.notifier_count == 0)
         return STATUS_OK;
 
     struct rows rows = apply_rows(a, KEY(&subscriptions_table));

@@ -182,8 +182,7 @@ static void begin_rest(struct rollout *r, const struct host_run *before, const s
 /* All that a host does after its selection belongs to its run, also a reboot. Its absence does not. */
 static void note_work(struct rollout *r, const struct host_run *before, const struct host_run *after)
 {
-    if (before != NULL && before->phase != HOST_ABSENT && after->phase != HOST_ABSENT && has_rule(r->a, RULE_AFTER) &&
-        spec_counts_from_end(&r->plan))
+    if (before != NULL && before->phase != HOST_ABSENT && after->phase != HOST_ABSENT && spec_counts_from_end(&r->plan))
         r->row.last_work_ms = r->a->now_ms;
 }
 

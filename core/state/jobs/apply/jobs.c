@@ -268,9 +268,9 @@ static void follow_tags(const struct apply *a, const struct job_put *put, struct
     marks->flags = (uint16_t)((marks->flags & ~MARKS_IS_MEASURED) | (is_measured ? MARKS_IS_MEASURED : 0));
 }
 
-static void follow_schedule(const struct apply *a, const struct job_spec *spec, struct job_marks *marks)
+static void follow_schedule(const struct job_spec *spec, struct job_marks *marks)
 {
-    const bool counts_from_end = has_rule(a, RULE_AFTER) && spec_counts_from_end(spec);
+    const bool counts_from_end = spec_counts_from_end(spec);
     marks->flags = (uint16_t)((marks->flags & ~MARKS_COUNTS_FROM_END) | (counts_from_end ? MARKS_COUNTS_FROM_END : 0));
 }
 
@@ -294,7 +294,7 @@ static enum status put_new_job(struct apply *a, struct job_put *put)
     const struct source_row source = source_of_job_put(a);
     sign_row(a, source.revision, &row);
     follow_tags(a, put, &marks);
-    follow_schedule(a, &put->spec, &marks);
+    follow_schedule(&put->spec, &marks);
     enum status status = settle_edit(a, NULL, &put->spec, &marks);
     if (!status)
         status = copies_follow_edit(a, NULL, &put->spec, &marks, false);
@@ -486,7 +486,7 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
     sign_row(a, source.revision, &row);
     keep_disabled(a, &job->row, &row);
     follow_tags(a, put, &job->marks);
-    follow_schedule(a, &put->spec, &job->marks);
+    follow_schedule(&put->spec, &job->marks);
     status = settle_strikes(a, job, &put->spec);
     if (!status)
         status = settle_new_version(a, job, &put->spec);

@@ -38,9 +38,6 @@ static enum status set_drained(struct apply *a, struct node_row *node, bool is_d
 
 enum status node_end_drain(struct apply *a, const char *name)
 {
-    if (!has_rule(a, RULE_NODE_DRAIN))
-        return STATUS_OK;
-
     struct node_row node;
     TRY(apply_get_or_zeros(a, KEY(&nodes_table, name), &node));
     return set_drained(a, &node, false);

@@ -65,7 +65,7 @@ static enum status begin_reported(struct apply *a, const struct ping *ping, cons
     marks->newest = ret->execution;
     await(a, spec, ret);
     enum status status = insert_open(a, ret);
-    if (!status && has_rule(a, RULE_DEADLINES))
+    if (!status)
         status = deadlines_begin(a, spec, ret, (marks->flags & MARKS_HAS_DEPENDENTS) != 0);
     if (status || !is_early)
         return status;

@@ -98,7 +98,7 @@ static bool add_troubles(void *arg, const struct problem *problem)
 
 enum status troubles_leave_out_hook(struct apply *a, uint64_t serial, int64_t *troubles)
 {
-    if (*troubles == 0 || !has_rule(a, RULE_HOOK_EVENTS))
+    if (*troubles == 0)
         return STATUS_OK;
     const enum status status = apply_find(a, KEY(&refused_events_table, serial));
     if (status != STATUS_OK)

@@ -113,9 +113,6 @@ static enum status review_later(struct apply *a, const struct id *item, bool *re
 enum status problems_follow_item(struct job_problems *p)
 {
     struct apply *a = p->a;
-    if (!has_rule(a, RULE_ITEMS))
-        return STATUS_OK;
-
     struct round_row closed;
     TRY(or_absent(load_round(a, &p->closed_round, &closed)));
     if (!round_is_item(&closed))

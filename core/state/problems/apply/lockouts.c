@@ -164,9 +164,6 @@ static enum status end_if_former(struct apply *a, uint64_t job, uint32_t host)
 
 enum status lockouts_follow_hosts(struct apply *a, uint64_t job)
 {
-    if (!has_rule(a, RULE_LOCKOUTS))
-        return STATUS_OK;
-
     struct rows rows = apply_rows(a, job != 0 ? KEY(&lockouts_table, job) : KEY(&lockouts_table));
     enum status status = STATUS_OK;
     while (!status && rows_next_key(&rows))

@@ -189,7 +189,7 @@ static enum status find_broken(struct apply *a, const struct job_spec *spec, con
     if (run->extras.no_dependents || run->overrides.size > 0)
         return STATUS_OK;
     enum status status = state_find_broken_round(&a->view, spec->serial, &round, a->err);
-    if (status == STATUS_NOT_FOUND && spec->rules.depends_count > 0 && has_rule(a, RULE_ITEMS))
+    if (status == STATUS_NOT_FOUND && spec->rules.depends_count > 0)
         status = state_find_broken_item(&a->view, spec->serial, cause->params, &round, a->err);
     struct counting_jobs jobs = {.has_counting = false};
     if (!status && has_rule(a, RULE_WORK_IDENTITY)) /* see state_find_round_to_repair */

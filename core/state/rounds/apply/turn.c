@@ -22,7 +22,7 @@ enum status round_turn_find(struct apply *a, const struct job_spec *spec, const 
 
 enum status round_turn_take_in(struct apply *a, const struct id *round, struct round_row *row)
 {
-    if (!has_rule(a, RULE_ONE_ROUND) || row->active <= 0)
+    if (row->active <= 0)
         return STATUS_OK;
 
     struct job_spec spec;

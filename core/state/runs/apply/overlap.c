@@ -539,9 +539,9 @@ enum status admit_approved(struct apply *a, const struct job_spec *spec, struct 
 }
 
 /* A due time is forced only if its host has decided it, under a version of the job that was autonomous. */
-static bool needs_approval(const struct apply *a, const struct job_spec *spec, const struct open_run *run, bool force)
+static bool needs_approval(const struct job_spec *spec, const struct open_run *run, bool force)
 {
-    return spec->rules.approval_role != 0 && has_rule(a, RULE_APPROVAL) &&
+    return spec->rules.approval_role != 0 &&
            !(force && (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP));
 }
 
@@ -820,7 +820,7 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
 
     TRY(prepare(a, &n));
     TRY(pass_held_runs(a, &n));
-    if (needs_approval(a, spec, run, force))
+    if (needs_approval(spec, run, force))
         return begin_asking(a, &n);
 
     if (node == NULL && !n.is_forced) {

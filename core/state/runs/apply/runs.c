@@ -418,7 +418,7 @@ enum status apply_node_gone(struct apply *a)
     if (apply_add_change(a, CHANGE_NODE_GONE, 0, key) == NULL)
         return STATUS_NO_MEMORY;
     status = apply_delete(a, KEY(&nodes_table, key));
-    return status || !has_rule(a, RULE_HOSTS) ? status : forget_node_addresses(a, key);
+    return status ? status : forget_node_addresses(a, key);
 }
 
 /* --- ASSIGN --- */
@@ -566,8 +566,7 @@ static enum status cancel_one(struct apply *a, const struct cancel_run *item)
         status = apply_find(a, KEY(&executions_table, &item->execution));
     const bool has_ended = status == STATUS_OK;
     if (has_ended)
-        status = has_rule(a, RULE_HOSTS) && item->reason == REASON_USER ? rollout_cancel_unknown(a, &item->execution)
-                                                                        : STATUS_NOT_FOUND;
+        status = item->reason == REASON_USER ? rollout_cancel_unknown(a, &item->execution) : STATUS_NOT_FOUND;
     if (status != STATUS_NOT_FOUND)
         return status;
     apply_void_item(a, has_ended ? STATUS_CONFLICT : STATUS_NOT_FOUND);

@@ -303,7 +303,7 @@ static enum status skip_summary(struct apply *a, const struct step *first, uint6
 
 enum status fan_out_follow_result(struct apply *a, struct step *step)
 {
-    if (!has_rule(a, RULE_ITEMS) || step->row.summary != SUMMARY_NONE || (step->row.flags & ROUND_OF_SET) != 0)
+    if (step->row.summary != SUMMARY_NONE || (step->row.flags & ROUND_OF_SET) != 0)
         return STATUS_OK;
 
     struct job_spec spec;

@@ -15,7 +15,7 @@ enum status items_pass_result(struct apply *a, const struct step *arrived, const
     }
 
     const bool may_be_stopped = (arrived->row.flags & ROUND_OF_SET) != 0 || job_ends_items(&dependent->rules);
-    if (!may_be_stopped || !has_rule(a, RULE_ITEMS))
+    if (!may_be_stopped)
         return STATUS_OK;
     return state_round_admits(&a->view, &arrived->round, dependent, ret, a->err);
 }
