@@ -265,7 +265,6 @@ static void the_feature_level_only_rises(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(feature_level_known(), FEATURE_LEVEL);
-    assert_int_equal(claim_level("5"), 0);
     assert_int_equal(level_of(f), 1);
     assert_int_equal(apply_level(f, 3).status, STATUS_OK);
     assert_int_equal(level_of(f), 3);
@@ -274,9 +273,8 @@ static void the_feature_level_only_rises(void **state)
     assert_int_equal(apply_level(f, 3).status, STATUS_STALE);
     assert_int_equal(apply_level(f, 2).status, STATUS_STALE);
     assert_int_equal(level_of(f), 3);
-    assert_int_equal(apply_level(f, 5).status, STATUS_OK);
-    assert_int_equal(level_of(f), 5);
-    assert_int_equal(unsetenv("CHRONOS_TEST_FEATURE_LEVEL"), 0);
+    assert_int_equal(apply_level(f, FEATURE_LEVEL).status, STATUS_OK);
+    assert_int_equal(level_of(f), FEATURE_LEVEL);
 }
 
 static void a_level_that_is_not_known_stops_the_node(void **state)
@@ -284,13 +282,13 @@ static void a_level_that_is_not_known_stops_the_node(void **state)
     struct fixture *f = *state;
     struct buffer command = command_buffer();
     struct error err;
-    feature_level_encode(3, &command);
-    assert_int_equal(claim_level("2"), 0);
+    feature_level_encode(31, &command);
+    assert_int_equal(claim_level("30"), 0);
     assert_int_equal(fixture_apply_fatal(f, &command, &err), STATUS_NOT_IMPLEMENTED);
-    assert_non_null(strstr(err.message, "the cluster is at feature level 3"));
-    assert_non_null(strstr(err.message, "knows 2: install a newer version"));
+    assert_non_null(strstr(err.message, "the cluster is at feature level 31"));
+    assert_non_null(strstr(err.message, "knows 30: install a newer version"));
     command = command_buffer();
-    feature_level_encode(2, &command);
+    feature_level_encode(30, &command);
     put_u8(&command, 0);
     assert_int_equal(fixture_apply_fatal(f, &command, &err), STATUS_CORRUPT);
     assert_int_equal(level_of(f), 1);
@@ -301,11 +299,11 @@ static void a_state_of_a_level_that_is_not_known(void **state)
 {
     struct fixture *f = *state;
     struct error err;
-    assert_int_equal(claim_level("2"), 0);
-    assert_int_equal(apply_level(f, 2).status, STATUS_OK);
-    assert_int_equal(claim_level("1"), 0);
+    assert_int_equal(claim_level("31"), 0);
+    assert_int_equal(apply_level(f, 31).status, STATUS_OK);
+    assert_int_equal(claim_level("30"), 0);
     assert_int_equal(reopen_status(f, &err), STATUS_NOT_IMPLEMENTED);
-    assert_non_null(strstr(err.message, "the cluster is at feature level 2"));
+    assert_non_null(strstr(err.message, "the cluster is at feature level 31"));
     assert_int_equal(unsetenv("CHRONOS_TEST_FEATURE_LEVEL"), 0);
 }
 
