@@ -4,8 +4,9 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <unistd.h>
+
+#include <chronos/child_process.h>
 
 #include "agent/sockets.h"
 
@@ -15,12 +16,7 @@ static bool detach(int answer, pid_t keeper)
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != keeper || dup2(answer, CHILD_ANSWER_FD) < 0)
         return false;
     (void)fcntl(CHILD_ANSWER_FD, F_SETFD, FD_CLOEXEC);
-#ifdef SYS_close_range
-    if (syscall(SYS_close_range, CHILD_ANSWER_FD + 1, ~0U, 0) == 0)
-        return true;
-#endif
-    for (int fd = CHILD_ANSWER_FD + 1, end = (int)sysconf(_SC_OPEN_MAX); fd < end && fd < 65536; fd++)
-        close(fd);
+    child_close_from(CHILD_ANSWER_FD + 1, CHILD_CLOSE_NOW);
     return true;
 }
 

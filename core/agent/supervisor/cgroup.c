@@ -95,13 +95,3 @@ void cgroup_end_dead_runs(const char *runs, uint32_t number)
     cgroup_homes_await_end(slot, END_WAIT_MS);
     (void)close(slot);
 }
-
-void cgroup_enter(int cgroup)
-{
-    const int fd = openat(cgroup, "cgroup.procs", O_WRONLY | O_CLOEXEC);
-    if (fd < 0)
-        return;
-    const ssize_t written = write(fd, "0", 1);
-    (void)written; /* then it stays where it is */
-    (void)close(fd);
-}

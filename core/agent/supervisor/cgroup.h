@@ -7,7 +7,6 @@
 /* Returns a descriptor, or -1. Makes it if necessary. `runs`: as `cgroup` of struct supervisor_host. */
 int cgroup_open_slot(const char *runs, uint32_t number);
 
-void cgroup_enter(int cgroup);
 /* Kills the command of a slot whose supervisor and guardian are dead, and waits for its end, at most for a second.
  * Background programs of ended runs continue. */
 void cgroup_end_dead_runs(const char *runs, uint32_t number);

@@ -2,14 +2,14 @@
  * its own. */
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include <chronos/child_process.h>
 
 #include "agent/image.h"
 #include "agent/supervisor/cgroup.h"
@@ -21,31 +21,6 @@
 #include "lib/base/system_clock.h"
 
 enum { FIRST_FILE = 3, FILE_COUNT = 4, LOADED_FD = FIRST_FILE + FILE_COUNT + 1, LOAD_TRIES = 50, LOAD_PAUSE_MS = 1000 };
-
-/* The C library does not know a child of clone3, so that child only calls fork(). */
-static pid_t fork_into(int cgroup)
-{
-#if defined(SYS_clone3) && defined(CLONE_INTO_CGROUP) && !defined(__SANITIZE_THREAD__)
-    struct clone_args args = {.flags = CLONE_INTO_CGROUP, .exit_signal = SIGCHLD, .cgroup = (uint64_t)cgroup};
-    const long cloned = cgroup >= 0 ? syscall(SYS_clone3, &args, sizeof args) : -1;
-    if (cloned >= 0)
-        return (pid_t)cloned;
-#endif
-    const pid_t pid = fork();
-    if (pid == 0 && cgroup >= 0)
-        cgroup_enter(cgroup);
-    return pid;
-}
-
-static void close_from(int first)
-{
-#ifdef SYS_close_range
-    if (syscall(SYS_close_range, first, ~0U, 0) == 0)
-        return;
-#endif
-    for (long fd = first, end = sysconf(_SC_OPEN_MAX); fd < end; fd++)
-        (void)close((int)fd);
-}
 
 /* Keeps standard error and the files of the slot. False: no descriptors are left. */
 static bool leave_descriptors(struct slot_files *files)
@@ -60,7 +35,7 @@ static bool leave_descriptors(struct slot_files *files)
     for (int i = 0; i < FILE_COUNT; i++)
         if ((*kept[i] = dup2(*kept[i], FIRST_FILE + i)) < 0)
             return false;
-    close_from(FIRST_FILE + FILE_COUNT);
+    child_close_from(FIRST_FILE + FILE_COUNT, CHILD_CLOSE_NOW);
     return true;
 }
 
@@ -157,7 +132,8 @@ static int spawn(struct supervision *supervision, int cgroup)
     int status = 0;
     (void)sigfillset(&all);
     (void)sigprocmask(SIG_SETMASK, &all, &before); /* the keeper's handlers must not run in the child */
-    const pid_t pid = fork_into(cgroup);
+    int ignored;                                   /* a child that cannot enter the cgroup stays where it is */
+    const pid_t pid = child_fork_into(cgroup, &ignored);
     if (pid == 0)
         run_child(supervision);
     const int cause = pid < 0 ? errno : waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : 0;

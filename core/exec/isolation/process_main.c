@@ -9,9 +9,9 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <chronos/child_process.h>
 #include <chronos/ext/check.h>
 
 #include "exec/isolation/landlock.h"
@@ -486,9 +486,9 @@ static void end_group(int number)
  * sends SIGTERM if the node is killed. */
 static void prepare(void)
 {
-    (void)syscall(SYS_close_range, SOCKET + 1, ~0U, 0); /* the node opens all files with O_CLOEXEC; libraries may not */
-    (void)fcntl(SOCKET, F_SETFD, FD_CLOEXEC);           /* the descriptor is there, see main */
-    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);           /* these cannot fail for such values */
+    child_close_from(SOCKET + 1, CHILD_CLOSE_NOW); /* the node opens all files with O_CLOEXEC; libraries may not */
+    (void)fcntl(SOCKET, F_SETFD, FD_CLOEXEC);      /* the descriptor is there, see main */
+    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);      /* these cannot fail for such values */
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGTERM, end_group);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM, 0, 0, 0);

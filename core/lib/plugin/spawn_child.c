@@ -3,20 +3,17 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include <chronos/child_process.h>
 
 #include "lib/base/process/start.h"
 
 enum { MS_PER_SECOND = 1000, FIRST_OTHER_FD = 3, EXIT_NOT_STARTED = 127 };
-#ifndef CLOSE_RANGE_CLOEXEC
-#define CLOSE_RANGE_CLOEXEC 4u /* Linux 5.11 */
-#endif
 
 struct failure {
     enum spawn_stage stage;
@@ -57,14 +54,6 @@ static void set_limits(const struct spawn_start *start, int report_fd)
         fail(report_fd, SPAWN_LIMITS, failed);
 }
 
-static void join_cgroup(int folder)
-{
-    int fd = openat(folder, "cgroup.procs", O_WRONLY | O_CLOEXEC);
-    if (fd >= 0 && write(fd, "0", 1) < 0) {
-        /* the process group must do */
-    }
-}
-
 static _Noreturn void run_child(const struct spawn_start *start, pid_t parent, int report_fd)
 {
     (void)setpgid(0, 0); /* parent and child both call it, because either may run first */
@@ -75,43 +64,13 @@ static _Noreturn void run_child(const struct spawn_start *start, pid_t parent, i
     for (int fd = 0; fd < FIRST_OTHER_FD; fd++)
         if (dup2(start->fds[fd], fd) < 0)
             fail(report_fd, SPAWN_FORK, errno);
-    /* Libraries of the plugin may have opened files without O_CLOEXEC. */
-    (void)syscall(SYS_close_range, FIRST_OTHER_FD, ~0U, CLOSE_RANGE_CLOEXEC);
     process_start_restore();
+    child_close_from(FIRST_OTHER_FD, CHILD_CLOSE_AT_EXEC); /* libraries may have opened files without O_CLOEXEC */
     set_limits(start, report_fd);
     if (chdir(start->directory) != 0)
         fail(report_fd, SPAWN_DIRECTORY, errno);
     (void)execve(start->path, start->arguments, start->environment);
     fail(report_fd, SPAWN_EXEC, errno);
-}
-
-/* The kernel puts the child into the cgroup: moving it later would wait for all processors, which takes milliseconds.
- * -1 with ENOSYS if the kernel or a filter of system calls does not allow it. */
-static pid_t fork_into(int cgroup)
-{
-#if defined(SYS_clone3) && defined(CLONE_INTO_CGROUP) && !defined(__SANITIZE_THREAD__) /* TSan's locks need fork() */
-    struct clone_args args = {.flags = CLONE_INTO_CGROUP, .exit_signal = SIGCHLD, .cgroup = (uint64_t)cgroup};
-    if (cgroup >= 0) {
-        pid_t pid = (pid_t)syscall(SYS_clone3, &args, sizeof args);
-        if (pid >= 0 || errno == EAGAIN || errno == ENOMEM)
-            return pid;
-    }
-#else
-    (void)cgroup;
-#endif
-    errno = ENOSYS;
-    return -1;
-}
-
-static pid_t fork_child(int cgroup)
-{
-    pid_t pid = fork_into(cgroup);
-    if (pid >= 0 || errno != ENOSYS)
-        return pid;
-    pid = fork();
-    if (pid == 0 && cgroup >= 0)
-        join_cgroup(cgroup);
-    return pid;
 }
 
 int spawn_child(const struct spawn_start *start, pid_t *ret_pid, enum spawn_stage *ret_stage)
@@ -123,7 +82,8 @@ int spawn_child(const struct spawn_start *start, pid_t *ret_pid, enum spawn_stag
         *ret_stage = SPAWN_FORK;
         return errno;
     }
-    pid_t pid = fork_child(start->cgroup);
+    int ignored; /* outside the cgroup, the process group must do */
+    pid_t pid = child_fork_into(start->cgroup, &ignored);
     if (pid == 0)
         run_child(start, parent, report[1]);
     failure.sys_errno = pid < 0 ? errno : 0;

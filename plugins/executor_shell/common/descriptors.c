@@ -3,7 +3,6 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 union control {
@@ -61,16 +60,4 @@ ssize_t descriptors_receive(int socket, void *data, size_t size, int flags, int 
 
     *ret_count = got < 0 ? 0 : take(&header, fds);
     return got;
-}
-
-void descriptors_close_from(int first)
-{
-#ifdef SYS_close_range
-    if (syscall(SYS_close_range, (unsigned)first, ~0U, 0) == 0) {
-        return;
-    }
-#endif
-    for (int fd = first; fd < (int)sysconf(_SC_OPEN_MAX); fd++) { /* Linux before 5.9 has no close_range */
-        (void)close(fd);
-    }
 }

@@ -1,4 +1,4 @@
-/* Sends descriptors with messages over a SOCK_SEQPACKET socket, and closes inherited descriptors. */
+/* Sends descriptors with messages over a SOCK_SEQPACKET socket. */
 #ifndef EXECUTOR_SHELL_DESCRIPTORS_H
 #define EXECUTOR_SHELL_DESCRIPTORS_H
 
@@ -12,7 +12,5 @@ ssize_t descriptors_send(int socket, const void *data, size_t size, int flags, c
 /* As recv(2). The caller owns the received descriptors, which have FD_CLOEXEC. */
 ssize_t descriptors_receive(int socket, void *data, size_t size, int flags, int fds[DESCRIPTORS_MAX],
                             size_t *ret_count);
-/* Closes `first` and all higher descriptors. */
-void descriptors_close_from(int first);
 
 #endif

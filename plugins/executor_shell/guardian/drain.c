@@ -13,6 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <chronos/child_process.h>
+
 #include "../common/capabilities.h"
 #include "../common/descriptors.h"
 #include "process_title.h"
@@ -99,7 +101,7 @@ static bool hand_on(void)
     if (pid == 0) {
         is_open = false; /* in this copy */
     } else {
-        descriptors_close_from(FIRST_FREE_FD);
+        child_close_from(FIRST_FREE_FD, CHILD_CLOSE_NOW);
         watch_pipes();
         has_copies = true;
     }
@@ -129,7 +131,7 @@ static void take_descriptors(int socket, int cgroup)
         _exit(1);
     }
     has_cgroup = high_cgroup >= 0 && dup2(high_cgroup, CGROUP_FD) >= 0;
-    descriptors_close_from(has_cgroup ? FIRST_FREE_FD : CGROUP_FD);
+    child_close_from(has_cgroup ? FIRST_FREE_FD : CGROUP_FD, CHILD_CLOSE_NOW);
 }
 
 /* Root must not read descriptors that the daemon has chosen. Only root can mark this cgroup, so the mark stays. */

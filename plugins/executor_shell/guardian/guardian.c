@@ -29,6 +29,8 @@
 
 #include <pam_session.h>
 
+#include <chronos/child_process.h>
+
 #include "../common/descriptors.h"
 #include "../common/guardian_protocol.h"
 #include "command_file.h"
@@ -898,7 +900,7 @@ void guardian_run(const struct run_users *given)
     sigset_t child_signal;
 
     users = given;
-    descriptors_close_from(GUARDIAN_CGROUPS_FD + 1); /* descriptors that the host left open by mistake */
+    child_close_from(GUARDIAN_CGROUPS_FD + 1, CHILD_CLOSE_NOW); /* descriptors that the host left open by mistake */
     (void)fcntl(GUARDIAN_FD, F_SETFD, FD_CLOEXEC);
     (void)fcntl(GUARDIAN_CGROUPS_FD, F_SETFD, FD_CLOEXEC);
     (void)prctl(PR_SET_DUMPABLE, 0); /* specs contain secrets of all jobs */

@@ -9,6 +9,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <chronos/child_process.h>
+
 #include "../common/capabilities.h"
 #include "../common/descriptors.h"
 #include "../common/guardian_protocol.h"
@@ -142,7 +144,7 @@ static bool place_descriptors(int socket)
     if (dup2(socket, KEEPER_FD) < 0) {
         return false;
     }
-    descriptors_close_from(KEEPER_FD + 1);
+    child_close_from(KEEPER_FD + 1, CHILD_CLOSE_NOW);
     return true;
 }
 

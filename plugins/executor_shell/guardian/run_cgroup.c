@@ -2,16 +2,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/sched.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
+
+#include <chronos/child_process.h>
 
 #include "../common/shared_child.h"
 #include "cgroup_spares.h"
@@ -36,19 +36,6 @@ static int64_t now_ms(void)
 
 /* ---- Making ---- */
 
-/* Moves this process into the cgroup. 0, or an errno. */
-static int enter(int cgroup)
-{
-    int fd = openat(cgroup, "cgroup.procs", O_WRONLY | O_CLOEXEC);
-
-    if (fd < 0) {
-        return errno;
-    }
-    int failed = write(fd, "0", 1) < 0 ? errno : 0;
-    (void)close(fd);
-    return failed;
-}
-
 /* The plugin may have started this process there. */
 static bool is_in_own_cgroup(void)
 {
@@ -71,7 +58,7 @@ int run_cgroups_init(int fd)
     }
     int failed = run_cgroup_make(&own, CGROUP_OF_GUARDIAN, NULL);
     if (failed == 0) {
-        failed = enter(own.fd);
+        failed = child_enter_cgroup(own.fd);
         run_cgroup_close(&own);
     }
     if (failed != 0) {
@@ -146,42 +133,9 @@ void run_cgroup_close(struct run_cgroup *cgroup)
 
 /* ---- Starting ---- */
 
-/* Starts the child in the cgroup. Moving an existing process would wait for all processors, which takes milliseconds.
- * -1 and ENOSYS if the kernel or a seccomp filter (RestrictNamespaces= of systemd) does not allow it. */
-static pid_t fork_into(int cgroup)
-{
-#if defined(SYS_clone3) && defined(CLONE_INTO_CGROUP) && !defined(__SANITIZE_THREAD__) /* TSan's locks need fork() */
-    static bool refused;
-    struct clone_args args = {.flags = CLONE_INTO_CGROUP, .exit_signal = SIGCHLD, .cgroup = (uint64_t)cgroup};
-
-    if (!refused) {
-        pid_t pid = (pid_t)syscall(SYS_clone3, &args, sizeof(args));
-        if (pid >= 0 || errno == EAGAIN || errno == ENOMEM) {
-            return pid;
-        }
-        refused = errno == ENOSYS || errno == EPERM || errno == EINVAL || errno == E2BIG;
-    }
-#else
-    (void)cgroup;
-#endif
-    errno = ENOSYS;
-    return -1;
-}
-
 pid_t run_cgroup_fork(const struct run_cgroup *cgroup, int *ret_failed)
 {
-    *ret_failed = 0;
-    if (cgroup->fd >= 0) {
-        pid_t pid = fork_into(cgroup->fd);
-        if (pid >= 0 || errno != ENOSYS) {
-            return pid;
-        }
-    }
-    pid_t pid = fork();
-    if (pid == 0 && cgroup->fd >= 0) {
-        *ret_failed = enter(cgroup->fd);
-    }
-    return pid;
+    return child_fork_into(cgroup->fd, ret_failed);
 }
 
 pid_t run_cgroup_start(const struct run_cgroup *cgroup, void (*child)(void *arg), void *arg)

@@ -10,7 +10,8 @@
 
 #include <pam_session.h>
 
-#include "../../common/descriptors.h"
+#include <chronos/child_process.h>
+
 #include "../command_file.h"
 #include "root.h"
 #include "session_holder.h"
@@ -38,7 +39,7 @@ static void close_inherited(struct run_start *start, int kept[KEPT_MAX])
     }
 
     (void)close(GUARDIAN_FD);
-    descriptors_close_from(FIRST_KEPT_FD + count);
+    child_close_from(FIRST_KEPT_FD + count, CHILD_CLOSE_NOW);
     start->exec_fd = kept[0];
     start->fds = kept + 1;
 }
