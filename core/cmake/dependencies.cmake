@@ -9,7 +9,7 @@ if(NOT LMDB_FOUND)
     "or install LMDB 0.9 and add the directory of its lmdb.pc to PKG_CONFIG_PATH.")
 endif()
 pkg_check_modules(SQLITE IMPORTED_TARGET sqlite3) # for storage_sqlite alone
-pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
+pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.76) # as in RHEL 9
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libxcrypt)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)

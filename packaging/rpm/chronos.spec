@@ -31,7 +31,7 @@ URL:            %{homepage_}
 %endif
 Source0:        chronos-%{version_}.tar.gz
 BuildRequires:  gcc, cmake >= 3.22, ninja-build, pkgconf-pkg-config
-BuildRequires:  libuv-devel >= 1.42, cjson-devel, libyaml-devel, lmdb-devel, sqlite-devel, libcurl-devel, openssl-devel >= 3.0, libzstd-devel, zlib-devel
+BuildRequires:  libuv-devel >= 1.42, cjson-devel, libyaml-devel, lmdb-devel, sqlite-devel, libcurl-devel >= 7.76, openssl-devel >= 3.0, libzstd-devel, zlib-devel
 %if %{with sql}
 BuildRequires:  libpq-devel
 %endif

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include <openssl/evp.h>
+
 enum {
     SUBJECT_MAX = 240, /* bytes; longer ones are cut */
     WORD_BYTES = 45,   /* of one encoded word, which has at most 75 characters (RFC 2047, section 2) */
@@ -31,27 +33,12 @@ static size_t cut(const char *text, size_t max)
     return size;
 }
 
-static void put_base64(FILE *out, const char *text, size_t size)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-    for (size_t i = 0; i < size; i += 3) {
-        uint32_t bits = 0;
-        for (size_t j = 0; j < 3; j++) {
-            bits = bits << 8 | (i + j < size ? (unsigned char)text[i + j] : 0u);
-        }
-        (void)fputc(digits[bits >> 18], out);
-        (void)fputc(digits[bits >> 12 & 63], out);
-        (void)fputc(i + 1 < size ? digits[bits >> 6 & 63] : '=', out);
-        (void)fputc(i + 2 < size ? digits[bits & 63] : '=', out);
-    }
-}
-
 /* Plain if it is printable ASCII and does not look encoded. Otherwise encoded words, so that no byte of it can end the
  * header. */
 static void put_subject(FILE *out, const char *subject)
 {
     char line[SUBJECT_MAX + 1];
+    unsigned char encoded[(SUBJECT_MAX + 2) / 3 * 4 + 1];
     size_t size = cut(subject, SUBJECT_MAX);
     bool plain = strstr(subject, "=?") == NULL;
 
@@ -69,8 +56,8 @@ static void put_subject(FILE *out, const char *subject)
         size_t part = cut(line + at, WORD_BYTES);
         part = part > 0 ? part : size - at; /* invalid UTF-8 without an end */
         (void)fputs(at > 0 ? "\r\n =?UTF-8?B?" : "=?UTF-8?B?", out);
-        put_base64(out, line + at, part);
-        (void)fputs("?=", out);
+        (void)EVP_EncodeBlock(encoded, (const unsigned char *)line + at, (int)part);
+        (void)fprintf(out, "%s?=", encoded);
         at += part;
     }
     (void)fputs("\r\n", out);

@@ -203,7 +203,7 @@ static bool set_mail(struct transfer *t, const char *token)
     SET(CURLOPT_MAIL_RCPT, t->job.recipients);
 #if LIBCURL_VERSION_NUM >= 0x080200
     SET(CURLOPT_MAIL_RCPT_ALLOWFAILS, 1L);
-#elif LIBCURL_VERSION_NUM >= 0x074500
+#else
     SET(CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L); /* one wrong address must not keep the mail from the others */
 #endif
     SET(CURLOPT_UPLOAD, 1L);

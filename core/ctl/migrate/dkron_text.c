@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
+#include "lib/base/encoding.h"
+
 /* --- durations --- */
 
 static bool unit_of(const char **at, double *ret_ms)
@@ -109,32 +112,16 @@ struct bytes go_trim_space(const char *text, size_t size)
     return first != NULL ? (struct bytes){first, (size_t)(last - first)} : (struct bytes){"", 0};
 }
 
-static int digit_of(char c)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    const char *at = strchr(digits, c);
-    return at != NULL ? (int)(at - digits) : -1;
-}
-
 bool go_base64_read(const char *text, struct buffer *out)
 {
-    uint32_t bits = 0;
-    size_t count = 0, padding = 0;
-    for (; *(text += strspn(text, "\r\n")) != '\0'; text++) {
-        if (*text == '=') {
-            padding++;
-            continue;
-        }
-        const int digit = digit_of(*text);
-        if (digit < 0 || padding > 0)
-            return false;
-        bits = bits << 6 | (uint32_t)digit;
-        if (count % 4 != 0)
-            buffer_append_char(out, (char)(bits >> (6 - 2 * (count % 4)) & 0xff));
-        count++;
-    }
-    return padding <= 2 && (count + padding) % 4 == 0 && out->failed == STATUS_OK &&
-           (out->size == 0 || (memchr(out->data, '\0', out->size) == NULL && utf8_valid(out->data, out->size, NULL)));
+    auto_buffer struct buffer digits = {.limit = strlen(text) + 1};
+    for (; *text != '\0'; text++)
+        if (*text != '\r' && *text != '\n') /* Go ignores line breaks */
+            buffer_append_char(&digits, *text);
+
+    if (digits.failed != STATUS_OK || !base64_read(BASE64_STANDARD, buffer_bytes(&digits), out))
+        return false;
+    return out->size == 0 || (memchr(out->data, '\0', out->size) == NULL && utf8_valid(out->data, out->size, NULL));
 }
 
 /* --- command lines --- */

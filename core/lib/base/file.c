@@ -13,6 +13,7 @@
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "lib/base/fd.h"
@@ -154,6 +155,12 @@ static enum status sync_directory_of(const char *path, struct error *err)
 enum status file_move(const char *from, const char *to, struct error *err)
 {
     return rename(from, to) == 0 ? sync_directory_of(to, err) : fail(err, "rename a file to", to);
+}
+
+bool file_exchange(int directory, const char *one, const char *other)
+{
+    /* musl and old versions of glibc have only the system call. */
+    return syscall(SYS_renameat2, directory, one, directory, other, RENAME_EXCHANGE) == 0;
 }
 
 enum status file_draft_publish(struct file_draft *draft, unsigned mode, struct error *err)

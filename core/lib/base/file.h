@@ -31,6 +31,8 @@ must_use enum status file_draft_publish(struct file_draft *draft, unsigned mode,
 void file_draft_discard(struct file_draft *draft); /* accepts a draft that has ended */
 /* Renames a file that is durable; its new name is durable, too. Both are in one directory. */
 must_use enum status file_move(const char *from, const char *to, struct error *err);
+/* Swaps two names in one step; `directory` as for openat(2). Does not sync. False: see errno. */
+must_use bool file_exchange(int directory, const char *one, const char *other);
 /* Copies a file, durably and with mode 0600. NOT_FOUND: there is none; CORRUPT: the disk cannot read it. */
 must_use enum status file_copy(const char *from, const char *to, struct error *err);
 /* The same for the files of a directory, without subdirectories; `to` exists. */

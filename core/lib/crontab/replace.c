@@ -5,12 +5,12 @@
 #include <limits.h>
 #include <stdio.h>
 #include <sys/file.h>
-#include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include "lib/base/clock.h"
 #include "lib/base/fd.h"
+#include "lib/base/file.h"
 
 /* Cron passes over names that begin with a dot. */
 #define DRAFT ".chronos-draft"
@@ -18,7 +18,6 @@
 #define LOCK "run/chronos-crontabs.lock"
 
 enum {
-    EXCHANGE = 1 << 1, /* RENAME_EXCHANGE, which musl lacks */
     ATTRIBUTES_SIZE = 64 << 10,
     CRON_WAKES_MS = 1000, /* after the minute has begun */
 };
@@ -160,7 +159,7 @@ static bool holds_old(const struct replacement *replacement, const struct files 
 
 static bool exchange(const struct files *files)
 {
-    return syscall(SYS_renameat2, files->folder, DRAFT, files->folder, files->name, EXCHANGE) == 0;
+    return file_exchange(files->folder, DRAFT, files->name);
 }
 
 /* crontab(1) takes no lock. An exchange shows which file was replaced, so an edit of the last moment is put back. */

@@ -17,12 +17,6 @@
 #include "replication/log/log.h"
 #include "state/tables.h"
 
-#ifndef RENAME_EXCHANGE /* musl has only the system call */
-#include <sys/syscall.h>
-#define RENAME_EXCHANGE 2
-#define renameat2(...) syscall(SYS_renameat2, __VA_ARGS__)
-#endif
-
 enum {
     NAME_SIZE = 128,
     LOCAL_READERS = 4,
@@ -497,7 +491,7 @@ bool store_shrink_begin(const char *data_dir, const char *name, int64_t min_free
 /* In one step, so that a crash leaves one of the two under the name. */
 static enum status exchange(const char *data_dir, const char *path, const char *copy, struct error *err)
 {
-    if (renameat2(AT_FDCWD, copy, AT_FDCWD, path, RENAME_EXCHANGE) != 0)
+    if (!file_exchange(AT_FDCWD, copy, path))
         return error_set_errno(err, STATUS_IO, errno, "exchange %s and %s", copy, path);
     return directory_sync(data_dir, err);
 }

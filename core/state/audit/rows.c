@@ -47,7 +47,6 @@ enum status audit_row_decode(uint64_t id, struct bytes bytes, struct audit_row *
     return status;
 }
 
-#if OPENSSL_VERSION_NUMBER >= 0x30000000L
 static EVP_MD *sha256;
 
 static void find_sha256(void)
@@ -62,12 +61,6 @@ static const EVP_MD *get_sha256(void)
     (void)pthread_once(&once, find_sha256); /* fails only for a bad control block */
     return sha256;
 }
-#else
-static const EVP_MD *get_sha256(void)
-{
-    return EVP_sha256();
-}
-#endif
 
 enum status audit_hash(struct bytes json, char out[AUDIT_HASH_TEXT_SIZE], struct error *err)
 {
