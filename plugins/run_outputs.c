@@ -7,6 +7,8 @@
 
 #include <chronos/plugin_values.h>
 
+#include "byte_order_mark.h"
+
 bool run_outputs_init(struct run_outputs *outputs, const struct chronos_run *run)
 {
     size_t count = (size_t)plugin_output_count(run);
@@ -361,25 +363,18 @@ static const char *take_entry(struct reading *r, const struct entry *entry)
     return NULL;
 }
 
-static bool begins_with(const char *text, size_t size, const char *mark)
-{
-    return size >= strlen(mark) && memcmp(text, mark, strlen(mark)) == 0;
-}
-
 /* NULL, or what is wrong with the whole file. */
 static const char *judge_file(const char *text, size_t size)
 {
     if (size > OUTPUTS_FILE_MAX) {
         return "is larger than 64 KiB; outputs may have 16 KiB together";
     }
-    return begins_with(text, size, "\xff\xfe") || begins_with(text, size, "\xfe\xff") ? "is UTF-16; write UTF-8" : NULL;
+    return size > 0 && memchr(text, '\0', size) != NULL ? "is UTF-16 or has a NUL byte; write UTF-8" : NULL;
 }
 
 bool run_outputs_read(struct run_outputs *outputs, const char *text, size_t size, char problem[OUTPUTS_PROBLEM_SIZE])
 {
-    struct reading r = {
-        .outputs = outputs,
-        .lines = {.next = text + (begins_with(text, size, "\xef\xbb\xbf") ? 3 : 0), .end = text + size}};
+    struct reading r = {.outputs = outputs, .lines = {.next = skip_byte_order_mark(text, size), .end = text + size}};
     const char *why = judge_file(text, size);
 
     if (why != NULL) {

@@ -14,8 +14,9 @@ enum status join_token_find(struct bytes text, struct protocol_token *ret, struc
 {
     char word[PROTOCOL_TOKEN_TEXT_SIZE];
     size_t size = 0;
-    if (text_is_utf16(text.data, text.size))
-        return error_set(err, STATUS_MALFORMED, "the token is in UTF-16; save it as UTF-8");
+    const char *problem = text_of_file(text, &text);
+    if (problem != NULL)
+        return error_set(err, STATUS_MALFORMED, "the token: %s", problem);
     const char *at = memmem(text.data, text.size, PREFIX, strlen(PREFIX)), *end = (const char *)text.data + text.size;
     if (at == NULL)
         return protocol_token_parse(text, ret, err);

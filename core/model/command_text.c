@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "lib/base/encoding.h"
 #include "lib/base/json_get.h"
 #include "lib/base/lookalike.h"
 
@@ -43,9 +44,7 @@ static const struct lookalike *find_unquoted(const char *command)
 void command_warn_of_lookalike(const cJSON *config, struct warnings *warnings)
 {
     const char *command = json_get_string(config, "command");
-    if (command != NULL && strncmp(command, "\ufeff", 3) == 0) /* the executor skips it */
-        command += 3;
-    const struct lookalike *found = command != NULL ? find_unquoted(command) : NULL;
+    const struct lookalike *found = command != NULL ? find_unquoted(string_without_mark(command)) : NULL;
     if (found != NULL)
         warnings_add(warnings, "lookalike_character", "/config/command",
                      "has %s, which the shell takes as part of a word; %s", found->name, found->advice);

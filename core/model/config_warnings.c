@@ -8,6 +8,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
+#include "lib/base/encoding.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/secret_reference.h"
@@ -90,8 +91,6 @@ void config_warn_url(const cJSON *config, struct warnings *warnings)
 
 /* --- the first line of a command --- */
 
-static const char byte_order_mark[] = "\xEF\xBB\xBF";
-
 static bool names_interpreter(const char *line)
 {
     return strncmp(line, "#!", 2) == 0 && line[2 + strspn(line + 2, " \t")] == '/';
@@ -102,9 +101,7 @@ void config_warn_interpreter(const cJSON *config, struct warnings *warnings)
     const cJSON *command = json_get(config, "command");
     if (!cJSON_IsString(command))
         return;
-    const char *at = command->valuestring;
-    if (strncmp(at, byte_order_mark, sizeof byte_order_mark - 1) == 0)
-        at += sizeof byte_order_mark - 1;
+    const char *at = string_without_mark(command->valuestring);
     if (names_interpreter(at))
         return;
     for (at += strspn(at, " \t\r\n"); *at == '#' && !names_interpreter(at); at += strspn(at, " \t\r\n"))

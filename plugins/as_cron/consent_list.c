@@ -10,8 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../byte_order_mark.h"
+
 #define BLANKS " \t\r"
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* ---- The file ---- */
 
@@ -120,9 +121,7 @@ bool consent_list_allows(const char *text, const char *user, bool is_inherited)
         return false;
     }
 
-    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0) {
-        text += strlen(BYTE_ORDER_MARK);
-    }
+    text = skip_byte_order_mark(text, strlen(text));
     while (*text != '\0') {
         if (line_allows(text, user, is_inherited)) {
             return true;

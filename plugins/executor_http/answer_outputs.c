@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../byte_order_mark.h"
 #include "assertions.h"
 
 /* The functions below read JSON that cJSON has accepted. */
@@ -99,7 +100,7 @@ bool answer_outputs_take(struct run_outputs *outputs, const char *answer, size_t
         return true;
     }
     cJSON *document = strlen(answer) == size ? cJSON_ParseWithOpts(answer, NULL, true) : NULL;
-    const char *text = skip_blanks(answer + (strncmp(answer, "\xef\xbb\xbf", 3) == 0 ? 3 : 0));
+    const char *text = skip_blanks(skip_byte_order_mark(answer, size));
     bool ok = true;
 
     for (size_t i = 0; i < outputs->count; i++) {

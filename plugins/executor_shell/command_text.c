@@ -2,18 +2,11 @@
 
 #include <string.h>
 
-static const char byte_order_mark[] = "\xEF\xBB\xBF";
-
-static const char *skip_mark(const char *text)
-{
-    size_t size = sizeof(byte_order_mark) - 1;
-
-    return strncmp(text, byte_order_mark, size) == 0 ? text + size : text;
-}
+#include "../byte_order_mark.h"
 
 bool command_interpreter_find(const char *text, struct command_interpreter *ret)
 {
-    const char *at = skip_mark(text), *end;
+    const char *at = skip_byte_order_mark(text, strlen(text)), *end;
 
     if (strncmp(at, "#!", 2) != 0) {
         return false;
@@ -43,7 +36,7 @@ size_t command_text_write(const char *text, char *out)
 {
     size_t size = 0;
 
-    for (const char *at = skip_mark(text); *at != '\0';) {
+    for (const char *at = skip_byte_order_mark(text, strlen(text)); *at != '\0';) {
         size_t plain = strcspn(at, "\r");
         bool ends_line = at[plain] == '\r' && (at[plain + 1] == '\n' || at[plain + 1] == '\0');
         size_t kept = plain + (at[plain] == '\r' && !ends_line);

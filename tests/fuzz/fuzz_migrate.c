@@ -56,7 +56,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct migration migration;
     struct error err;
     check_markers((struct bytes){data, size});
-    if (size == 0 || migrate_text_decode(data + 1, size - 1, "file", &text, &err) != STATUS_OK)
+    if (size == 0)
+        return 0;
+    const bool is_document = (data[0] & 0x81) != 0 && data[0] != '#';
+    if (migrate_text_decode(data + 1, size - 1, "file", is_document ? MIGRATE_DOCUMENT : MIGRATE_LINES, &text, &err) !=
+        STATUS_OK)
         return 0;
     CHECK(migration_init(&migration, "file", &err) == STATUS_OK);
     if ((data[0] & 0x80) != 0)

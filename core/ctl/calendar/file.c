@@ -204,9 +204,10 @@ bool calendar_file_detect(struct bytes text)
 {
     bool ignored;
     char header[LINE_SIZE];
-    text = text_without_mark(text.data, text.size);
-    return !text_is_utf16(text.data, text.size) && (ics_file_detect(text) || skip_header(&text, header) ||
-                                                    begins_with_name(text) || begins_with_day(text, &ignored));
+    if (text_of_file(text, &text) != NULL)
+        return false;
+    return ics_file_detect(text) || skip_header(&text, header) || begins_with_name(text) ||
+           begins_with_day(text, &ignored);
 }
 
 static unsigned line_number(const char *begin, const char *at)

@@ -22,7 +22,6 @@
 
 static struct bytes trimmed(struct bytes text)
 {
-    text = text_without_mark(text.data, text.size);
     const char *at = text.data, *end = at + text.size;
     while (at < end && strchr(" \t\r\n", *at) != NULL && *at != '\0')
         at++;
@@ -33,9 +32,10 @@ static struct bytes trimmed(struct bytes text)
 
 enum status token_from_text(const char *where, struct bytes text, struct buffer *ret, struct error *err)
 {
+    const char *problem = text_of_file(text, &text);
+    if (problem != NULL)
+        return error_set(err, STATUS_INVALID, "%s: %s", where, problem);
     struct bytes token = trimmed(text);
-    if (text_is_utf16(text.data, text.size))
-        return error_set(err, STATUS_INVALID, "%s is UTF-16; save it as UTF-8", where);
     if (!token_is_sound(token))
         return error_set(
             err, STATUS_INVALID,

@@ -3,11 +3,20 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "lib/base/encoding.h"
+
 static int next_byte(struct call_file *reader)
 {
     const int byte = getc(reader->file);
     reader->line += byte == '\n';
     return byte;
+}
+
+/* Reads the two bytes after `first`, and returns whether the three are a byte order mark. */
+static bool take_mark(struct call_file *reader, int first)
+{
+    char bytes[3] = {(char)first};
+    return text_without_mark(bytes, 1 + fread(bytes + 1, 1, 2, reader->file)).size == 0;
 }
 
 /* The first byte behind white space, byte order marks, and the brackets and commas of a list. */
@@ -19,7 +28,7 @@ static int skip_to_object(struct call_file *reader)
             reader->list_line = reader->line;
         else if (byte == ']' && reader->list_line != 0)
             reader->list_line = 0;
-        else if (byte == 0xef && getc(reader->file) == 0xbb && getc(reader->file) == 0xbf)
+        else if (byte >= 0x80 && take_mark(reader, byte))
             continue;
         else if (byte <= 0 || strchr(" \t\r\n,", byte) == NULL)
             return byte;
@@ -55,6 +64,19 @@ static enum status read_object(struct call_file *reader, cJSON **ret, struct err
     return status ? error_set(err, STATUS_INVALID, "line %" PRId64 " is no JSON (%s)", line, cause.message) : STATUS_OK;
 }
 
+/* Says why `first`, which was read last, begins no object. */
+static enum status refuse_line(struct call_file *reader, int first, struct error *err)
+{
+    char head[4] = {(char)first};
+    struct bytes text = {head, 1 + fread(head + 1, 1, sizeof head - 1, reader->file)};
+    const char *problem = text_of_file(text, &text);
+    if (problem != NULL)
+        return error_set(err, STATUS_INVALID, "line %" PRId64 ": %s", reader->line, problem);
+    return error_set(err, STATUS_INVALID,
+                     "line %" PRId64 " is no JSON object; write each call as {\"key\": \"a\", \"delay\": \"3d\"}",
+                     reader->line);
+}
+
 enum status call_file_next(struct call_file *reader, cJSON **ret, int64_t *ret_line, struct error *err)
 {
     const int byte = skip_to_object(reader);
@@ -63,12 +85,8 @@ enum status call_file_next(struct call_file *reader, cJSON **ret, int64_t *ret_l
         return read_object(reader, ret, err);
     if (ferror(reader->file))
         return error_set(err, STATUS_IO, "cannot read the file");
-    if (byte == 0xff || byte == 0xfe)
-        return error_set(err, STATUS_INVALID, "line %" PRId64 " is UTF-16; save the file as UTF-8", reader->line);
     if (byte != EOF)
-        return error_set(err, STATUS_INVALID,
-                         "line %" PRId64 " is no JSON object; write each call as {\"key\": \"a\", \"delay\": \"3d\"}",
-                         reader->line);
+        return refuse_line(reader, byte, err);
     if (reader->list_line != 0)
         return error_set(err, STATUS_INVALID, "line %" PRId64 " begins a list that does not end", reader->list_line);
     return STATUS_NOT_FOUND;

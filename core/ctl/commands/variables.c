@@ -11,6 +11,7 @@
 #include "ctl/commands/node_keys.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/encoding.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -58,10 +59,9 @@ static int read_value(const char *name, const char *path, bool is_secret, struct
     }
     if (out->size == 0)
         return complain_usage("%s is empty; give an empty line for an empty value", label);
-    if (out->size >= 3 && memcmp(out->data, "\xef\xbb\xbf", 3) == 0) { /* editors of Windows write this mark */
-        out->size -= 3;
-        memmove(out->data, out->data + 3, out->size);
-    }
+    const struct bytes text = text_without_mark(out->data, out->size); /* editors of Windows write this mark */
+    memmove(out->data, text.data, text.size);
+    out->size = text.size;
     if (out->size > 0 && out->data[out->size - 1] == '\n') /* editors and echo add it */
         out->size -= out->size > 1 && out->data[out->size - 2] == '\r' ? 2 : 1;
     buffer_append_string(out, ""); /* terminates it */

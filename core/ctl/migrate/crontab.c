@@ -32,6 +32,7 @@ struct crontab {
     bool refused;                  /* the warning that Debian's cron refuses the file was given */
     const char *owner;             /* for a file without users in its lines; NULL: unknown */
     struct object_index variables; /* those that apply to the current line */
+    bool lacks_variable;           /* a variable above the line was not UTF-8 */
     bool has_zone;                 /* CRON_TZ names a known one */
     struct buffer comments;        /* the user's comments directly above the line */
     unsigned line, lookups;
@@ -175,16 +176,25 @@ static void set_variable(struct crontab *tab, const char *line, const char *name
     warn_of_variable(tab, name, value);
 }
 
+static void warn_of_encoding(struct crontab *tab)
+{
+    migration_warn(tab->migration, NULL, tab->line, "left out, as it is not UTF-8 text; save the file as UTF-8");
+}
+
 static bool take_variable(struct crontab *tab, const char *line)
 {
     struct buffer name, value;
     buffer_init(&name, TEXT_MAX);
     buffer_init(&value, TEXT_MAX);
     bool taken = crontab_read_variable(line, CRON_DIALECT_LENIENT, &name, &value);
-    if (taken && name.size > 0)
+    if (taken && !utf8_valid(line, strlen(line), NULL)) {
+        warn_of_encoding(tab);
+        tab->lacks_variable = true;
+    } else if (taken && name.size > 0) {
         set_variable(tab, line, name.data, value.data != NULL ? value.data : "");
-    else if (taken)
+    } else if (taken) {
         migration_warn(tab->migration, NULL, tab->line, "left out: a variable without a name");
+    }
     buffer_deinit(&name);
     buffer_deinit(&value);
     return taken;
@@ -325,32 +335,14 @@ static void warn_of_command(struct crontab *tab, struct migrated_job *job, const
                        (int)size, secret);
 }
 
-static bool is_ascii(const cJSON *value)
+/* Cron reads each byte as it stands in the file. */
+static void doubt_bytes(const struct crontab *tab, const struct entry *entry, struct buffer *remarks)
 {
-    const cJSON *child;
-    const char *const texts[] = {value->string, cJSON_GetStringValue(value)};
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        for (const char *at = texts[i]; at != NULL && *at != '\0'; at++)
-            if ((unsigned char)*at >= 0x80)
-                return false;
-    cJSON_ArrayForEach(child, value)
-        if (!is_ascii(child))
-            return false;
-    return true;
-}
-
-/* Cron reads bytes, and the job has decoded text. */
-static void doubt_bytes(const struct crontab *tab, const struct migrated_job *job, const struct entry *entry,
-                        struct buffer *remarks)
-{
-    const char *encoding = tab->text->encoding;
     if (entry->had_no_break_space)
         buffer_append_string(remarks, MIGRATE_DISABLED "a no-break space (U+00A0) before the command was read as a "
                                                        "blank, but cron does not: check the schedule and the command");
     if (tab->text->carriage_returns)
         buffer_append_string(remarks, MIGRATE_DISABLED "cron's command may end with a CR; the job's does not");
-    if (encoding != NULL && !is_ascii(job->json))
-        buffer_appendf(remarks, MIGRATE_DISABLED "the job has UTF-8 where cron's command may have %s", encoding);
 }
 
 /* Disables the job if it could get other arguments, another environment or another user than under cron. */
@@ -361,7 +353,7 @@ static void doubt_command(struct crontab *tab, struct migrated_job *job, const s
     struct buffer remarks;
     buffer_init(&remarks, MIGRATED_BYTES_MAX);
     crontab_remark_on_entry(entry->read, &remarks);
-    doubt_bytes(tab, job, entry, &remarks);
+    doubt_bytes(tab, entry, &remarks);
     if (shell != NULL && *shell != '/')
         buffer_append_string(&remarks, MIGRATE_DISABLED "SHELL is not a path, so cron could start nothing");
     if (*command_of(entry) == '-')
@@ -443,6 +435,16 @@ static bool has_due_time(struct crontab *tab, const struct cron_timing *timing)
 
 static void take_entry(struct crontab *tab, char *line)
 {
+    if (!crontab_clean_comment(line, true)) {
+        warn_of_encoding(tab);
+        tab->migration->left_out++;
+        return;
+    }
+    if (tab->lacks_variable) {
+        leave_out(tab, line, "a variable above it is not UTF-8 text");
+        return;
+    }
+
     auto_crontab_entry struct crontab_entry read = {.line = NULL};
     struct entry entry = {.read = &read, .had_no_break_space = crontab_replace_no_break_spaces(line, tab->system)};
     struct error err;
@@ -491,8 +493,6 @@ static void warn_of_text(struct migration *migration, const struct migrate_text 
         migration_warn(
             migration, NULL, 0,
             "Debian's cron refuses a file that begins with a byte order mark, so it ran none of these lines");
-    if (text->encoding != NULL)
-        migration_warn(migration, NULL, 0, "lines that are not UTF-8 were read as %s", text->encoding);
     if (text->carriage_returns)
         migration_warn(migration, NULL, 0,
                        "lines end in CR LF; cron passes the CR to the shell (\"2>&1\\r\"), the jobs do not have it");

@@ -5,6 +5,7 @@
 #include "ctl/migrate/jobs.h"
 #include "ctl/migrate/shell.h"
 #include "lib/base/limits.h"
+#include "lib/crontab/job.h"
 #include "lib/shell/command_uses.h"
 #include "lib/yaml/shown.h"
 
@@ -31,7 +32,8 @@ static const char *plain_script(const cJSON *words)
     const cJSON *program = words->child;
     const bool is_script = cJSON_GetArraySize(words) == 3 && strcmp(program->next->valuestring, "-c") == 0 &&
                            command_is_among(program->valuestring, " sh /bin/sh ");
-    return is_script && shell_is_plain(program->next->next->valuestring) ? program->next->next->valuestring : NULL;
+    return is_script && cron_command_is_plain(program->next->next->valuestring) ? program->next->next->valuestring
+                                                                                : NULL;
 }
 
 static bool add_arguments(const cJSON *words, cJSON *job)

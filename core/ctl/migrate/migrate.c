@@ -246,14 +246,14 @@ static int convert_kubernetes(struct invocation *invocation, struct migration *m
                            : migration_finish(invocation, migration, "KUBERNETES");
 }
 
-static int migrate(struct invocation *invocation,
+static int migrate(struct invocation *invocation, enum migrate_form form,
                    int (*convert)(struct invocation *, struct migration *, struct migrate_text *))
 {
     const char *path = invocation->arguments.operands[0];
     struct migrate_text text;
     struct migration migration;
     struct error err;
-    if (migrate_text_read(path, &text, &err) != STATUS_OK) {
+    if (migrate_text_read(path, form, &text, &err) != STATUS_OK) {
         complain(NULL, "%s", err.message);
         return EXIT_CODE_USAGE;
     }
@@ -266,22 +266,22 @@ static int migrate(struct invocation *invocation,
 
 static int run_migrate_crontab(struct invocation *invocation)
 {
-    return migrate(invocation, convert_crontab);
+    return migrate(invocation, MIGRATE_LINES, convert_crontab);
 }
 
 static int run_migrate_dkron(struct invocation *invocation)
 {
-    return migrate(invocation, convert_dkron);
+    return migrate(invocation, MIGRATE_DOCUMENT, convert_dkron);
 }
 
 static int run_migrate_ofelia(struct invocation *invocation)
 {
-    return migrate(invocation, convert_ofelia);
+    return migrate(invocation, MIGRATE_DOCUMENT, convert_ofelia);
 }
 
 static int run_migrate_kubernetes(struct invocation *invocation)
 {
-    return migrate(invocation, convert_kubernetes);
+    return migrate(invocation, MIGRATE_DOCUMENT, convert_kubernetes);
 }
 
 struct timers_of_machine {
@@ -316,11 +316,11 @@ static enum status take_timers(struct migration *migration, const char *operand,
                                struct error *err)
 {
     char folder[FILE_PATH_SIZE], name[UNIT_NAME_SIZE];
-    struct migrate_text text = {.encoding = NULL};
+    struct migrate_text text = {.mark = false};
     const char *slash = strrchr(operand, '/'), *base = slash != NULL ? slash + 1 : operand;
     const bool is_file = slash != NULL || access(operand, F_OK) == 0;
     if (strcmp(operand, "-") == 0 || (is_file && strstr(base, ".timer") == NULL)) {
-        const enum status status = migrate_text_read(operand, &text, err);
+        const enum status status = migrate_text_read(operand, MIGRATE_LINES, &text, err);
         options.root = NULL;
         if (status == STATUS_OK)
             migrate_systemd_text(migration, text.text.size > 0 ? text.text.data : "", &options);

@@ -8,6 +8,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/limits.h"
 #include "lib/base/secret_reference.h"
+#include "lib/crontab/job.h"
 #include "lib/shell/calls.h"
 #include "lib/shell/named_paths.h"
 #include "lib/shell/variables.h"
@@ -25,15 +26,9 @@ cJSON *shell_literal(const char *text)
     return literal;
 }
 
-bool shell_is_plain(const char *script)
-{
-    return strncmp(script, "#!", 2) != 0 && strncmp(script, "\xef\xbb\xbf", 3) != 0 && strchr(script, '\r') == NULL &&
-           script[strspn(script, " \t\n")] != '\0';
-}
-
 bool shell_add_script(cJSON *job, const char *shell, const char *script)
 {
-    if (strcmp(shell, "/bin/sh") == 0 && shell_is_plain(script))
+    if (strcmp(shell, "/bin/sh") == 0 && cron_command_is_plain(script))
         return cJSON_AddItemToObjectCS(job, "command", shell_literal(script));
     cJSON *argv =
         cJSON_AddStringToObject(job, "executor", "shell") != NULL ? cJSON_AddArrayToObject(job, "argv") : NULL;

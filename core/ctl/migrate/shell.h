@@ -8,9 +8,6 @@
 /* A JSON string in which nothing is a reference to a secret. NULL: out of memory. */
 cJSON *shell_literal(const char *text);
 
-/* False if a node would change it as `command`: it obeys "#!", removes a byte order mark and CR, and refuses a blank
- * text. */
-bool shell_is_plain(const char *script);
 /* Adds `command`, or `argv` if `command` would give the shell other arguments. False: out of memory. */
 bool shell_add_script(cJSON *job, const char *shell, const char *script);
 

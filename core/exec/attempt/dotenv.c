@@ -8,12 +8,12 @@
 #include <string.h>
 
 #include "exec/attempt/dotenv_compose.h"
+#include "lib/base/encoding.h"
 
 #define WORD_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"
 #define DIGITS "0123456789"
 #define NO_BREAK_SPACE "\xC2\xA0"
-#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
 struct parser {
     const char *text; /* ends with NUL, and its lines end with LF */
@@ -529,7 +529,7 @@ static enum status read_entry(struct parser *p)
 /* Stops at the end of the line, or at its comment. For Compose, another entry may follow a closing quote. */
 static enum status read_line(struct parser *p)
 {
-    (void)take(p, BYTE_ORDER_MARK); /* concatenated files have one in the middle */
+    p->at = string_without_mark(p->at); /* concatenated files have one in the middle */
     (void)skip_blanks(p);
     if (*p->at == ';')
         return STATUS_OK;
@@ -581,8 +581,9 @@ static char *copy_with_line_feeds(struct bytes text)
 enum status dotenv_parse(struct bytes text, const struct dotenv_lookup *lookup, void *arg, struct dotenv **ret,
                          struct error *err)
 {
-    if (text.size > 0 && memchr(text.data, '\0', text.size) != NULL)
-        return error_set(err, STATUS_INVALID, "the file has a NUL byte; save it as UTF-8 text");
+    const char *problem = text_of_file(text, &text);
+    if (problem != NULL)
+        return error_set(err, STATUS_INVALID, "%s", problem);
 
     struct dotenv *file = malloc(sizeof *file);
     if (file == NULL)

@@ -88,7 +88,7 @@ static enum status parse_line(struct tokens *tokens, const struct source *source
     struct token token = {.line = 0};
     if (memchr(line.data, '\0', line.size) != NULL)
         return error_set(err, STATUS_INVALID,
-                         "%s:%u: a NUL byte: the file is not text, or was truncated by a crash; write it again",
+                         "%s:%u: a NUL byte: the file is UTF-16, or a crash has truncated it; write it again as UTF-8",
                          source->label, source->line);
     line = trimmed(line);
     if (line.size == 0 || *(const char *)line.data == '#')
@@ -161,9 +161,7 @@ enum status tokens_load(const char *path, struct tokens **ret, struct error *err
     buffer_init(&text, TOKENS_FILE_MAX);
     enum status status = file_read(path, &text, err);
     if (status == STATUS_OK)
-        status = text_is_utf16(text.data, text.size)
-                     ? error_set(err, STATUS_MALFORMED, "%s: this is UTF-16; save the file as UTF-8", path)
-                     : tokens_parse(path, text_without_mark(text.data, text.size), ret, err);
+        status = tokens_parse(path, text_without_mark(text.data, text.size), ret, err);
     buffer_deinit(&text);
     return status;
 }

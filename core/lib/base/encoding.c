@@ -122,7 +122,7 @@ bool base64_read(enum base64_form form, struct bytes text, struct buffer *out)
     return is_valid;
 }
 
-/* --- byte order marks --- */
+/* --- text files --- */
 
 struct bytes text_without_mark(const void *text, size_t size)
 {
@@ -130,11 +130,13 @@ struct bytes text_without_mark(const void *text, size_t size)
     return (struct bytes){size > 0 ? (const char *)text + mark : "", size - mark};
 }
 
-/* Without a byte order mark: every format that is read here begins with two ASCII letters. */
-bool text_is_utf16(const void *text, size_t size)
+const char *string_without_mark(const char *text)
 {
-    const uint8_t *at = text;
-    if (size >= 2 && ((at[0] == 0xFF && at[1] == 0xFE) || (at[0] == 0xFE && at[1] == 0xFF)))
-        return true;
-    return size >= 4 && (at[0] == 0) != (at[1] == 0) && (at[0] == 0) == (at[2] == 0) && (at[1] == 0) == (at[3] == 0);
+    return text[0] == '\0' ? text : text_without_mark(text, strnlen(text, 3)).data;
+}
+
+const char *text_of_file(struct bytes content, struct bytes *ret)
+{
+    *ret = text_without_mark(content.data, content.size);
+    return memchr(ret->data, '\0', ret->size) != NULL ? "this is UTF-16 or has a NUL byte; save it as UTF-8" : NULL;
 }

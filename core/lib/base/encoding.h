@@ -1,4 +1,4 @@
-/* Hexadecimal, base64, and the detection of byte order marks. Pure functions. */
+/* Hexadecimal, base64, and the text of files. Pure functions. */
 #ifndef CHRONOS_LIB_BASE_ENCODING_H
 #define CHRONOS_LIB_BASE_ENCODING_H
 
@@ -31,7 +31,10 @@ bool base64_read(enum base64_form form, struct bytes text, struct buffer *out);
 
 /* The text after the UTF-8 byte order mark, if it has one; never NULL. */
 struct bytes text_without_mark(const void *text, size_t size);
-/* Detects UTF-16 by its byte order mark, or by the zero bytes beside the first letters. */
-bool text_is_utf16(const void *text, size_t size);
+/* The same for a string. The result points into `text`. */
+const char *string_without_mark(const char *text);
+/* Sets *ret to the content without its byte order mark. Returns NULL, or a sentence for the user if the content has a
+ * NUL byte, as UTF-16 has. The caller checks for UTF-8 where its format needs that. */
+must_use const char *text_of_file(struct bytes content, struct bytes *ret);
 
 #endif

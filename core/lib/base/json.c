@@ -411,9 +411,10 @@ enum { PARSE_LIMITED = 1, PARSE_UNIQUE_KEYS = 2, PARSE_ONE_LINE = 4 };
 static enum status parse(const char *text, size_t size, unsigned flags, cJSON **ret, struct error *err)
 {
     struct scanner s = {.begin = text, .is_limited = flags & PARSE_LIMITED, .is_one_line = flags & PARSE_ONE_LINE};
-    if (text_is_utf16(text, size))
-        return refused_at(err, STATUS_MALFORMED, &s, s.begin, "this is UTF-16; save or send it as UTF-8");
-    struct bytes content = text_without_mark(text, size);
+    struct bytes content;
+    const char *problem = text_of_file((struct bytes){text, size}, &content);
+    if (problem != NULL)
+        return refused_at(err, STATUS_MALFORMED, &s, memchr(text, '\0', size), problem);
     text = content.data;
     size = content.size;
     if (size == 0)

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "lib/base/encoding.h"
 #include "lib/base/json.h"
 #include "lib/base/secret_reference.h"
 #include "lib/crontab/frozen/command_name.h"
@@ -57,7 +58,7 @@ static void write_literal(struct json_writer *w, const char *key, const char *te
 
 bool cron_command_is_plain(const char *script)
 {
-    return strncmp(script, "#!", 2) != 0 && strncmp(script, "\xef\xbb\xbf", 3) != 0 && strchr(script, '\r') == NULL &&
+    return strncmp(script, "#!", 2) != 0 && string_without_mark(script) == script && strchr(script, '\r') == NULL &&
            script[strspn(script, " \t\n")] != '\0';
 }
 

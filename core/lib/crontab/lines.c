@@ -169,3 +169,51 @@ bool crontab_split_command(const char *text, bool is_cronie, struct buffer *comm
     }
     return false;
 }
+
+/* Returns the offset of the "#" with which the shell's comment begins. Without one, or if crons or shells could
+ * disagree about it, returns the size of the line. */
+static size_t find_comment(const char *line)
+{
+    char quote = '\0';
+    int open_brackets = 0;
+    bool is_in_backticks = false;
+    bool begins_word = false;
+    for (const char *at = line; *at != '\0'; at++) {
+        const bool is_outermost = quote == '\0' && open_brackets == 0 && !is_in_backticks;
+        if (*at == '#' && begins_word && is_outermost)
+            return (size_t)(at - line);
+        if (strncmp(at, "\\\\", 2) == 0 || strncmp(at, "$'", 2) == 0)
+            break;
+
+        begins_word = *at == ' ' || *at == '\t';
+        if (*at == quote)
+            quote = '\0';
+        else if (quote == '\'')
+            continue;
+        else if (*at == '\\' && at[1] != '\0')
+            at++;
+        else if (quote == '\0' && (*at == '\'' || *at == '"'))
+            quote = *at;
+        else if (*at == '`')
+            is_in_backticks = !is_in_backticks;
+        else
+            open_brackets += (*at == '(' || *at == '{') - (*at == ')' || *at == '}');
+    }
+    return strlen(line);
+}
+
+bool crontab_clean_comment(char *line, bool has_input)
+{
+    const size_t size = strlen(line);
+    if (utf8_valid(line, size, NULL))
+        return true;
+
+    size_t end = 0; /* of the command */
+    while (end < size && !(has_input && line[end] == '%'))
+        end += line[end] == '\\' && end + 1 < size ? 2 : 1;
+
+    size_t valid = 0;
+    for (size_t at = find_comment(line); at < end && !utf8_valid(line + at, end - at, &valid); at += valid + 1)
+        line[at + valid] = '?';
+    return utf8_valid(line, size, NULL);
+}

@@ -31,4 +31,8 @@ bool crontab_replace_no_break_spaces(char *line, bool has_user);
 bool crontab_split_command(const char *text, bool is_cronie, struct buffer *command, struct buffer *input,
                            bool *ret_backslashes);
 
+/* Replaces by "?" each byte that is not UTF-8 in the shell comment at the end of an entry, as in "@daily x # caf\xe9".
+ * Returns whether the whole line is UTF-8 afterwards. `has_input`: a "%" ends the command, even inside the comment. */
+bool crontab_clean_comment(char *line, bool has_input);
+
 #endif

@@ -194,14 +194,23 @@ static struct cron_entry make_entry(struct table *table, const struct cron_synta
     return entry;
 }
 
+/* Whether the entry is UTF-8, apart from a comment at its end. */
+static bool is_utf8(const struct cron_syntax *syntax)
+{
+    if (utf8_valid(syntax->text.data, syntax->text.size, NULL))
+        return true;
+
+    auto_free char *copy = strdup(syntax->text.data);
+    return copy != NULL && crontab_clean_comment(copy, true);
+}
+
 static enum cron_obstacle judge_entry(const struct table *table, const struct cron_syntax *syntax)
 {
     if (syntax->obstacle != CRON_OBSTACLE_NONE)
         return syntax->obstacle;
     if (strlen(syntax->command) > CRON_ENTRY_SIZE_MAX || syntax->user.size > CRON_USER_MAX)
         return CRON_OBSTACLE_SIZE;
-    if (!utf8_valid(syntax->text.data, syntax->text.size, NULL) ||
-        !utf8_valid(cron_text_of(&syntax->user), syntax->user.size, NULL))
+    if (!is_utf8(syntax) || !utf8_valid(cron_text_of(&syntax->user), syntax->user.size, NULL))
         return CRON_OBSTACLE_BYTES;
     if (*syntax->command == '-')
         return CRON_OBSTACLE_OPTION;

@@ -44,15 +44,19 @@ static enum status read_secret(int fd, char *into, size_t *ret_size, struct erro
 }
 
 /* Removes what editors add: a byte order mark, and the newline at the end. */
-static struct bytes secret_of_file(const char *data, size_t size)
+static enum status append_secret_of_file(struct buffer *out, struct bytes content, struct error *err)
 {
-    struct bytes text = text_without_mark(data, size);
+    struct bytes text;
+    const char *problem = text_of_file(content, &text);
+    if (problem != NULL)
+        return error_set(err, STATUS_INVALID, "%s", problem);
+    if (content.size > PLUGIN_SECRET_MAX)
+        return append_secret(out, content.data, content.size, err); /* append_secret reports the error */
+
     const char *begin = text.data;
     if (text.size > 0 && begin[text.size - 1] == '\n')
-        text.size--;
-    if (text.size > 0 && begin[text.size - 1] == '\r' && begin + text.size < data + size)
-        text.size--;
-    return text;
+        text.size -= text.size > 1 && begin[text.size - 2] == '\r' ? 2 : 1;
+    return append_secret(out, begin, text.size, err);
 }
 
 static enum status append_file(int fd, struct buffer *out, struct error *err)
@@ -67,14 +71,8 @@ static enum status append_file(int fd, struct buffer *out, struct error *err)
         return error_no_memory(err);
     size_t size = 0;
     enum status status = read_secret(fd, data, &size, err);
-    if (status == STATUS_OK && text_is_utf16(data, size))
-        status = error_set(err, STATUS_INVALID, "this is UTF-16; save the file as UTF-8");
-    if (status == STATUS_OK && size > PLUGIN_SECRET_MAX)
-        status = append_secret(out, data, size, err); /* append_secret reports the error */
-    else if (status == STATUS_OK) {
-        struct bytes secret = secret_of_file(data, size);
-        status = append_secret(out, secret.data, secret.size, err);
-    }
+    if (status == STATUS_OK)
+        status = append_secret_of_file(out, (struct bytes){data, size}, err);
     explicit_bzero(data, PLUGIN_SECRET_MAX + 1);
     free(data);
     return status;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/encoding.h"
 #include "lib/sandbox/probe/reading.h"
 
 enum { SYNTAX_BYTES_MAX = 16 * 1024 };
@@ -69,11 +70,7 @@ static void follow_first_line(struct reading *r, const char *text, char shell[CO
 /* The shell executor removes these from a command, too. */
 static void drop_editor_marks(const char *text, struct buffer *out)
 {
-    static const char byte_order_mark[] = "\xef\xbb\xbf";
-    if (begins_with(text, byte_order_mark))
-        text += strlen(byte_order_mark);
-
-    for (; *text != '\0'; text++) {
+    for (text = string_without_mark(text); *text != '\0'; text++) {
         const bool ends_line = text[1] == '\n' || text[1] == '\0';
         if (*text != '\r' || !ends_line)
             buffer_append_char(out, *text);

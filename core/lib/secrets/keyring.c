@@ -112,8 +112,11 @@ enum status keyring_load(struct keyring *keyring, const char *path, struct error
     struct buffer text;
     buffer_init(&text, FILE_BYTES_MAX);
     enum status status = file_read(path, &text, err);
+    struct bytes content;
+    const char *problem = text_of_file(buffer_bytes(&text), &content);
     if (status == STATUS_OK)
-        status = keyring_parse(keyring, path, text_without_mark(text.data, text.size), err);
+        status = problem != NULL ? error_set(err, STATUS_MALFORMED, "%s: %s", path, problem)
+                                 : keyring_parse(keyring, path, content, err);
     if (text.data != NULL)
         explicit_bzero(text.data, text.size);
     buffer_deinit(&text);

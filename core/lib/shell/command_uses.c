@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/encoding.h"
 #include "lib/base/json_get.h"
 #include "lib/shell/calls.h"
 
@@ -478,8 +479,7 @@ void command_uses_find(const char *command, const struct command_reader *reader)
     struct reading r = {.reader = reader, .words_left = COMMAND_WORDS_MAX, .is_first = true, .is_straight = true};
     if (reader->cwd != NULL && strlen(reader->cwd) < sizeof r.cwd)
         memcpy(r.cwd, reader->cwd, strlen(reader->cwd) + 1);
-    if (strncmp(command, "\xEF\xBB\xBF", 3) == 0)
-        command += 3;
+    command = string_without_mark(command);
     if (strncmp(command, "#!", 2) != 0 || read_interpreter(&r, command + 2))
         read_range(&r, command, command + strlen(command));
 }

@@ -499,7 +499,7 @@ static bool read_stream(struct reader *reader, struct tree *documents)
     }
 }
 
-static bool check_text(struct reader *reader, bool is_utf16)
+static bool check_text(struct reader *reader, const char *problem)
 {
     size_t bad;
     yaml_mark_t mark = {0};
@@ -507,8 +507,10 @@ static bool check_text(struct reader *reader, bool is_utf16)
         return yaml_fault(reader, STATUS_TOO_LARGE, NULL, "larger than %d bytes", YAML_SIZE_MAX);
     if (reader->size > YAML_FILE_SIZE_MAX)
         return yaml_fault(reader, STATUS_TOO_LARGE, NULL, "larger than %d MiB", YAML_FILE_SIZE_MAX >> 20);
-    if (is_utf16)
-        return yaml_fault(reader, STATUS_MALFORMED, &mark, "this is UTF-16; save the file as UTF-8");
+    if (problem != NULL) {
+        mark = yaml_mark_of(reader, strlen(reader->text)); /* the first NUL byte */
+        return yaml_fault(reader, STATUS_MALFORMED, &mark, "%s", problem);
+    }
     if (utf8_valid(reader->text, reader->size, &bad))
         return true;
     mark = yaml_mark_of(reader, bad);
@@ -518,7 +520,8 @@ static bool check_text(struct reader *reader, bool is_utf16)
 
 struct tree *yaml_read(const char *text, size_t size, enum yaml_use use, yaml_report report, void *arg)
 {
-    const struct bytes content = text_without_mark(text, size);
+    struct bytes content;
+    const char *problem = text_of_file((struct bytes){text, size}, &content);
     struct reader reader = {.text = content.data,
                             .size = content.size,
                             .expanded_size = content.size,
@@ -526,7 +529,7 @@ struct tree *yaml_read(const char *text, size_t size, enum yaml_use use, yaml_re
                             .limits = &limits[use],
                             .report = report,
                             .arg = arg};
-    if (!check_text(&reader, text_is_utf16(text, size)))
+    if (!check_text(&reader, problem))
         return NULL;
     struct tree *documents = tree_new(TREE_SEQUENCE, NULL, 0);
     if (!documents || !yaml_parser_initialize(&reader.parser)) {

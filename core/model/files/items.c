@@ -253,14 +253,15 @@ static enum status parse_items(struct manifest *manifest, const struct file_text
 {
     const char *label = file->label;
     const size_t before = manifest->count;
-    if (text_is_utf16(file->text, file->size))
-        return error_set(err, STATUS_MALFORMED, "%s: this is UTF-16; save the file as UTF-8", label);
+    struct bytes content;
+    const char *problem = text_of_file((struct bytes){file->text, file->size}, &content);
+    if (problem != NULL)
+        return error_set(err, STATUS_MALFORMED, "%s: %s", label, problem);
     if (manifest->files == NULL)
         manifest->files = cJSON_CreateArray();
     if (manifest->files == NULL)
         return error_no_memory(err);
 
-    const struct bytes content = text_without_mark(file->text, file->size);
     struct file_text unmarked = *file;
     unmarked.text = content.data;
     unmarked.size = content.size;

@@ -6,6 +6,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
+#include "lib/base/encoding.h"
 #include "model/files/folder.h"
 #include "model/ofelia/ini.h"
 
@@ -54,7 +55,8 @@ bool jobs_path_reads_as_crontab(const char *path)
     char text[LINE_SIZE];
     bool is_crontab = false;
     for (int i = 0; i < LINES_LOOKED_AT_MAX && fgets(text, sizeof text, file) != NULL; i++) {
-        const char *line = text + strspn(text, " \t\xef\xbb\xbf"); /* also a byte order mark */
+        const char *line = string_without_mark(text);
+        line += strspn(line, " \t");
         if (is_comment_or_variable(line))
             continue;
         is_crontab = begins_like_schedule(line);

@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/encoding.h"
 #include "lib/base/json_get.h"
 #include "lib/shell/calls.h"
 #include "lib/shell/command_uses.h"
@@ -40,10 +41,7 @@ static bool take_interpreter(const char *line, struct job_shell *shell)
 
 static const char *script_of_command(const char *command, struct job_shell *shell)
 {
-    static const char byte_order_mark[] = "\xEF\xBB\xBF";
-    if (strncmp(command, byte_order_mark, strlen(byte_order_mark)) == 0)
-        command += strlen(byte_order_mark);
-
+    command = string_without_mark(command);
     shell->is_file = strncmp(command, "#!", 2) == 0;
     if (!shell->is_file)
         return command;

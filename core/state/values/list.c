@@ -3,11 +3,11 @@
 #include <stdlib.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/encoding.h"
 #include "state/sets/items.h"
 #include "state/values/values_internal.h"
 
 #define BLANKS " \t\r\n"
-#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
 struct reading {
     const struct params *params;
@@ -174,9 +174,7 @@ enum status list_read_output(const struct params *params, const struct value *ou
     if (params == NULL)
         return refuse_without_params(err);
 
-    const char *text = output->text;
-    if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
-        text += strlen(BYTE_ORDER_MARK);
+    const char *text = string_without_mark(output->text);
     if (output->kind == VALUE_TEXT && text[strspn(text, BLANKS)] != '[')
         return read_lines(&r, text);
 

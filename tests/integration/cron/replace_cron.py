@@ -359,7 +359,7 @@ class Differential(BareGuestCase):
         for guest in self.both:
             write(guest.inside("/run/systemd/system/service.d/zzz-lxc-service.conf"), LXC_DROP_IN)
             write(guest.path("/srv/linked"), line("linked") + "\n")
-            write(guest.path("/etc/cron.d/latin"), b'MAILTO=""\n' + line("latin").encode() + b" # \xe4\n")
+            write(guest.path("/etc/cron.d/latin"), b'MAILTO=""\n' + line("latin").encode() + b" \xe4\n")
             write(guest.path("/etc/cron.d/ann"), f"{line('of-ann', 'ann')}\n* * * * * ann flock -n /tmp/lock sh -c 'echo no space; exit 1'\n"
                                                  "* * * * * ann test -e /absent && echo never\n")
         self.with_time_held(lambda: self.on_both("systemctl daemon-reload; ln -s /srv/linked /etc/cron.d/linked; "

@@ -99,6 +99,14 @@ class Lines(TestCase):
         self.assertEqual(self.run_at(jobs["a"], 0, 4)[:2], ("success", "skips_rest"))
         self.assertEqual(self.run_at(jobs["b"], 0, 5)[0], "failed")
 
+    def test_comments_in_another_encoding(self):
+        host = self.host("h", tab="")
+        comment = b"# M\xfcller\0\r\n"
+        (host.etc / "cron.d/tab").write_bytes(comment + b"0 4 * * * %s true # t\xe4glich\n" % USER.encode())
+        self.assertEqual(host.call("reload").returncode, 0)
+        self.assertEqual(self.run_at(self.adopt(1)["t?glich"], 0, 4)[0], "success")
+        self.assertRegex((host.etc / "cron.d/tab").read_bytes(), b"^" + comment + b"#chronos:.* true # t\xe4glich\n")
+
     def test_a_small_step_back_repeats_no_minute_of_cron(self):
         notes = self.node.work / "notes"
         host = self.host("h", line=f"0 * * * * {USER} echo ran >>{notes}\n")

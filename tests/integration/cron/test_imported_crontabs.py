@@ -68,6 +68,13 @@ class ImportedCrontabs(InstalledCase):
         self.shell(f"{UNDO}; ! systemctl is-active chronos-crontabs.timer; test ! -e /var/lib/chronos-import")
         self.assertEqual((crontab_problems(self.node), self.shell("grep -r Chronos /etc/cron.d /var/spool/cron/crontabs || :")), ({}, ""))
 
+    def test_comments_in_another_encoding(self):
+        self.shell(r"rm -f /etc/cron.d/*; printf '# M\374ller\0\r\n0 0 1 1 * root uname # t\344glich\n0 0 1 1 * root echo \344\n' | tee /root/before >/etc/cron.d/shop")
+        self.assertIn("UTF-8", self.shell(f"{IMPORT} 2>&1"))
+        self.assertEqual([job["config"]["command"] for job in self.node.ask("job list")["jobs"]], ["uname # t?glich"])
+        self.assertEqual(self.check(), {})
+        self.shell(f"{UNDO}; cmp /root/before /etc/cron.d/shop")
+
     def mails(self, words):
         """The call of sendmail, the sender and the recipients of each mail with these words."""
         texts = (path.read_text().split("\n", 1) for path in self.node.path("/srv/mail").glob("[0-9]*"))

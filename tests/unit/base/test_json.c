@@ -123,7 +123,6 @@ static void bad_texts_name_the_place(void **state)
         {"\xEF\xBB\xBF\xEF\xBB\xBF{}",
          "line 1, column 1: expected a value; the text has a byte order mark (U+FEFF); remove it"},
         {"\xEF\xBB\xBF", "line 1, column 1: expected a value"},
-        {"\xFF\xFE{", "line 1, column 1: this is UTF-16; save or send it as UTF-8"},
         {"\v1", "line 1, column 1: expected a value"},
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++)
@@ -157,11 +156,11 @@ static void bad_strings(void **state)
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         assert_refused(cases[i][0], strlen(cases[i][0]), cases[i][1]);
-    assert_refused("\"a\0b\"", 5, "line 1, column 3: a string must not hold NUL");
-    assert_refused("1\0", 2, "line 1, column 2: unexpected text after the value");
-    assert_refused("{\0}\0", 4, "line 1, column 1: this is UTF-16; save or send it as UTF-8");
-    assert_refused("\0{\0}", 4, "line 1, column 1: this is UTF-16; save or send it as UTF-8");
-    assert_refused("\"\\\0\"", 4, "line 1, column 2: \"\\\" must be followed by one of \" \\ / b f n r t u");
+    assert_refused("\"a\0b\"", 5, "line 1, column 3: this is UTF-16 or has a NUL byte; save it as UTF-8");
+    assert_refused("1\0", 2, "line 1, column 2: this is UTF-16 or has a NUL byte; save it as UTF-8");
+    assert_refused("{\0}\0", 4, "line 1, column 2: this is UTF-16 or has a NUL byte; save it as UTF-8");
+    assert_refused("\0{\0}", 4, "line 1, column 1: this is UTF-16 or has a NUL byte; save it as UTF-8");
+    assert_refused("\"\\\0\"", 4, "line 1, column 3: this is UTF-16 or has a NUL byte; save it as UTF-8");
 }
 
 static void bad_numbers(void **state)

@@ -215,11 +215,11 @@ static void test_bytes_that_are_not_utf8(void **state)
     static const char utf16[] = "\xff\xfe"
                                 "c\0";
     struct outcome outcome = outcome_of(&sources, utf16, sizeof utf16);
-    assert_string_equal(outcome.messages[0], "chronos.yaml:1: this is UTF-16; save the file as UTF-8");
+    assert_string_equal(outcome.messages[0], "chronos.yaml:1: this is UTF-16 or has a NUL byte; save it as UTF-8");
     outcome_deinit(&outcome);
     static const char nul[] = "cluster: {}\n\0";
     outcome = outcome_of(&sources, nul, sizeof nul - 1);
-    assert_string_equal(outcome.messages[0], "chronos.yaml:2: not YAML: control characters are not allowed");
+    assert_string_equal(outcome.messages[0], "chronos.yaml:2: this is UTF-16 or has a NUL byte; save it as UTF-8");
     outcome_deinit(&outcome);
 }
 

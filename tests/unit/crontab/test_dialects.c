@@ -69,9 +69,27 @@ static void a_column_with_the_own_user_changes_no_job(void **unused)
     }
 }
 
+static void no_byte_of_a_comment_costs_a_job(void **unused)
+{
+    (void)unused;
+    for (int byte = 0; byte < 256; byte++) {
+        char text[] = "# a_b\n@daily x # caf\xe9\n";
+        text[3] = (char)(byte == '\n' ? ' ' : byte);
+        for (enum cron_dialect dialect = CRON_DIALECT_UNNAMED; dialect <= CRON_DIALECT_BUSYBOX; dialect++) {
+            auto_json cJSON *documents = read_dialect(dialect, (struct bytes){text, sizeof text - 1});
+            assert_int_equal(cJSON_GetArraySize(documents), 1);
+        }
+    }
+
+    static const char *const refused[] = {"# a\r@daily x\r", "@daily x caf\xe9\n", "A=x # caf\xe9\n@daily x\n"};
+    for (size_t i = 0; i < sizeof refused / sizeof *refused; i++)
+        assert_null(read_dialect(CRON_DIALECT_CRON, (struct bytes){refused[i], strlen(refused[i])}));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_text_without_a_dialect_has_one_reading),
-                                       cmocka_unit_test(a_column_with_the_own_user_changes_no_job)};
+                                       cmocka_unit_test(a_column_with_the_own_user_changes_no_job),
+                                       cmocka_unit_test(no_byte_of_a_comment_costs_a_job)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -244,11 +244,12 @@ static void inexact_lines_have_a_reason(void **state)
         const char *text;
         enum cron_obstacle obstacle;
     } cases[] = {
-        {"@daily \xff\n", CRON_OBSTACLE_BYTES},      {"A=\xff\n@daily x\n", CRON_OBSTACLE_BYTES},
-        {"0~30 * * * * x\n", CRON_OBSTACLE_RANDOM},  {"RANDOM_DELAY=5\n@daily x\n", CRON_OBSTACLE_RANDOM},
-        {"@daily -n x\n", CRON_OBSTACLE_OPTION},     {"SHELL=bash\n@daily x\n", CRON_OBSTACLE_VARIABLE},
-        {"0 0 30 2 * x\n", CRON_OBSTACLE_NEVER},     {"CRON_TZ=No/Where\n@daily x\n", CRON_OBSTACLE_ZONE},
-        {"0 22-2 * * * x\n", CRON_OBSTACLE_DIALECT}, {"@daily x", CRON_OBSTACLE_NO_NEWLINE},
+        {"@daily \xff\n", CRON_OBSTACLE_BYTES},        {"A=\xff\n@daily x\n", CRON_OBSTACLE_BYTES},
+        {"0~30 * * * * x\n", CRON_OBSTACLE_RANDOM},    {"RANDOM_DELAY=5\n@daily x\n", CRON_OBSTACLE_RANDOM},
+        {"@daily -n x\n", CRON_OBSTACLE_OPTION},       {"SHELL=bash\n@daily x\n", CRON_OBSTACLE_VARIABLE},
+        {"0 0 30 2 * x\n", CRON_OBSTACLE_NEVER},       {"CRON_TZ=No/Where\n@daily x\n", CRON_OBSTACLE_ZONE},
+        {"0 22-2 * * * x\n", CRON_OBSTACLE_DIALECT},   {"@daily x", CRON_OBSTACLE_NO_NEWLINE},
+        {"@daily x ' # \xff'\n", CRON_OBSTACLE_BYTES}, {"# \xff\r\n@daily x # \xff\n", CRON_OBSTACLE_NONE},
     };
     char huge[2 * CRON_ENTRY_SIZE_MAX] = "@daily ";
     (void)state;

@@ -35,8 +35,8 @@ static enum status make_jobs(const struct machine *machine, struct machine_cront
     migration->on_warning = keep_warning;
     migration->on_warning_arg = crontab;
 
-    __attribute__((cleanup(migrate_text_deinit))) struct migrate_text text = {.encoding = NULL};
-    TRY(migrate_text_decode(crontab->plain.data, crontab->plain.size, crontab->path, &text, err));
+    __attribute__((cleanup(migrate_text_deinit))) struct migrate_text text = {.mark = false};
+    TRY(migrate_text_decode(crontab->plain.data, crontab->plain.size, crontab->path, MIGRATE_LINES, &text, err));
 
     const struct crontab_options options = {
         .format = cron_path_owner(crontab->path) != NULL ? CRONTAB_USER : CRONTAB_SYSTEM,

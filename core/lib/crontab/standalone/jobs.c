@@ -26,7 +26,7 @@ enum { USER_NAME_SIZE = 64 };
 
 struct reading {
     struct crontab_jobs *jobs;
-    bool is_second_pass, had_column;
+    bool is_second_pass, had_column, is_one_line;
     uint32_t root_line; /* the first line that names the user root; 0: none */
     const char *owner;  /* the other user as whom all lines run, because the file has that name; or NULL */
     cJSON *all, *above; /* the variables of the whole file, and those above the present line */
@@ -529,12 +529,22 @@ static struct bytes trim(struct bytes line)
 
 static enum status read_line(struct reading *r, struct bytes bytes)
 {
-    if (memchr(bytes.data, '\r', bytes.size) != NULL)
-        return error_set(r->err, STATUS_INVALID, "a carriage return is inside the line; end lines with LF or CRLF");
-    if (bytes.size == 0 || *(const char *)bytes.data == '#')
+    if (bytes.size == 0)
         return STATUS_OK;
-    if (memchr(bytes.data, '\0', bytes.size) != NULL || !utf8_valid(bytes.data, bytes.size, NULL))
-        return error_set(r->err, STATUS_INVALID, "this is not UTF-8 text; save the file as UTF-8");
+
+    /* A file whose lines end in CR is one line, which often begins with a comment. */
+    const bool is_comment = *(const char *)bytes.data == '#';
+    const bool has_return = memchr(bytes.data, '\r', bytes.size) != NULL;
+    if (has_return && (!is_comment || r->is_one_line))
+        return error_set(r->err, STATUS_INVALID, "a carriage return is inside the line; end lines with LF or CRLF");
+    if (has_return && r->is_second_pass)
+        r->jobs->warn(r->jobs, "a carriage return is inside this comment, and the text after it is a comment too");
+    if (is_comment)
+        return STATUS_OK;
+
+    const char *problem = text_of_file(bytes, &bytes);
+    if (problem != NULL)
+        return error_set(r->err, STATUS_INVALID, "%s", problem);
     if (bytes.size >= CRON_ENTRY_SIZE_MAX)
         return error_set(r->err, STATUS_TOO_LARGE, "a line has fewer than %d bytes", CRON_ENTRY_SIZE_MAX);
 
@@ -547,6 +557,11 @@ static enum status read_line(struct reading *r, struct bytes bytes)
     const bool is_variable = crontab_read_variable(line, r->jobs->dialect, &name, &value);
     if (name.failed || value.failed)
         return error_no_memory(r->err);
+
+    const bool has_input = !cron_dialect_has_supercronic_lines(r->jobs->dialect);
+    const bool is_utf8 = is_variable ? utf8_valid(line, strlen(line), NULL) : crontab_clean_comment(line, has_input);
+    if (!is_utf8)
+        return error_set(r->err, STATUS_INVALID, "this is not UTF-8 text; save the file as UTF-8");
     if (is_variable)
         return set_variable(r, cron_text_of(&name), cron_text_of(&value));
     if (r->is_second_pass)
@@ -576,6 +591,7 @@ enum status crontab_jobs_read(struct crontab_jobs *jobs, struct bytes text, stru
 
     struct reading reading = {
         .jobs = jobs, .had_column = jobs->has_column_by_root, .all = all, .above = above, .err = err};
+    reading.is_one_line = text.size == 0 || memchr(text.data, '\n', text.size - 1) == NULL;
     TRY(read_lines(&reading, text));
 
     jobs->line = 1; /* for the warnings about the whole file */

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "lib/base/encoding.h"
+
 enum { SECTION_SIZE = 32 };
 
 void unit_init(struct unit *unit, const char *name)
@@ -65,7 +67,8 @@ enum status unit_parse(struct unit *unit, struct bytes text, struct error *err)
     char section[SECTION_SIZE] = "";
     struct buffer line;
     buffer_init(&line, UNIT_BYTES_MAX);
-    size_t at = text.size >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    text = text_without_mark(text.data, text.size);
+    size_t at = 0;
     while (at < text.size && line.failed == STATUS_OK) {
         const char *begin = (const char *)text.data + at, *end = memchr(begin, '\n', text.size - at);
         const size_t size = end != NULL ? (size_t)(end - begin) : text.size - at;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
+#include "lib/base/encoding.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/jobs/job_file_values.h"
 #include "lib/base/json_get.h"
@@ -717,7 +718,6 @@ static enum status read_query(const struct http_request *request, struct import 
 
 static enum status read_request(const struct http_request *request, struct import *import, struct error *err)
 {
-    static const char mark[] = "\xef\xbb\xbf"; /* some editors write it at the beginning of UTF-8 */
     struct bytes body = request->body;
     enum status status = read_query(request, import, err);
     if (status != STATUS_OK)
@@ -727,8 +727,7 @@ static enum status read_request(const struct http_request *request, struct impor
     status = share_take(import->all->api, &import->caller, SHARE_IMPORTS, 1, &import->hold, err);
     if (status != STATUS_OK)
         return status;
-    if (body.size >= sizeof mark - 1 && memcmp(body.data, mark, sizeof mark - 1) == 0)
-        body = (struct bytes){(const char *)body.data + sizeof mark - 1, body.size - (sizeof mark - 1)};
+    body = text_without_mark(body.data, body.size);
     buffer_append(&import->text, body.data, body.size);
     return import->text.failed == STATUS_OK ? STATUS_OK : error_set(err, import->text.failed, "out of memory");
 }

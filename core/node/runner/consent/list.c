@@ -8,6 +8,7 @@
 #include <as_cron_marks.h>
 #include <consent_list.h>
 
+#include "lib/base/encoding.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
@@ -34,11 +35,7 @@ static void add_if_allowed(const char *list, const char *name, enum user_sign si
 /* Only consent_list_allows knows the grammar, so it judges the first word of each line. */
 static void add_listed(const char *list, char users[NODE_USERS_SIZE])
 {
-    static const char byte_order_mark[] = "\xef\xbb\xbf";
-    const char *line = list;
-    if (strncmp(line, byte_order_mark, strlen(byte_order_mark)) == 0)
-        line += strlen(byte_order_mark);
-
+    const char *line = string_without_mark(list);
     for (; *line != '\0' && !node_users_have(users, USERS_INCOMPLETE, ""); line += strcspn(line, "\n")) {
         char name[JOB_USER_SIZE];
         line += strspn(line, " \t\r\n");

@@ -127,7 +127,7 @@ static void test_files(void **state)
     assert_contains(err.message, "job \"1.10\": the same name as");
     assert_int_equal(read_two("\xEF\xBB\xBFname: x\n", "\xEF\xBB\xBF{\"name\": \"y\"}", true, &err, &count), STATUS_OK);
     assert_int_equal(read_two("\xFF\xFEn", "name: y\n", true, &err, &count), STATUS_MALFORMED);
-    assert_contains(err.message, "one.yaml: this is UTF-16; save the file as UTF-8");
+    assert_contains(err.message, "one.yaml:1:1: not UTF-8: byte 0xff; save the file as UTF-8");
     assert_int_equal(read_two("name: x\n", "name: *\n", true, &err, &count), STATUS_MALFORMED);
     assert_int_equal(count, 0);
 }

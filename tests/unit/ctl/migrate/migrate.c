@@ -2,12 +2,12 @@
 
 #include "lib/base/json.h"
 
-static struct migration begin(const char *text, struct migrate_text *ret_text)
+static struct migration begin(const char *text, enum migrate_form form, struct migrate_text *ret_text)
 {
     struct migration migration;
     struct error err;
     if (migration_init(&migration, "file", &err) != STATUS_OK ||
-        migrate_text_decode(text, strlen(text), "file", ret_text, &err) != STATUS_OK)
+        migrate_text_decode(text, strlen(text), "file", form, ret_text, &err) != STATUS_OK)
         fail_msg("%s", err.message);
     return migration;
 }
@@ -15,7 +15,7 @@ static struct migration begin(const char *text, struct migrate_text *ret_text)
 struct migration migrated_crontab(const char *text, struct crontab_options options)
 {
     struct migrate_text decoded;
-    struct migration migration = begin(text, &decoded);
+    struct migration migration = begin(text, MIGRATE_LINES, &decoded);
     options.timezone = options.timezone != NULL ? options.timezone : "UTC";
     migrate_crontab(&migration, &decoded, &options);
     migrate_text_deinit(&decoded);
@@ -31,7 +31,7 @@ struct migration migrated_manifests(const char *text)
 struct migration migrated_manifests_with(const char *text, struct kube_options options)
 {
     struct migrate_text decoded;
-    struct migration migration = begin(text, &decoded);
+    struct migration migration = begin(text, MIGRATE_DOCUMENT, &decoded);
     options.timezone = "UTC";
     migrate_kubernetes(&migration, &decoded, &options);
     migrate_text_deinit(&decoded);
@@ -42,7 +42,7 @@ struct migration migrated_manifests_with(const char *text, struct kube_options o
 struct migration migrated_dkron(const char *text)
 {
     struct migrate_text decoded;
-    struct migration migration = begin(text, &decoded);
+    struct migration migration = begin(text, MIGRATE_DOCUMENT, &decoded);
     migrate_dkron(&migration, &decoded, "Europe/Berlin");
     migrate_text_deinit(&decoded);
     assert_int_equal(migration.failed, STATUS_OK);

@@ -248,7 +248,6 @@ static void test_commands_that_could_differ(void **state)
         {"HOME=app\n@daily x\n", "disabled: the working directory"},
         {"TRACEPARENT=1\n@daily x\n", "\"TRACEPARENT\""},
         {"@daily x 2>&1\r\n", "disabled: cron's command may end with a CR"},
-        {"@daily rm /srv/caf\xe9\n", "disabled: the job has UTF-8 where cron's command may have Latin-1"},
         {"@daily -n x\n", "disabled: the command begins with \"-\""},
         {"@daily rm -r /srv/$USER\n", "disabled: the command reads $USER"},
         {"@daily echo \"it's ${#A}'\"\n", "reads $A,"},

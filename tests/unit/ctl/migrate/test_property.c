@@ -263,6 +263,9 @@ static void test_texts(void **state)
         struct migration migration = migrated_crontab(given, (struct crontab_options){.path = "-"});
         check_file(&migration);
         migration_deinit(&migration);
+        for (char *at = text.data; at != NULL && *at != '\0'; at++) /* the other readers get only UTF-8 */
+            if (*at == '\xe9')
+                *at = 'e';
         migration = migrated_manifests(given);
         check_file(&migration);
         migration_deinit(&migration);

@@ -1,39 +1,92 @@
 /* Files with the encodings of different editors. */
 #include "migrate.h"
 
-static void assert_decoded(const char *bytes, size_t size, const char *expected, const char *encoding)
+static void assert_refused(struct bytes file, enum migrate_form form, const char *message)
 {
     struct migrate_text text;
     struct error err;
-    if (migrate_text_decode(bytes, size, "file", &text, &err) != STATUS_OK)
-        fail_msg("%s", err.message);
-    assert_string_equal(text.text.data, expected);
-    assert_string_equal(text.encoding != NULL ? text.encoding : "UTF-8", encoding);
-    migrate_text_deinit(&text);
+    assert_int_equal(migrate_text_decode(file.data, file.size, "file", form, &text, &err), STATUS_MALFORMED);
+    assert_contains(err.message, message);
 }
-#define assert_text(bytes, expected, encoding) assert_decoded(bytes, sizeof(bytes) - 1, expected, encoding)
+#define FILE_OF(literal) ((struct bytes){literal, sizeof(literal) - 1})
 
-static void test_encodings(void **state)
+static void test_another_encoding_is_named(void **state)
 {
     (void)state;
-    assert_text("\xef\xbb\xbf# \xc3\xa9\n", "# \xc3\xa9\n", "UTF-8");
-    assert_text("# \xe9t\xe9\n", "# \xc3\xa9t\xc3\xa9\n", "Latin-1");
-    /* Decided for each line. */
-    assert_text("# \xe9\n# \xc3\xa4\n# \xe9", "# \xc3\xa9\n# \xc3\xa4\n# \xc3\xa9\n", "Latin-1");
-    assert_text("\xff\xfe#\0\xe9\0\xac\x20\n\0", "#\xc3\xa9\xe2\x82\xac\n", "UTF-16");
-    assert_text("\xfe\xff\0#\xd8\x3d\xde\x00\0\n", "#\xf0\x9f\x98\x80\n", "UTF-16");
-    assert_text("#\0a\0\r\0\n\0", "#a\n", "UTF-16");
+    assert_refused(FILE_OF("\xff\xfe#\0\n\0x\0"), MIGRATE_LINES, "file:1: this is UTF-16");
+    assert_refused(FILE_OF("\xfe\xff\0#\0\n\0x"), MIGRATE_LINES, "file:1: this is UTF-16");
+    assert_refused(FILE_OF("#\0\n\0x\0"), MIGRATE_LINES, "file:2: this is UTF-16");
+    assert_refused(FILE_OF("{\0}\0"), MIGRATE_DOCUMENT, "file:1: this is UTF-16");
+    assert_refused(FILE_OF("[global]\nx = caf\xe9\n"), MIGRATE_DOCUMENT, "file:2: this is not UTF-8 text");
 }
 
-static void test_refused(void **state)
+static void test_a_line_that_is_not_utf8_is_left_out(void **state)
 {
-    struct migrate_text text;
-    struct error err;
+    struct migration migration = migrated_crontab("@daily rm caf\xe9\n@daily x\nA=caf\xe9\n@daily y\n",
+                                                  (struct crontab_options){.format = CRONTAB_USER});
     (void)state;
-    assert_int_equal(migrate_text_decode("# a\0b\n", 6, "file", &text, &err), STATUS_MALFORMED);
-    assert_contains(err.message, "file: is not a text file");
-    assert_int_equal(migrate_text_decode("\xff\xfe\0\xd8\n\0", 6, "file", &text, &err), STATUS_MALFORMED);
-    assert_int_equal(migrate_text_decode("\xff\xfe\0", 3, "file", &text, &err), STATUS_MALFORMED);
+    assert_int_equal(migration.count, 1);
+    assert_int_equal(migration.left_out, 2);
+    assert_member(&migration, 0, "command", "\"x\"");
+    assert_warned(&migration, -1, "left out, as it is not UTF-8 text; save the file as UTF-8");
+    assert_warned(&migration, -1, "left out, as a variable above it is not UTF-8 text");
+    migration_deinit(&migration);
+}
+
+static void test_any_byte_in_a_comment_line(void **state)
+{
+    (void)state;
+    for (int byte = 0; byte < 256; byte++) {
+        char file[] = "# a_b_\n@daily x\n";
+        file[3] = file[5] = (char)(byte == '\n' ? ' ' : byte);
+
+        struct migration migration;
+        struct migrate_text text;
+        struct error err;
+        assert_int_equal(migration_init(&migration, "file", &err), STATUS_OK);
+        assert_int_equal(migrate_text_decode(file, sizeof file - 1, "file", MIGRATE_LINES, &text, &err), STATUS_OK);
+        migrate_crontab(&migration, &text, &(struct crontab_options){.format = CRONTAB_USER, .timezone = "UTC"});
+        assert_int_equal(migration.count, 1);
+        assert_member(&migration, 0, "command", "\"x\"");
+        assert_member(&migration, 0, "enabled", "");
+        assert_true(utf8_valid(migration.jobs[0].comments.data, migration.jobs[0].comments.size, NULL));
+        migrate_text_deinit(&text);
+        migration_deinit(&migration);
+    }
+}
+
+static void test_a_comment_after_the_command(void **state)
+{
+    static const char *const comments[] = {"@daily x # caf\xe9\n",
+                                           "@daily x \"$(date +\\%F)\" '#' ${HOME}\t#\xe9 (\xfc)\n"};
+    static const char *const arguments[] = {"@daily x#\xe9\n",
+                                            "@daily x ' # \xe9'\n",
+                                            "@daily x \" # \xe9\"\n",
+                                            "@daily x \\ #\xe9\n",
+                                            "@daily x \\\\ #\xe9\n",
+                                            "@daily x `y #` \xe9\n",
+                                            "@daily x ${A:- #\xe9}\n",
+                                            "@daily x $'\\' #\xe9'\n",
+                                            "@daily x \"$(y \" #\xe9\")\"\n",
+                                            "@daily x # input%caf\xe9\n",
+                                            "@daily x%input # \xe9\n",
+                                            "@daily x \xe9 # y\n",
+                                            "A=x # \xe9\n@daily x\n"};
+    (void)state;
+    for (size_t i = 0; i < sizeof comments / sizeof *comments; i++) {
+        struct migration migration = migrated_crontab(comments[i], (struct crontab_options){.format = CRONTAB_USER});
+        assert_int_equal(migration.count, 1);
+        assert_member(&migration, 0, "enabled", "");
+        if (i == 0)
+            assert_member(&migration, 0, "command", "\"x # caf?\"");
+        migration_deinit(&migration);
+    }
+    for (size_t i = 0; i < sizeof arguments / sizeof *arguments; i++) {
+        struct migration migration = migrated_crontab(arguments[i], (struct crontab_options){.format = CRONTAB_USER});
+        assert_int_equal(migration.count, 0);
+        assert_warned(&migration, -1, "not UTF-8 text");
+        migration_deinit(&migration);
+    }
 }
 
 static void test_line_ends(void **state)
@@ -64,7 +117,11 @@ static void test_empty(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_encodings), cmocka_unit_test(test_refused),
-                                       cmocka_unit_test(test_line_ends), cmocka_unit_test(test_empty)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_another_encoding_is_named),
+                                       cmocka_unit_test(test_a_line_that_is_not_utf8_is_left_out),
+                                       cmocka_unit_test(test_any_byte_in_a_comment_line),
+                                       cmocka_unit_test(test_a_comment_after_the_command),
+                                       cmocka_unit_test(test_line_ends),
+                                       cmocka_unit_test(test_empty)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

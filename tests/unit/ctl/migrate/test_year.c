@@ -72,7 +72,7 @@ static void test_year(void **state)
     struct crontab_options options = {.timezone = "Europe/Berlin"};
     struct error err;
     (void)state;
-    assert_int_equal(migrate_text_read(CRON_YEAR "/typical.crontab", &text, &err), STATUS_OK);
+    assert_int_equal(migrate_text_read(CRON_YEAR "/typical.crontab", MIGRATE_LINES, &text, &err), STATUS_OK);
     assert_int_equal(migration_init(&migration, "typical.crontab", &err), STATUS_OK);
     migrate_crontab(&migration, &text, &options);
     assert_int_equal(migration.count, LINES);
