@@ -136,15 +136,6 @@ static void check_executor_slots(struct kit *kit, const struct chronos_executor_
     KIT_EXPECT(kit, ops->start != NULL && ops->cancel != NULL, "start or cancel is NULL");
 }
 
-static void check_revision(struct kit *kit, uint64_t features)
-{
-    const uint32_t revision = (uint32_t)(features >> 32);
-
-    KIT_EXPECT(
-        kit, (features & CHRONOS_FEATURE_PROVISIONAL) == 0 || (revision >= 1 && revision <= CHRONOS_ABI_REVISION),
-        "built for revision %u of the provisional ABI, which had revisions 1 to %u", revision, CHRONOS_ABI_REVISION);
-}
-
 static void check_descriptor(struct kit *kit)
 {
     const struct chronos_plugin *plugin = kit->plugin;
@@ -155,7 +146,6 @@ static void check_descriptor(struct kit *kit)
                plugin->host_minor_min, CHRONOS_ABI_MINOR);
     KIT_EXPECT(kit, is_name(plugin->name), "the plugin's name is not of [a-z0-9_-]{1,63}");
     KIT_EXPECT(kit, plugin->version != NULL, "version is NULL");
-    check_revision(kit, plugin->features);
     for (size_t i = 0; plugin->components[i] != NULL; i++) {
         check_component(kit, plugin->components[i]);
         for (size_t j = 0; j < i; j++) {

@@ -276,9 +276,9 @@ void kit_load(struct kit *kit)
                kit->plugin->struct_size);
     KIT_EXPECT(kit, kit->plugin->abi_major == CHRONOS_ABI_MAJOR, "ABI major %u, this kit checks %d",
                kit->plugin->abi_major, CHRONOS_ABI_MAJOR);
-    KIT_EXPECT(kit, ((uint32_t)kit->plugin->features & ~(uint32_t)CHRONOS_FEATURE_PROVISIONAL) == 0,
-               "features 0x%llx: this kit understands 0x%x only", (unsigned long long)kit->plugin->features,
-               (unsigned)CHRONOS_FEATURE_PROVISIONAL);
+    KIT_EXPECT(kit, (uint32_t)kit->plugin->features == 0,
+               "it requires the unknown features 0x%x; build it from this kit's headers",
+               (unsigned)kit->plugin->features);
     find_component(kit);
     kit_host_init(kit, &kit->host);
 }

@@ -15,21 +15,23 @@ function(abi_plugin name)
   add_dependencies(abi_fixtures abi_${name})
 endfunction()
 
-foreach(name executor_noop executor_careless executor_crash executor_detached executor_slow_check executor_threadless storage_memory good_executor good_revision
+foreach(name executor_noop executor_careless executor_crash executor_detached executor_slow_check executor_threadless storage_memory good_executor
     executor_queue_1 executor_queue_2 bad_byte_order bad_component_size bad_create bad_descriptor bad_duplicate bad_empty bad_entry bad_feature
     bad_host_minor bad_id bad_id_reserved bad_id_taken bad_kind bad_kind_reserved bad_magic bad_major bad_name bad_ops bad_ops_reserved
-    bad_ops_size bad_option bad_option_stride bad_plugin_size bad_reserved bad_revision bad_shorthand
+    bad_ops_size bad_option bad_option_stride bad_plugin_size bad_reserved bad_provisional bad_shorthand
     bad_shorthand_taken bad_slot bad_storage_slot bad_undefined)
   abi_plugin(${name})
 endforeach()
 
-# Plugins of released versions, each built with the headers of its release: vX.Y.Z/executor.c and vX.Y.Z/storage.c.
+# Plugins of released versions, each built with the headers of its release: vX.Y.Z/executor.c, and storage_memory.c.
 file(GLOB releases RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS v*)
 set(ABI_RELEASES ${releases} CACHE INTERNAL "Releases whose headers are kept")
 foreach(release ${releases})
+  set(executor_source ${release}/executor.c)
+  set(storage_source storage_memory.c)
   foreach(kind executor storage)
     set(target abi_${release}_${kind})
-    add_library(${target} MODULE ${release}/${kind}.c)
+    add_library(${target} MODULE ${${kind}_source})
     target_include_directories(${target} PRIVATE ${release})
     target_link_libraries(${target} PRIVATE chronos_flags Threads::Threads)
     target_link_options(${target} PRIVATE -Wl,--version-script=${PROJECT_SOURCE_DIR}/sdk/cmake/plugin.map)

@@ -67,20 +67,12 @@ static enum status check_size(const char *what, uint32_t size, uint32_t least, s
 
 static enum status check_features(uint64_t features, struct error *err)
 {
-    uint32_t required = (uint32_t)features, unknown = required & ~(uint32_t)CHRONOS_FEATURE_PROVISIONAL;
-    if (unknown)
+    const uint32_t required = (uint32_t)features;
+    if (required != 0)
         return error_set(err, STATUS_NOT_IMPLEMENTED,
-                         "it requires the host features 0x%" PRIx32 "; this host (ABI %d.%d) understands 0x%" PRIx32
-                         " and not 0x%" PRIx32,
-                         required, CHRONOS_ABI_MAJOR, CHRONOS_ABI_MINOR, (uint32_t)CHRONOS_FEATURE_PROVISIONAL,
-                         unknown);
-    uint32_t revision = (uint32_t)(features >> 32);
-    /* Revisions only added members, and struct_size tells which exist. */
-    if (required & CHRONOS_FEATURE_PROVISIONAL && (revision < 1 || revision > CHRONOS_ABI_REVISION))
-        return error_set(err, STATUS_NOT_IMPLEMENTED,
-                         "it is built for revision %" PRIu32
-                         " of the provisional ABI, which had revisions 1 to %u; build it from this host's headers",
-                         revision, CHRONOS_ABI_REVISION);
+                         "it requires the host features 0x%" PRIx32
+                         ", which this host (ABI %d.%d) lacks; build it from this host's headers",
+                         required, CHRONOS_ABI_MAJOR, CHRONOS_ABI_MINOR);
     return STATUS_OK;
 }
 

@@ -21,7 +21,7 @@ RULES = '''
 - Any other addition raises `CHRONOS_ABI_MINOR`. `renew.py` then writes the baseline of the new version, the assertions and this page, and
   refuses every other change.
 - The host loads plugins of the previous major version for two years. One file can export the entry functions of both.
-- The headers of each release are in `tests/abi/vX.Y.Z/`. The tests build plugins with them and run these.
+- The headers of ABI 1.0 are in `tests/abi/v0.2.0/`. The tests build plugins with them and run these.
 '''
 
 

@@ -21,8 +21,8 @@ WRITE = 'printf "text<<END\\n%s\\nEND\\n" "$CHRONOS_PARAM_TEXT" >>"$CHRONOS_OUTP
 
 
 def released_executor():
-    """The template of version 0.1.0 as "old", with rubbish in the members of its result that hosts did not read."""
-    text = (ROOT / "tests/abi/v0.1.0/executor.c").read_text().replace('"hello"', '"old"').replace("executor_hello", "executor_old")
+    """An executor of ABI 1.0 as "old", with rubbish in the members of its result that hosts did not read."""
+    text = (ROOT / "tests/abi/v0.2.0/executor.c").read_text().replace('"hello"', '"old"').replace("executor_hello", "executor_old")
     before, call, after = text.partition("host->complete(")
     return before + "result.attributes = (void *)8; result.n_attributes = 1; " + call + after
 
@@ -32,7 +32,7 @@ class ValuesTest(TestCase):
     def setUpClass(cls):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory())
         plugin, old, template = folder + "/executor_hello.so", folder + "/executor_old.so", (ROOT / "sdk/templates/executor/executor_hello.c").read_text()
-        for path, headers, source in (plugin, "sdk/include", template), (old, "tests/abi/v0.1.0", released_executor()):
+        for path, headers, source in (plugin, "sdk/include", template), (old, "tests/abi/v0.2.0", released_executor()):
             subprocess.run(["cc", "-shared", "-fPIC", "-pthread", f"-I{ROOT}/{headers}", "-o", path, "-xc", "-"], input=source, text=True, check=True)
         cls.receiver = cls.enterClassContext(Receiver(lambda path, nth: (200, {}, b"ok" if path == "/plain" else ANSWER)))
         cls.node = cls.enterClassContext(Node(LISTENS + f"plugins: {{load: [{{path: {plugin}}}, {{path: {old}}}]}}\nexecutors: {{hello: {{}}, old: {{}}}}\n",

@@ -68,7 +68,7 @@ class CarelessTest(TestCase):
 
     def test_files_that_are_refused(self):
         """The storage backend stops the start, and the log names all of them."""
-        names = ["executor_noop", "bad_id_reserved", "bad_major", "bad_revision", "bad_magic", "storage_memory"]
+        names = ["executor_noop", "bad_id_reserved", "bad_major", "bad_provisional", "bad_magic", "storage_memory"]
         paths = [self.copy(name) for name in names]
         paths[0].write_bytes(paths[0].read_bytes()[:5000])
         self.node.config = "plugins:\n  load:\n" + "".join(f"    - path: {path}\n" for path in paths) + "      isolation: process\n"

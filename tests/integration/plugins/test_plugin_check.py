@@ -105,7 +105,7 @@ class ReleasedTest(unittest.TestCase):
 
     def test_what_no_headers_had(self):
         for name, sentence in (("plugin_size", "too short"), ("component_size", "too short"), ("ops_size", "too short"),
-                               ("option_stride", "too short"), ("revision", "of the provisional ABI")):
+                               ("option_stride", "too short"), ("provisional", "build it from this kit's headers")):
             with self.subTest(name):
                 code, cases = check(FIXTURES / f"bad_{name}.so", "--cases", "descriptor.valid")
                 self.assertEqual(code, 1)

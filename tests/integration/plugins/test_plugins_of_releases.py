@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 from support import releases
-from support.harness import BUILD, Node, TestCase, wait_for
+from support.harness import Node, TestCase, wait_for
 
 RELEASES = [release for release in vars(releases).values() if isinstance(release, releases.Release)]
 
@@ -34,9 +34,6 @@ class PluginsOfReleases(TestCase):
                     plugin = folder / f"{source.parent.name}.so"
                     subprocess.run(["cc", "-shared", "-fPIC", "-pthread", f"-I{folder}/sdk/include", "-o", plugin, source], check=True)
                     self.check(plugin, "hello")
-
-    def test_the_first_release(self):
-        self.check(BUILD / "tests/abi/plugins/v0.1.0_executor.so", "hello")
 
 
 if __name__ == "__main__":

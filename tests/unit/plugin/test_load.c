@@ -75,8 +75,8 @@ static const struct bad_case {
     {"bad_major", STATUS_NOT_IMPLEMENTED, "it is built for ABI 2.1, this host has ABI 1.1; the majors differ"},
     {"bad_host_minor", STATUS_NOT_IMPLEMENTED, "it needs a host of ABI 1.2 or newer, this one has ABI 1.1"},
     {"bad_reserved", STATUS_NOT_IMPLEMENTED, "its reserved field is 7 instead of 0"},
-    {"bad_feature", STATUS_NOT_IMPLEMENTED, "understands 0x1 and not 0x40000000"},
-    {"bad_revision", STATUS_NOT_IMPLEMENTED, "revision 5 of the provisional ABI, which had revisions 1 to 4"},
+    {"bad_feature", STATUS_NOT_IMPLEMENTED, "requires the host features 0x40000000"},
+    {"bad_provisional", STATUS_NOT_IMPLEMENTED, "build it from this host's headers"},
     {"bad_name", STATUS_INVALID, "the plugin's name \"Bad Name\" is not 1 to 63 of a-z, 0-9, _ and -"},
     {"bad_id", STATUS_INVALID, "a component's id \"../bad\" is not"},
     {"bad_kind", STATUS_INVALID, "component \"bad\": 99 is not a kind of component"},
@@ -112,14 +112,6 @@ static void test_bad_descriptors(void **state)
     fixture_copy("good_executor", place->folder, "good.so");
     load_ok(place, place->folder, "good.so", NULL);
     assert_string_equal(plugin_find(place->registry, CHRONOS_KIND_EXECUTOR, "good")->plugin_name, "good");
-}
-
-static void test_first_revision(void **state)
-{
-    struct place *place = *state;
-    fixture_copy("good_revision", place->folder, "old.so");
-    load_ok(place, place->folder, "old.so", NULL);
-    assert_non_null(plugin_find(place->registry, CHRONOS_KIND_EXECUTOR, "bad"));
 }
 
 static int32_t start_nothing(void *self, const struct chronos_run *run, struct chronos_error *err)
@@ -569,7 +561,6 @@ int main(void)
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         CASE(test_bad_descriptors),
-        CASE(test_first_revision),
         cmocka_unit_test(test_descriptor_limits),
         CASE(test_good_component),
         CASE(test_taken_names),

@@ -153,7 +153,7 @@ static const struct chronos_option options[] = {
 static const struct chronos_executor_ops ops = {sizeof(ops), 0, hello_validate, hello_start, hello_cancel, NULL};
 static const struct chronos_component component = {
     sizeof(component), CHRONOS_KIND_EXECUTOR, "hello" /* what a job names */, "Says hello", NULL,
-    options, sizeof(options) / sizeof(options[0]), sizeof(options[0]), &ops, hello_create, hello_destroy, NULL};
+    options, sizeof(options) / sizeof(options[0]), sizeof(options[0]), &ops, hello_create, hello_destroy, NULL, NULL};
 static const struct chronos_component *const components[] = {&component, NULL};
 static const struct chronos_plugin plugin = {
     CHRONOS_PLUGIN_MAGIC, sizeof(plugin), CHRONOS_ABI_MAJOR, CHRONOS_ABI_MINOR, 0 /* oldest host minor */, 0,
