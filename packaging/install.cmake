@@ -27,7 +27,7 @@ install_configured(FILE systemd/run-as.conf.in run-as.conf share/chronos/systemd
 install_configured(FILE systemd/webhook-only.conf.in webhook-only.conf share/chronos/systemd)
 install_configured(PROGRAM setup.in chronos-setup "${bindir}")
 
-# Services start from libexec, because SELinux confines a program that systemd starts from lib. Scripts and drop-ins of users name these paths.
+# Services start from libexec, because SELinux confines a program that systemd starts from lib. `chronos agent` and the shell executor use these links.
 # install_link(<path below the prefix> <target>)
 function(install_link path target)
   get_filename_component(path "${path}" ABSOLUTE BASE_DIR "${CMAKE_INSTALL_PREFIX}")
@@ -40,8 +40,6 @@ function(install_link path target)
 endfunction()
 install_link(lib/chronos/chronos-agent libexec/chronos/chronos-agent)
 install_link(lib/chronos/plugins/chronos-shell-guardian libexec/chronos/chronos-shell-guardian)
-install_link(lib/chronos/prepare-runs-cgroup libexec/chronos/prepare-runs-cgroup)
-install_link(lib/chronos/setup "${bindir}/chronos-setup")
 
 # Keeps an existing chronos.yaml, because the administrator may have edited it.
 if(NOT EXISTS "$ENV{DESTDIR}${CMAKE_INSTALL_FULL_SYSCONFDIR}/chronos/chronos.yaml")

@@ -6,7 +6,6 @@
 %define debug_package %{nil}
 %define state_dir /var/lib/chronos
 %define helpers /usr/libexec/chronos
-%define agent_drop_ins /run/systemd/system/chronos-agent.service.d
 # Plugins are not libraries for other packages.
 %define __provides_exclude_from ^/usr/lib/chronos/plugins/.*$
 # The optional packages. packaging/build.sh explains OMIT_PACKAGES and FAST_BUILD.
@@ -207,10 +206,7 @@ exit 0
 %post agent
 %{helpers}/agent-setup folders
 [ "$1" -ne 1 ] || systemctl --no-reload preset chronos-agent.service || :
-# The restart is in a scriptlet of the old package, so systemd must refuse it until the end of the transaction.
-if [ "$1" -ne 1 ] && ! %{helpers}/agent-setup check; then
-  mkdir -p %{agent_drop_ins} && printf '[Unit]\nRefuseManualStop=yes\n' >%{agent_drop_ins}/keep-old-agent.conf
-fi
+[ "$1" -eq 1 ] || %{helpers}/agent-setup check
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %preun agent
@@ -233,12 +229,6 @@ if [ -d /run/systemd/system ]; then
   fi
 fi
 
-%posttrans agent
-if [ -e %{agent_drop_ins}/keep-old-agent.conf ]; then
-  rm %{agent_drop_ins}/keep-old-agent.conf
-  systemctl daemon-reload || :
-fi
-
 %files
 %license LICENSE
 %doc %{_docdir}/chronos
@@ -247,7 +237,6 @@ fi
 %ghost %attr(0644,root,root) /etc/chronos/users
 %dir /etc/chronos
 %{_bindir}/chronos-setup
-/usr/lib/chronos/setup
 %{helpers}/before-start
 %{helpers}/after-stop
 %{helpers}/before-removal
@@ -274,7 +263,6 @@ fi
 %{helpers}/end-runs
 %{helpers}/prepare-runs-cgroup
 /usr/lib/chronos/chronos-agent
-/usr/lib/chronos/prepare-runs-cgroup
 %{_unitdir}/chronos-agent*.service
 /usr/lib/sysusers.d/chronos-agent.conf
 %{_mandir}/man8/chronos-agent.8*

@@ -129,18 +129,14 @@ is_restored() { [ "$(inside cat /etc/cron.d/adopted)" = "0 0 1 1 * root true" ] 
 
 has_no_problem_of_settings() { ctl problem list >"$work/said" && ! grep -q agent.yaml "$work/said"; }
 
-# mistaken_settings HOST USER UPGRADE...: the agent keeps its good settings. Without a copy of them, as after version 0.3.0, the upgrade lets the old
-# agent run. The command prints into $work/apt.log.
+# mistaken_settings HOST USER UPGRADE...: the agent keeps its good settings. The command prints into $work/apt.log.
 mistaken_settings() {
     mistaken_host=$1 allowed_user=$2
     shift 2
     inside sh -c 'cp -p /etc/chronos/agent.yaml /root/ && echo "users: [" >>/etc/chronos/agent.yaml' &&
         ! inside systemctl reload chronos-agent 2>/dev/null && until_true 30 says agent.yaml ctl problem list &&
         outlives "$mistaken_host" "$@" && says agent.yaml cat "$work/apt.log" &&
-        on_host "$mistaken_host" kept true --user "$allowed_user" >/dev/null && says agent.yaml ctl problem list || return 1
-    before=$(main_pid chronos-agent)
-    inside rm /var/lib/chronos-agent/settings.good && "$@" &&
-        says "systemctl restart chronos-agent" cat "$work/apt.log" && [ "$(main_pid chronos-agent)" = "$before" ] &&
+        on_host "$mistaken_host" kept true --user "$allowed_user" >/dev/null && says agent.yaml ctl problem list &&
         inside cp -p /root/agent.yaml /etc/chronos/ && inside systemctl reload chronos-agent && until_true 30 has_no_problem_of_settings
 }
 

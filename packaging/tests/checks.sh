@@ -171,7 +171,7 @@ strict() {
         says "security.strict: server.http.address 0.0.0.0:8080 listens beyond this machine" errors &&
         refuses inside sed -i 's/^    address: 0.0.0.0:8080/    address: 127.0.0.1:8080/' /etc/chronos/chronos.yaml &&
         says "security.strict: every account of this machine can run commands" errors && ! errors | grep -F "became leader" &&
-        inside /usr/lib/chronos/setup tokens && restart && until_true 30 ctl job list
+        inside chronos-setup tokens && restart && until_true 30 ctl job list
 }
 newer_data() {
     refuses inside sed -i 's/^chronos-data 2/chronos-data 99/' /var/lib/chronos/chronos-data &&

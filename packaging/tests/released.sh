@@ -13,7 +13,6 @@ try_released() {
     check "$released: upgrade during a run" outlives old apt_get install $installed chronos-agent
     check "$released: the line stays adopted, and runs" line_goes_on
     check "$released: the services start from libexec" start_from /usr/libexec/chronos/chronos-shell-guardian /usr/libexec/chronos/chronos-agent
-    check "$released: drop-ins with the released paths" released_paths
     check "$released: its copy of webhook-only.conf" the_webhook_drop_in /root/webhook-only.conf
     check "$released: chronos-setup agents" agents_connect
     check "$released: remove gives the line back" line_is_back
@@ -45,18 +44,6 @@ line_goes_on() {
 start_from() { # GUARDIAN AGENT
     says "path=$1 " inside systemctl show -P ExecStart chronos && says "path=$2 " inside systemctl show -P ExecStart chronos-agent &&
         inside systemctl is-active -q chronos && is_connected
-}
-
-released_paths() {
-    for unit in chronos chronos-agent; do
-        inside sh -c "mkdir -p /run/systemd/system/$unit.service.d && { printf '[Service]\nExecStart=\n' && systemctl cat $unit | sed -n '/^ExecStart=/,/^[^ ]/p' |
-            grep -v '^#' | sed 's|libexec/chronos/chronos-shell|lib/chronos/plugins/chronos-shell|; s|libexec/|lib/|'; } >/root/paths.conf &&
-            mv /root/paths.conf /run/systemd/system/$unit.service.d/" || return 1
-    done
-    inside systemctl daemon-reload && inside systemctl restart chronos chronos-agent &&
-        start_from /usr/lib/chronos/plugins/chronos-shell-guardian /usr/lib/chronos/chronos-agent && on_host old there true >/dev/null &&
-        ctl job create --name here --schedule @manually --command true >/dev/null && ctl job trigger here --wait >/dev/null &&
-        inside rm -r /run/systemd/system/chronos.service.d /run/systemd/system/chronos-agent.service.d && inside systemctl daemon-reload
 }
 
 # A port that is in use changes nothing.

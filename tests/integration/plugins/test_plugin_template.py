@@ -71,7 +71,7 @@ class TemplateTest(TestCase):
         for path in ("bin/chronos", "bin/chronosctl", "bin/chronos-plugin-check", "include/chronos/plugin.h",
                      "include/chronos/executor.h", "include/chronos/storage.h", "include/chronos/host.h",
                      "include/chronos/simple_executor.h", "include/chronos/simple/entry.h", "include/chronos/ext/check.h",
-                     "share/pkgconfig/chronos-plugin.pc", "lib/chronos/chronos-plugin-host", "lib/chronos/chronos-agent", "lib/chronos/setup",
+                     "share/pkgconfig/chronos-plugin.pc", "lib/chronos/chronos-plugin-host", "lib/chronos/chronos-agent", "bin/chronos-setup",
                      "lib/chronos/plugins/chronos-shell-guardian", "libexec/chronos/chronos-agent", "lib/chronos/plugins/storage_lmdb.so",
                      "lib/chronos/plugins/storage_sqlite.so", "lib/chronos/plugins/executor_shell.so",
                      "lib/chronos/plugins/executor_http.so", "share/chronos/templates/executor/executor_hello.c",
