@@ -69,10 +69,8 @@ static void enqueue(struct keeper *keeper, const struct protocol_check *check)
 
 void checks_take(struct keeper *keeper, const struct protocol_message *message)
 {
-    if (message->type == PROTOCOL_WELCOME) {
-        const bool takes_results = message->welcome.level >= PROTOCOL_LEVEL_CHECKS;
-        keeper->checks.own_from_ms = takes_results ? clock_boot_ms() + LINE_CHECK_SETTLE_MS : INT64_MAX;
-    }
+    if (message->type == PROTOCOL_WELCOME)
+        keeper->checks.own_from_ms = clock_boot_ms() + LINE_CHECK_SETTLE_MS;
     if (keeper->connection.stage != CONNECTION_UP)
         return;
 

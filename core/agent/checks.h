@@ -15,7 +15,7 @@ struct waiting_check;
 struct checks {
     struct waiting_check *waiting;
     size_t waiting_bytes;
-    int64_t own_from_ms; /* the earliest start of an own check; INT64_MAX: the node is too old for its result */
+    int64_t own_from_ms; /* the earliest start of an own check */
 
     bool is_running; /* only then the following count */
     struct id id;

@@ -27,7 +27,7 @@ static const char usage[] =
     "  --verbose         also print each welcome, assignment, copy and refusal\n"
     "  --key, --machine, --boot, --journal TEXT   these derive from the text and the name\n"
     "  --claim NAME      the name in HELLO\n"
-    "  --level N         the feature level in HELLO\n"
+    "  --version TEXT    the version in HELLO\n"
     "  --orders FIFO     in the place of standard input\n"
     "Lines on standard input, for all hosts, or after `on NAME ` for one:\n"
     "  finish | hold on|off | drop | forget | deaf | garbage | report RUN ATTEMPT\n"
@@ -51,7 +51,7 @@ static const char usage[] =
 
 enum { PRINT_EVERY_MS = 50, CALLS_AT_ONCE = 64 };
 
-static struct swarm swarm = {.machine = "", .boot = "", .journal = "", .level = PROTOCOL_LEVEL};
+static struct swarm swarm = {.machine = "", .boot = "", .journal = "", .version = "0"};
 static struct swarm_host *hosts;
 static uint32_t host_count = 1;
 static const char *prefix = "swarm-", *key_text = "";
@@ -87,7 +87,7 @@ static void parse_options(int argc, char **argv)
         {"--journal", .text = &swarm.journal},
         {"--claim", .text = &swarm.claimed_name},
         {"--hosts", .number = &host_count},
-        {"--level", .number = &swarm.level},
+        {"--version", .text = &swarm.version},
         {"--joined", .flag = &have_joined},
         {"--exit-code", .number = &swarm.exit_code},
         {"--started-ms", .number = &swarm.started_ms},

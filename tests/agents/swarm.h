@@ -33,8 +33,8 @@ struct swarm_host {
 
 struct swarm {
     struct protocol_token token;
-    const char *socket, *address, *claimed_name, *machine, *boot, *journal;
-    uint32_t level, exit_code, started_ms;
+    const char *socket, *address, *claimed_name, *machine, *boot, *journal, *version;
+    uint32_t exit_code, started_ms;
     uint32_t entries, edition; /* of each inventory */
     bool holds, is_verbose, calls_once, is_deaf, gives_back, is_inventory_damaged, has_lines;
     enum protocol_type flood; /* PROTOCOL_UNKNOWN: none */

@@ -75,10 +75,10 @@ static void derive(const char *text, const struct swarm_host *host, uint8_t *out
 
 static void greet(struct swarm *swarm, struct swarm_host *host)
 {
-    struct protocol_hello hello = {
-        .level = swarm->level,
-        .now_boot_ms = swarm_now_ms(),
-        .facts = {.system = "swarm", .architecture = "none", .version = "0", .executors = "shell,http"}};
+    struct protocol_hello hello = {.level = PROTOCOL_LEVEL,
+                                   .now_boot_ms = swarm_now_ms(),
+                                   .facts = {.system = "swarm", .architecture = "none", .executors = "shell,http"}};
+    (void)snprintf(hello.facts.version, sizeof hello.facts.version, "%s", swarm->version);
     struct buffer open;
     size_t count;
     const struct held_attempt *held = attempts_of(host, &count);

@@ -13,11 +13,8 @@
 #include "state/command.h"
 
 enum {
-    PROTOCOL_LEVEL = 5,           /* the feature level of this program's messages */
-    PROTOCOL_LEVEL_HOSTS = 3,     /* from this one on, a cluster has hosts */
-    PROTOCOL_LEVEL_TEAM_USER = 4, /* older agents run only commands as the team's user */
-    PROTOCOL_LEVEL_CHECKS = 5,    /* older agents ignore CHECK */
-    PROTOCOL_LEVELS_AHEAD = 2,    /* a node serves agents that are so many levels older; and any newer one */
+    PROTOCOL_LEVEL = 5,       /* the feature level of this program's messages */
+    PROTOCOL_LEVEL_HOSTS = 3, /* from this one on, a cluster has hosts */
 
     PROTOCOL_NAME_SIZE = 254,
     PROTOCOL_FACT_SIZE = 64,

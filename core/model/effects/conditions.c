@@ -5,14 +5,11 @@
 
 #include "lib/base/json_get.h"
 #include "lib/base/secret_reference.h"
-#include "lib/base/turn.h"
 #include "lib/base/value_reference.h"
 #include "model/effects/values.h"
 #include "model/dependencies.h"
 #include "model/effects/old_agents.h"
 #include "model/scope.h"
-#include "state/copies/read.h"
-#include "state/hosts/match.h"
 #include "state/level.h"
 #include "state/rounds/conditions.h"
 #include "state/rows/members.h"
@@ -23,10 +20,8 @@ struct check {
     struct state_view view;
     const struct scope *scope; /* NULL: all jobs */
     struct job_document *job;
-    const struct id *id;     /* of that job; may be NULL for a new one */
-    uint64_t serial;         /* 0: the job is new */
-    struct error err;        /* after an error there is no warning */
-    struct turn_slice slice; /* nor from a search among the hosts that outlasts it */
+    uint64_t serial;  /* 0: the job is new */
+    struct error err; /* after an error there is no warning */
 };
 
 static bool is_in_scope(struct check *c, uint64_t serial)
@@ -154,116 +149,6 @@ static void warn_of_hooks(struct check *c)
     }
 }
 
-/* --- agents of 0.3.0 --- */
-
-/* An adopted job matches each host, but only those with a copy have it. */
-static bool has_line(struct check *c, const struct job_spec *spec, uint32_t host)
-{
-    struct copy_row copy;
-    const struct id *job = spec == &c->job->spec ? c->id : &spec->id;
-    return spec->rules.cron_entry.size == 0 ||
-           (job != NULL && state_get_copy(&c->view, job, host, &copy, &c->err) == STATUS_OK && copy_is_live(&copy));
-}
-
-/* Whether one of the job's hosts has such an agent. */
-static bool find_old_agent(struct check *c, const struct job_spec *spec, char ret[HOST_NAME_TEXT_SIZE])
-{
-    struct host_row host;
-    bool is_found = false;
-    if (!job_runs_on_hosts(&spec->rules))
-        return false;
-    struct rows rows = rows_of(&c->view, KEY(&hosts_table), &c->err);
-    while (!is_found && !turn_slice_is_over(c->slice) && rows_next(&rows, &host))
-        is_found = host_has_old_agent(&host) && host_matches(&host, spec) && has_line(c, spec, host.serial);
-    if (is_found)
-        memcpy(ret, host.name, HOST_NAME_TEXT_SIZE);
-    return rows_end(&rows, STATUS_OK) == STATUS_OK && is_found;
-}
-
-static bool follows_failure(enum link_on on)
-{
-    return link_follows(on, false) || on == LINK_ON_NOT_FAILED;
-}
-
-static void warn_of_old_sources(struct check *c)
-{
-    const struct bytes uses = c->job->spec.rules.value_uses;
-    char host[HOST_NAME_TEXT_SIZE];
-    if (uses.size == 0 || !has_condition(&c->job->depends, follows_failure))
-        return;
-    for (const char *use = NULL, *before = NULL; (use = texts_next(uses, use)) != NULL; before = use) {
-        const size_t size = strcspn(use, ".");
-        struct job_spec source;
-        struct id id;
-        if (!id_parse(JOB_ID_PREFIX, use, size, &id) || (before != NULL && strncmp(before, use, size) == 0) ||
-            !find_job(c, &id, &source) || !job_runs_on_hosts(&source.rules) || !find_old_agent(c, &source, host))
-            continue;
-        warnings_add_about(&c->job->warnings, "agent_too_old", "/config", SUBJECT("job", source.name),
-                           "if %s fails on %s, this job gets none of its outputs; upgrade that agent", source.name,
-                           is_in_scope(c, source.serial) ? host : "one of its hosts");
-        return;
-    }
-}
-
-static bool uses_job(const struct job_rules *rules, const char *id)
-{
-    for (const char *use = NULL; (use = texts_next(rules->value_uses, use)) != NULL;)
-        if (strncmp(use, id, strlen(id)) == 0)
-            return true;
-    return false;
-}
-
-static bool has_handler_below(struct check *c, const struct id *job)
-{
-    char id[ID_TEXT_SIZE];
-    struct link_walk walk;
-    struct job_spec spec;
-    bool is_found = false;
-    id_format(JOB_ID_PREFIX, job, id);
-    link_walk_init(&walk, &c->view, &children_table, c->serial, &c->err);
-    while (!is_found && link_walk_next(&walk))
-        is_found = follows_failure(walk.on) && state_get_spec(&c->view, walk.to, &spec, &c->err) == STATUS_OK &&
-                   uses_job(&spec.rules, id);
-    return link_walk_end(&walk, STATUS_OK) == STATUS_OK && is_found;
-}
-
-static void warn_of_own_agents(struct check *c, const struct id *job, const cJSON *input)
-{
-    char host[HOST_NAME_TEXT_SIZE];
-    if (c->job->spec.rules.outputs.size == 0 || !find_old_agent(c, &c->job->spec, host))
-        return;
-    if (outputs_have_optional(json_get(input, "outputs")))
-        warnings_add_about(&c->job->warnings, "agent_too_old", "/outputs", SUBJECT("host", host),
-                           "the agent of %s fails a run that lacks an optional output; upgrade that agent", host);
-    if (c->serial != 0 && has_handler_below(c, job))
-        warnings_add_about(&c->job->warnings, "agent_too_old", "/outputs", SUBJECT("host", host),
-                           "if this job fails on %s, the jobs below it get none of its outputs; upgrade that agent",
-                           host);
-}
-
-static bool has_jitter_of_agents(const struct job_rules *rules)
-{
-    return rules->jitter_ms > 0 && rules->is_autonomous && rules->on_all_hosts && rules->spread_ms == 0;
-}
-
-static void warn_of_equal_jitter(struct check *c)
-{
-    char host[HOST_NAME_TEXT_SIZE];
-    if (has_jitter_of_agents(&c->job->spec.rules) && find_old_agent(c, &c->job->spec, host))
-        warnings_add_about(&c->job->warnings, "agent_too_old", "/jitter", SUBJECT("host", host),
-                           "agents of 0.3, such as that of %s, all take the same delay; upgrade them, or use "
-                           "rollout.spread",
-                           host);
-}
-
-static void warn_of_guard(struct check *c)
-{
-    char host[HOST_NAME_TEXT_SIZE];
-    if (find_old_agent(c, &c->job->spec, host))
-        warnings_add_about(&c->job->warnings, "agent_too_old", "/guarded", SUBJECT("host", host),
-                           "the agent of %s ignores it, so exit code 1 is a failure there; upgrade that agent", host);
-}
-
 /* --- optional outputs --- */
 
 /* The first optional output of the job with this id that `user` refers to without a default. */
@@ -345,14 +230,12 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
     warn_of_secret_names(input, "params", &job->warnings);
     warn_of_secret_names(input, "outputs", &job->warnings);
     warn_of_defaults(job);
-    old_agents_warn(defaults, input, job);
+    old_agents_warn(defaults, job);
     values_warn_of_unexpanded(job);
     const bool has_conditions = job->depends.size + rules->skip_exit_codes.size + rules->outputs.size > 0;
-    const bool is_guarded = json_has_true(input, "guarded");
-    if (!(has_conditions || is_guarded || has_lone_hook(rules) || has_jitter_of_agents(rules)) ||
-        defaults->state == NULL || defaults->feature_level < LEVEL_POLICY)
+    if (!(has_conditions || has_lone_hook(rules)) || defaults->state == NULL || defaults->feature_level < LEVEL_POLICY)
         return;
-    struct check c = {.scope = defaults->scope, .job = job, .id = defaults->job};
+    struct check c = {.scope = defaults->scope, .job = job};
     struct job_row stored;
     if (state_view_begin(defaults->state, &c.view, &c.err) != STATUS_OK)
         return;
@@ -365,11 +248,5 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
         warn_of_any_below(&c);
     if (c.serial != 0 && outputs_have_optional(json_get(input, "outputs")))
         warn_of_users_below(&c, defaults->job, json_get(input, "outputs"));
-    c.slice = turn_slice_begin();
-    warn_of_old_sources(&c);
-    warn_of_own_agents(&c, defaults->job, input);
-    warn_of_equal_jitter(&c);
-    if (is_guarded)
-        warn_of_guard(&c);
     state_view_end(&c.view);
 }

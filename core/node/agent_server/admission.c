@@ -5,6 +5,7 @@
 
 #include "node/agent_server/server_internal.h"
 #include "state/copies/read.h"
+#include "state/hosts/old_agent.h"
 
 static_assert((int)PROTOCOL_NAME_SIZE == HOST_NAME_TEXT_SIZE && (int)PROTOCOL_KEY_SIZE == HOST_KEY_SIZE &&
                   (int)PROTOCOL_DIGEST_SIZE == HOST_DIGEST_SIZE && (int)PROTOCOL_FACT_SIZE == HOST_FACT_TEXT_SIZE,
@@ -56,9 +57,7 @@ void admission_begin(struct agent_server *server, struct agent *agent, const str
     take_hello(agent, &message->hello);
     memcpy(agent->identity.address, agent->channel->arrival.peer, ACCEPTOR_PEER_SIZE);
     (void)snprintf(agent->identity.node, sizeof agent->identity.node, "%s", cluster_node_id(server->config.cluster));
-    if (agent->level < PROTOCOL_LEVEL - PROTOCOL_LEVELS_AHEAD)
-        agent_refuse(server, agent, PROTOCOL_REFUSED_LEVEL, "this agent is too old for the cluster; upgrade it");
-    else if (!agent->is_join && !keep_open(agent, message->hello.open))
+    if (!agent->is_join && !keep_open(agent, message->hello.open))
         agent_refuse(server, agent, PROTOCOL_REFUSED_BUSY, "this node is out of memory");
     else
         agent_wake(server, agent);
@@ -82,6 +81,17 @@ static void refuse_for_good(struct agent_server *server, struct agent *agent, en
         agent_set_stage(server, agent, AGENT_CONFIRMING);
         outbox_add(server, OUTBOX_READ, &agent->place);
     }
+}
+
+/* The agent keeps its jobs and results, and calls again. */
+static void refuse_version(struct agent_server *server, struct agent *agent)
+{
+    char text[PROTOCOL_TEXT_SIZE];
+    (void)snprintf(text, sizeof text,
+                   "the agent has version %.16s, but the cluster needs " OLDEST_AGENT_VERSION
+                   " or later; upgrade chronos-agent on this host",
+                   agent->facts.version);
+    agent_refuse(server, agent, PROTOCOL_REFUSED_LEVEL, text);
 }
 
 static void judge_join(struct agent_server *server, struct agent *agent)
@@ -230,6 +240,8 @@ static void judge_hello(struct agent_server *server, struct agent *agent)
     else if (memcmp(row.machine, agent->identity.machine, HOST_DIGEST_SIZE) != 0)
         refuse_for_good(server, agent, PROTOCOL_REFUSED_MACHINE,
                         "the key belongs to another machine; a clone must join anew");
+    else if (agent_version_is_refused(agent->facts.version)) /* after the others, so that a removal reaches it */
+        refuse_version(server, agent);
     else
         announce(server, agent, &row);
 }
@@ -244,6 +256,8 @@ void admission_judge(struct agent_server *server, struct agent *agent)
         agent_refuse(server, agent, PROTOCOL_REFUSED_BUSY, "too many agents call this node at once");
     else if (agent_server_session(server) == 0)
         agent_refuse(server, agent, PROTOCOL_REFUSED_ELSEWHERE, "this node is starting");
+    else if (agent->is_join && agent_version_is_refused(agent->facts.version))
+        refuse_version(server, agent);
     else if (agent->is_join)
         judge_join(server, agent);
     else

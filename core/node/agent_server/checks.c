@@ -37,7 +37,7 @@ void agent_server_listen_for_faults(struct agent_server *server, line_fault_list
 void agent_server_exempt_line(struct agent_server *server, uint32_t host, const struct id *line)
 {
     struct agent *agent = find_agent(server, host);
-    if (agent == NULL || agent->level < PROTOCOL_LEVEL_CHECKS)
+    if (agent == NULL)
         return;
 
     agent_send(server, agent, PROTOCOL_EXEMPT, &(struct protocol_order){.job = *line});
@@ -62,8 +62,6 @@ enum status agent_server_check(struct agent_server *server, uint32_t host, const
     struct agent *agent = find_agent(server, host);
     if (agent == NULL)
         return error_set(err, STATUS_NOT_READY, "the host is not connected");
-    if (agent->level < PROTOCOL_LEVEL_CHECKS)
-        return error_set(err, STATUS_NOT_IMPLEMENTED, "the agent needs version 0.5.0 for checks");
 
     /* A link with too much unread data is closed, which would disturb runs. */
     size_t open_bytes = 0;

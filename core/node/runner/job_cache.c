@@ -102,17 +102,6 @@ static uint32_t read_max_attempts(struct bytes document, const struct job_spec *
     return spec->retry.max_attempts > 0 ? spec->retry.max_attempts : 1;
 }
 
-/* Agents before 0.5.0 refuse a run with the option `strict`, even if it is false. */
-static void drop_unused_strict(struct job *job)
-{
-    if (strcmp(job->executor, "shell") != 0)
-        return;
-
-    cJSON *config = json_get(job->document, "config");
-    if (cJSON_IsFalse(json_get(config, "strict")))
-        cJSON_DeleteItemFromObjectCaseSensitive(config, "strict");
-}
-
 /* The other members are not used again. */
 static void keep_needed(struct job *job)
 {
@@ -152,7 +141,6 @@ enum status job_read_document(struct job *job, struct bytes text, const struct j
     if (values_read_job(job, text, err) != STATUS_OK)
         return err->code;
     keep_needed(job);
-    drop_unused_strict(job);
     buffer_init(&job->variables, JOB_DOCUMENT_MAX);
     if (memchr(text.data, '$', text.size) == NULL)
         return STATUS_OK;

@@ -13,6 +13,8 @@
 #include "node/views/run_in_front.h"
 #include "node/views/problems.h"
 #include "state/deadlines/outlook.h"
+#include "state/hosts/old_agent.h"
+#include "state/hosts/read.h"
 #include "state/level.h"
 #include "state/preflight/changes.h"
 #include "state/problems/system.h"
@@ -78,6 +80,30 @@ static struct param_reader param_reader_of(const struct writing *p)
     return (struct param_reader){p->view, p->reader->scope, p->problem->key.serial};
 }
 
+/* Adds to the cause of lost hosts that the nodes refuse the agent of one of those that the problem names. */
+static void name_refused_agent(const struct writing *p, char cause[HEALTH_REASON_SIZE])
+{
+    for (const char *at = p->problem->hosts; *at != '\0'; at += strspn(at, ", ")) {
+        char name[HOST_NAME_TEXT_SIZE];
+        const size_t size = strcspn(at, ",");
+        (void)snprintf(name, sizeof name, "%.*s", (int)size, at);
+        at += size;
+
+        struct host_row host;
+        struct error ignored; /* the cause stays as it is */
+        const enum status status = state_find_host(p->view, name, &host, &ignored);
+        if (status != STATUS_OK || !agent_version_is_refused(host.facts.version))
+            continue;
+
+        const size_t used = strlen(cause);
+        (void)snprintf(cause + used, HEALTH_REASON_SIZE - used,
+                       "; the agent of %s has version %.16s, but the cluster needs " OLDEST_AGENT_VERSION
+                       " or later, so upgrade chronos-agent there",
+                       name, host.facts.version);
+        return;
+    }
+}
+
 static void write_subject(const struct writing *p)
 {
     const struct problem *problem = p->problem;
@@ -99,6 +125,8 @@ static void write_subject(const struct writing *p)
     private_params_cut_text(param_reader_of(p), cause);
     if (problem->key.kind == PROBLEM_DEADLINE)
         name_late_step(p, cause);
+    if (problem->key.kind == PROBLEM_HOSTS_LOST)
+        name_refused_agent(p, cause);
     json_member_string(p->w, "cause", cause);
 }
 

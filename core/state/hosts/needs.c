@@ -4,9 +4,6 @@
 #include <string.h>
 
 #include "state/rows/members.h"
-#include "state/hosts/rows.h"
-
-enum { TEAM_USER_LEVEL = 4 }; /* PROTOCOL_LEVEL_TEAM_USER */
 
 static bool may_have(struct bytes names, const char *name)
 {
@@ -29,22 +26,18 @@ static bool may_have_user(struct bytes users, const char *user)
 
 enum host_lack host_find_lack(const struct host_allows *host, const struct host_needs *needs)
 {
-    if (needs->unit != NULL && host->feature_level < UNIT_AGENT_LEVEL)
-        return host->feature_level == 0 ? HOST_LACKS_NOTHING : HOST_LACKS_VERSION;
+    if (needs->unit != NULL && host->feature_level == 0) /* it has never connected */
+        return HOST_LACKS_NOTHING;
     if (needs->unit != NULL)
         return may_have(host->units, needs->unit) ? HOST_LACKS_NOTHING : HOST_LACKS_UNIT;
     if (host->executors.size > 0 && !may_have(host->executors, needs->executor))
         return HOST_LACKS_EXECUTOR;
-    if (host->feature_level < TEAM_USER_LEVEL && strcmp(needs->executor, "shell") != 0)
-        return HOST_LACKS_NOTHING; /* it takes its first user */
     return needs->user == NULL || may_have_user(host->users, needs->user) ? HOST_LACKS_NOTHING : HOST_LACKS_USER;
 }
 
 void host_lack_describe(enum host_lack lack, const struct host_needs *needs, char *out, size_t out_size)
 {
-    if (lack == HOST_LACKS_VERSION)
-        (void)snprintf(out, out_size, "the agents of the matching hosts are too old for units; upgrade them");
-    else if (lack == HOST_LACKS_EXECUTOR)
+    if (lack == HOST_LACKS_EXECUTOR)
         (void)snprintf(out, out_size, "no matching host has \"%s\" in its agent.yaml", needs->executor);
     else if (lack == HOST_LACKS_UNIT)
         (void)snprintf(out, out_size,

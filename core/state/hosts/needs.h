@@ -16,7 +16,7 @@ struct host_allows {
 };
 
 /* The worst comes first. */
-enum host_lack { HOST_LACKS_VERSION, HOST_LACKS_EXECUTOR, HOST_LACKS_UNIT, HOST_LACKS_USER, HOST_LACKS_NOTHING };
+enum host_lack { HOST_LACKS_EXECUTOR, HOST_LACKS_UNIT, HOST_LACKS_USER, HOST_LACKS_NOTHING };
 
 /* NOTHING also if the facts do not tell: before the first link of the host, or with a list that is cut short. */
 enum host_lack host_find_lack(const struct host_allows *host, const struct host_needs *needs);

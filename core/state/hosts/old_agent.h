@@ -1,10 +1,12 @@
-/* How agents of 0.3 differ. Pure functions, which chronosctl uses, too. */
+/* The versions of agents that nodes serve, and how they differ. Pure functions, which chronosctl uses, too. */
 #ifndef CHRONOS_STATE_HOSTS_OLD_AGENT_H
 #define CHRONOS_STATE_HOSTS_OLD_AGENT_H
 
 #include <stdbool.h>
 
-bool agent_version_is_old(const char *version);
+/* Whether this agent is older than OLDEST_AGENT_VERSION, which is two minor versions before this one. */
+#define OLDEST_AGENT_VERSION "0.8.0"
+bool agent_version_is_refused(const char *version);
 
 bool agent_version_is_before_0_9(const char *version);
 
@@ -15,6 +17,6 @@ const char *job_timing_since_0_9(const struct job_spec *spec, const char **ret_f
 
 /* Warns of what an agent does with its adopted lines when `host delete` or `host replace` cuts its key off. */
 enum { LINES_WARNING_SIZE = 320 };
-void agent_warn_of_lines(const char *version, int count, char ret[LINES_WARNING_SIZE]);
+void agent_warn_of_lines(int count, char ret[LINES_WARNING_SIZE]);
 
 #endif

@@ -1,6 +1,5 @@
 #include "state/hosts/rows.h"
 
-#include "state/hosts/old_agent.h"
 #include "state/rows/record_internal.h"
 #include "state/tables.h"
 
@@ -91,11 +90,6 @@ bool host_has_clone_boot(const struct host_row *host, const void *boot)
         if (memcmp(boots + at, boot, INCARNATION_BOOT_SIZE) == 0)
             return true;
     return false;
-}
-
-bool host_has_old_agent(const struct host_row *host)
-{
-    return agent_version_is_old(host->facts.version);
 }
 
 enum reason host_obstacle(const struct host_row *host)

@@ -69,7 +69,6 @@ struct host_row {
 bool host_has_clone_boot(const struct host_row *host, const void *boot); /* reads INCARNATION_BOOT_SIZE bytes */
 /* Why the host gets no new run: HOST_DRAINING, HOST_ABSENT, HOST_PAUSED; NONE: it gets one. */
 enum reason host_obstacle(const struct host_row *host);
-bool host_has_old_agent(const struct host_row *host); /* of 0.3, which lacks the features of level 4 */
 
 /* A token stays listed when it has ended, until it is revoked or a new one needs its place. */
 struct host_token {

@@ -120,6 +120,20 @@ class OneNode(TestCase):
             swarm.reach(up=1)
         self.assertEqual([name for name, after, *_ in joins() if after["replaces"]], ["seen-1"])
 
+    def test_an_agent_is_refused_by_its_version(self):
+        word = token(self.node, "aged")
+        self.assertEqual(refusal(word, prefix="aged-", version="0.7.0"), "level")
+        self.assertEqual(self.node.get("/api/v1/hosts/aged-1").status, 404)
+        for version in ("0.8.0", "0.9.1", "0.10.0", "0.70.0", "1.0.0"):
+            with Swarm(word, prefix=f"aged-{version}-", version=version) as swarm:
+                swarm.reach(up=1)
+
+        known = {"prefix": "aged-0.8.0-", "joined": True, "version": "0.7.2"}
+        with Swarm(word, once=True, **known) as swarm:
+            self.assertRegex(swarm.event("refusal", code="level")["text"], "version 0.7.2, but the cluster needs 0.8.0 or later; upgrade")
+        self.assertEqual(self.node.delete("/api/v1/hosts/aged-0.8.0-1").status, 204)
+        self.assertEqual(refusal(word, **known), "removed")
+
     def test_the_key_names_the_host_and_is_bound_to_its_machine(self):
         word = token(self.node, "id")
         with Swarm(word, prefix="id-", claim="db-1", once=True) as first:
@@ -127,7 +141,6 @@ class OneNode(TestCase):
             self.assertEqual(refusal(word, prefix="id-", joined=True, key="other"), "unknown_key")
             self.assertEqual(refusal(word, prefix="id-", joined=True, machine="clone"), "machine")
             self.assertEqual(refusal(word, prefix="id-", joined=True, boot="clone"), "duplicate")
-            self.assertEqual(refusal(word, prefix="id-", joined=True, level=0), "level")
             self.assertEqual(first.reach(up=1).counts["closed"], 0)
             with Swarm(word, prefix="id-", joined=True) as second:
                 second.reach(up=1)

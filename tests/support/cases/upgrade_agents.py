@@ -26,7 +26,8 @@ class CronFleet(OldFleet):
         return agent
 
 
-class OldAgents(TestCase):
+class AgentsOfRelease(TestCase):
+    """A node and two agents of a release."""
     release = NEWEST_RELEASE
     MASKS = {"rsync": "-u backup:folder --password=${cron:1}", "curl": "-su ann:${cron:1} --password=${cron:2}", "influx": "-t ${cron:1} --password=${cron:2}"}
 
@@ -74,6 +75,45 @@ class OldAgents(TestCase):
         after = time.time()
         wait_for(lambda: {(w, host) for w, host, due in self.notes(job) if due > after} >= {(word, host) for host in hosts}, f"{job} to say {word} on {hosts}")
 
+    # --- adopted lines ---
+
+    def adopt(self, host, program):
+        """Adds the line of this program to the host's crontab. Returns its job."""
+        agent, probe = self.fleet.agents[host], self.fleet.folder / program
+        probe.write_text(PROBE)
+        probe.chmod(0o755)
+        probe.with_suffix(".ran").touch()
+        with open(agent.tab, "a") as tab:
+            tab.write(f"* * * * * {USER} {probe} {LINES[program]}\n")
+        agent.tab.chmod(0o644)
+        self.assertEqual(agent.stop(), 0)
+        agent.start()
+        wait_for(lambda: self.api("GET", f"cron/entries?search={program}")["entries"], "the inventory")
+        which = {"all": True, "search": program}
+        self.api("POST", "cron/adopt", {**which, "digest": self.api("POST", "cron/adopt?dry_run=true", which)["digest"]})
+        wait_for(lambda: self.statuses() == {"adopted"}, "the adoption", MINUTE_S)
+        return next(job["id"] for job in self.api("GET", "jobs")["jobs"] if program in job["config"]["command"])
+
+    def statuses(self):
+        return {group["status"] for job in self.api("GET", "cron/jobs")["jobs"] for group in job["groups"]}
+
+    def starts(self, program):
+        """(job, due time, arguments)"""
+        rows = (row.split(" ", 2) for row in (self.fleet.folder / f"{program}.ran").read_text().split("\n")[:-1])
+        return [(job, instant(due), arguments) for job, due, arguments in rows]
+
+    def lines_run(self, jobs):
+        """In the next minute, as their jobs and with their secrets. No minute was lost or doubled before."""
+        after = time.time()
+        for program, job in jobs.items():
+            wait_for(lambda p=program: any(due > after for _, due, _ in self.starts(p)), f"a run of {program}", MINUTE_S)
+            starts = self.starts(program)
+            self.assertEqual(starts, [(job, starts[0][1] + 60 * minute, LINES[program]) for minute in range(len(starts))])
+        self.assertEqual(self.statuses(), {"adopted"})
+        self.has_no_problem()
+
+
+class OldAgents(AgentsOfRelease):
     def test_an_autonomous_job_gets_after(self):
         (self.fleet.folder / "notes").touch()
         self.api("POST", "jobs", {"name": "poll", "command": self.note("own"), "autonomous": True, "placement": {"hosts": ["web-*"], "all": True}, **EACH_SECOND})
@@ -122,43 +162,6 @@ class OldAgents(TestCase):
         for job, hosts in jobs.items():
             starts = [(due, hosts[1:] and host) for _, host, due in self.notes(job)]
             self.assertEqual([start for start in starts if starts.count(start) > 1], [], job)
-
-    # --- adopted lines ---
-
-    def adopt(self, host, program):
-        """Adds the line of this program to the host's crontab. Returns its job."""
-        agent, probe = self.fleet.agents[host], self.fleet.folder / program
-        probe.write_text(PROBE)
-        probe.chmod(0o755)
-        probe.with_suffix(".ran").touch()
-        with open(agent.tab, "a") as tab:
-            tab.write(f"* * * * * {USER} {probe} {LINES[program]}\n")
-        agent.tab.chmod(0o644)
-        self.assertEqual(agent.stop(), 0)
-        agent.start()
-        wait_for(lambda: self.api("GET", f"cron/entries?search={program}")["entries"], "the inventory")
-        which = {"all": True, "search": program}
-        self.api("POST", "cron/adopt", {**which, "digest": self.api("POST", "cron/adopt?dry_run=true", which)["digest"]})
-        wait_for(lambda: self.statuses() == {"adopted"}, "the adoption", MINUTE_S)
-        return next(job["id"] for job in self.api("GET", "jobs")["jobs"] if program in job["config"]["command"])
-
-    def statuses(self):
-        return {group["status"] for job in self.api("GET", "cron/jobs")["jobs"] for group in job["groups"]}
-
-    def starts(self, program):
-        """(job, due time, arguments)"""
-        rows = (row.split(" ", 2) for row in (self.fleet.folder / f"{program}.ran").read_text().split("\n")[:-1])
-        return [(job, instant(due), arguments) for job, due, arguments in rows]
-
-    def lines_run(self, jobs):
-        """In the next minute, as their jobs and with their secrets. No minute was lost or doubled before."""
-        after = time.time()
-        for program, job in jobs.items():
-            wait_for(lambda p=program: any(due > after for _, due, _ in self.starts(p)), f"a run of {program}", MINUTE_S)
-            starts = self.starts(program)
-            self.assertEqual(starts, [(job, starts[0][1] + 60 * minute, LINES[program]) for minute in range(len(starts))])
-        self.assertEqual(self.statuses(), {"adopted"})
-        self.has_no_problem()
 
     def test_adopted_lines_keep_their_jobs_and_secrets(self):
         jobs = {"rsync": self.adopt("web-1", "rsync"), "curl": self.adopt("web-1", "curl")}

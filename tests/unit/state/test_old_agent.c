@@ -5,24 +5,26 @@
 
 #include <cmocka.h>
 
-#include <string.h>
+#include <stdio.h>
 
 #include "state/hosts/old_agent.h"
 
-static void only_a_new_agent_keeps_comments(void **state)
+static void the_minor_version_counts_as_a_number(void **state)
 {
-    char warning[LINES_WARNING_SIZE];
     (void)state;
-    agent_warn_of_lines("0.3.0", 4096, warning);
-    assert_null(strstr(warning, "stays a comment"));
-    assert_non_null(strstr(warning, "disabled, paused, edited or run once; check the crontabs on the machine"));
-    agent_warn_of_lines("0.30.0", 4096, warning);
-    assert_non_null(strstr(warning, "stays a comment"));
-    assert_non_null(strstr(warning, "restores it"));
+    for (int minor = 1; minor < 120; minor++) {
+        char version[16];
+        (void)snprintf(version, sizeof version, "0.%d.0", minor);
+        assert_int_equal(agent_version_is_refused(version), minor < 8);
+        assert_int_equal(agent_version_is_before_0_9(version), minor < 9);
+    }
+    assert_false(agent_version_is_refused(OLDEST_AGENT_VERSION));
+    assert_false(agent_version_is_refused("1.0.0"));
+    assert_false(agent_version_is_refused("")); /* a host that has never connected */
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_a_new_agent_keeps_comments)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_minor_version_counts_as_a_number)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

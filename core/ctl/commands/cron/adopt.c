@@ -236,7 +236,6 @@ static void say_effects(struct invocation *invocation, const cJSON *plan, const 
     (void)say_jobs_with(
         invocation, plan, "observe_guards",
         "exit code 1 without output is no failure if the line's test, flock -n or grep without -q causes it.");
-    cron_say_hosts_with(invocation, json_get(plan, "entries"), "old_agent");
     cron_say(invocation, CELL_PLAIN,
              "All who may read jobs will see these commands, with any password that is not masked.");
     cron_say_hosts_with(invocation, json_get(plan, "entries"), "cron_stopped");

@@ -76,7 +76,7 @@ static int show_all(struct invocation *invocation, const cJSON *answer)
         return invocation_show(invocation, answer);
     if (arguments_switch(&invocation->arguments, "refusals", false) &&
         cJSON_GetArraySize(json_get(answer, "notes")) == 0) {
-        complain(NULL, "no host has reported a reason to refuse the takeover; agents before 0.5.0 cannot report one");
+        complain(NULL, "no host has reported a reason to refuse the takeover");
         return EXIT_CODE_OK;
     }
     return listing_show(invocation, (struct layout){.columns = columns}, json_get(answer, "notes"));

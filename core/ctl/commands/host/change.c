@@ -217,7 +217,7 @@ static int confirm_removal(const cJSON *names)
     return code;
 }
 
-static int warn_of_lines(struct invocation *invocation, const char *name, const char *version)
+static int warn_of_lines(struct invocation *invocation, const char *name)
 {
     char query[512], warning[LINES_WARNING_SIZE];
     cJSON *answer = NULL;
@@ -228,7 +228,7 @@ static int warn_of_lines(struct invocation *invocation, const char *name, const 
     cJSON_ArrayForEach(copy, json_get(answer, "copies"))
         count += json_has_true(copy, "adopted");
     cJSON_Delete(answer);
-    agent_warn_of_lines(version, count, warning);
+    agent_warn_of_lines(count, warning);
     if (count > 0)
         warn_user(name, "%s", warning);
     return code;
@@ -248,7 +248,7 @@ static int warn_of_open_runs(struct invocation *invocation, const char *name, bo
                   running, running == 1 ? "run" : "runs");
     *is_busy = *is_busy || running > 0;
     if (has_copies)
-        code = warn_of_lines(invocation, name, json_get_text(host, "version"));
+        code = warn_of_lines(invocation, name);
     cJSON_Delete(host);
     return code;
 }

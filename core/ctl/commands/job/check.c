@@ -87,7 +87,7 @@ static void check_document(const struct checking *checking, const cJSON *written
             add(result, "problems", "a pause holds all jobs; see chronosctl pause list");
 }
 
-/* --- what hosts say about their agent.yaml; older agents and absent hosts make no check --- */
+/* --- what hosts say about their agent.yaml; absent hosts make no check --- */
 
 static bool has_text(const cJSON *list, const char *text)
 {
@@ -149,8 +149,7 @@ static void judge_hosts(const cJSON *job, const cJSON *hosts, cJSON *result)
     if (count == 0)
         add(result, "problems", "no host matches its placement; see chronosctl host list");
     else if (cJSON_GetArraySize(refusing) > 0 && unit_of(job) != NULL)
-        add(result, needs_each ? "problems" : "warnings",
-            "add \"units: [%s]\" to agent.yaml on %s; the agent needs version 0.4.0", unit_of(job),
+        add(result, needs_each ? "problems" : "warnings", "add \"units: [%s]\" to agent.yaml on %s", unit_of(job),
             names.size > 0 ? names.data : "many hosts");
     else if (cJSON_GetArraySize(refusing) > 0)
         add(result, needs_each ? "problems" : "warnings", "agent.yaml does not allow its user or executor on %s",

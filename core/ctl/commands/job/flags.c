@@ -334,7 +334,7 @@ static enum status replace_text(const struct arguments *arguments, const char *f
     return put_text(arguments, flag, config, key, err);
 }
 
-/* An option that is off is left out, because older agents refuse options that they do not know. */
+/* An option that is off is left out. */
 static enum status unset_option(const struct arguments *arguments, cJSON *config, const char *key, struct error *err)
 {
     const bool is_patch = strcmp(arguments->command->name, "update") == 0;

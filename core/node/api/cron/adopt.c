@@ -1,6 +1,5 @@
 /* POST /cron/adopt: the plan. Its digest also covers the lines that are adopted already, and the digest of a file does
  * not change with its markers. So a request that has failed halfway can be repeated as it is. */
-#include "model/effects/old_agents.h"
 #include "node/api/cron/cron_internal.h"
 
 #include <stdio.h>
@@ -51,22 +50,6 @@ static const char *guard_field(const struct cron_request *r)
     return r->level >= LEVEL_MACHINES ? "observe_guards" : "guarded";
 }
 
-static enum status warn_of_old_agent(struct cron_request *r, struct line *line)
-{
-    struct host_row host;
-    const enum status status = state_get_host(r->view, line->host->serial, &host, r->err);
-    if (status != STATUS_OK)
-        return or_none(status);
-    const bool is_old = r->level >= LEVEL_MACHINES ? agent_ignores_observe_guards(&host) : host_has_old_agent(&host);
-    if (!is_old)
-        return STATUS_OK;
-
-    line->reason = "old_agent";
-    line->detail = "the agent is too old, so exit code 1 of such a line is a failure there";
-    line->remedy = "upgrade that agent";
-    return STATUS_OK;
-}
-
 static void refuse_watched(struct line *line)
 {
     line->result = NULL;
@@ -87,7 +70,6 @@ static enum status judge_lines(struct cron_request *r, struct plan *plan, bool *
     if (r->is_once)
         put_u8(&covered, 1);
     const size_t front = covered.size;
-    const bool needs_new_agents = is_guarded(r);
     for (size_t i = 0; i < ITEM_COUNT(r->lines, struct line) && status == STATUS_OK; i++) {
         struct line *line = &ITEMS(r->lines, struct line)[i];
         const bool has_room = line->reason != NULL && strcmp(line->reason, "unknown") == 0;
@@ -95,8 +77,6 @@ static enum status judge_lines(struct cron_request *r, struct plan *plan, bool *
             refuse_watched(line);
         if (line->status == LINE_ADOPTABLE && !has_room)
             status = check_room(r, line);
-        if (status == STATUS_OK && needs_new_agents && line->status == LINE_ADOPTABLE && line->reason == NULL)
-            status = warn_of_old_agent(r, line);
         *ret_has_work = *ret_has_work || line->status <= LINE_STOOD_DOWN;
         if (line->status > LINE_ADOPTED)
             continue;

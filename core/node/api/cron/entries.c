@@ -224,21 +224,15 @@ static void add_note(struct cron_request *r, struct note_page *page, const char 
     json_object_end(w);
 }
 
-static enum status add_refusal(struct cron_request *r, struct note_page *page, uint32_t serial, struct bytes notes,
-                               bool has_inventory)
+static void add_refusal(struct cron_request *r, struct note_page *page, struct bytes notes, bool has_inventory)
 {
     struct cron_note note;
     for (struct reader all = reader_of(notes.data, notes.size); cron_note_next(&all, &note);)
         if (note.kind == CRON_NOTE_REFUSAL)
             add_note(r, page, cron_note_word(note.kind), NULL, note.path);
 
-    struct host_row host;
-    TRY(state_get_host(r->view, serial, &host, r->err));
     if (!has_inventory)
         add_note(r, page, "takeover_unknown", NULL, "unknown: the host has reported no inventory");
-    else if (strverscmp(host.facts.version, "0.5") < 0)
-        add_note(r, page, "takeover_unknown", NULL, "unknown: its agent is older than 0.5");
-    return STATUS_OK;
 }
 
 static bool has_notes_of_files(struct bytes notes)
@@ -259,8 +253,10 @@ static enum status add_notes(struct cron_request *r, struct note_page *page, uin
     if (status == STATUS_OK)
         status = state_get_inventory_notes(r->view, host, &bytes, r->err);
     TRY(or_none(status));
-    if (r->only_takeover)
-        return add_refusal(r, page, host, bytes, head.entries > 0 || bytes.size > 0);
+    if (r->only_takeover) {
+        add_refusal(r, page, bytes, head.entries > 0 || bytes.size > 0);
+        return STATUS_OK;
+    }
 
     if (head.entries == 0 && !has_notes_of_files(bytes))
         add_note(r, page, "no_inventory", NULL,

@@ -188,7 +188,7 @@ static bool find_least_lack(const struct host_table *table, const struct job_spe
     const struct host_entry *host;
     bool is_placed = false;
     const struct turn_slice slice = turn_slice_begin();
-    *ret = HOST_LACKS_VERSION;
+    *ret = HOST_LACKS_EXECUTOR;
     for (uint32_t cursor = 0; *ret != HOST_LACKS_NOTHING && (host = map_next(&table->entries, &cursor)) != NULL;) {
         const bool is_over = turn_slice_is_over(slice);
         if (!is_over && !is_placed_on(host, spec))
@@ -261,24 +261,6 @@ void hosts_warn_of_nodes(const struct api *api, const struct job_spec *spec, str
                      "no node has these tags, so the job cannot run; compare them with chronosctl node list");
 }
 
-/* Of an executor that should run as the team's user. */
-static void warn_of_old_agents(const struct host_table *table, const struct scope *scope, const struct job_spec *spec,
-                               struct warnings *warnings)
-{
-    const struct host_entry *host;
-    const struct turn_slice slice = turn_slice_begin();
-    for (uint32_t cursor = 0; !turn_slice_is_over(slice) && (host = map_next(&table->entries, &cursor)) != NULL;)
-        if (host->feature_level > 0 && host->feature_level < PROTOCOL_LEVEL_TEAM_USER &&
-            scope_sees_host(scope, host->scopes) && is_placed_on(host, spec) &&
-            lack_of(host, &(struct host_needs){.executor = spec->executor}) == HOST_LACKS_NOTHING) {
-            warnings_add_about(warnings, "agent_too_old", "/executor", SUBJECT("host", host->name),
-                               "the agent of %s is too old to run \"%s\" as the team's user, and takes its first user; "
-                               "upgrade the agent",
-                               host->name, spec->executor);
-            return;
-        }
-}
-
 void hosts_warn(const struct api *api, const struct scope *scope, const struct job_document *job,
                 const struct team *team, struct warnings *warnings)
 {
@@ -297,8 +279,6 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
     const bool takes_team_user = unit == NULL && user == NULL && executor_takes_team_user(spec->executor);
     if ((is_command || takes_team_user) && user == NULL && team != NULL && team->user[0] != '\0')
         user = team->user;
-    if (takes_team_user && user != NULL)
-        warn_of_old_agents(&api->indexes.hosts, scope, spec, warnings);
     const struct host_needs needs = {spec->executor, user, unit};
     enum host_lack lack;
     const bool is_placed = find_least_lack(&api->indexes.hosts, spec, &needs, &lack);

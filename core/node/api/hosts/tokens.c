@@ -323,7 +323,7 @@ static enum status warn_of_lines(struct change *change, struct state_view *view,
         count += copy.is_adopted && copy_is_live(&copy);
     if (status != STATUS_NOT_FOUND || count == 0)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    agent_warn_of_lines(host->facts.version, count, warning);
+    agent_warn_of_lines(count, warning);
     warnings_init(&warnings);
     warnings_add(&warnings, "adopted_lines", "", "%s", warning);
     warnings_append(&warnings, change->out);

@@ -38,32 +38,12 @@ struct choice {
     bool is_on_hosts;
     bool has_all;   /* the definition runs on each place */
     bool takes_all; /* and so does the trial */
-    bool needs_agent;
     bool has_sets;
     bool is_paused;        /* the saved job */
     struct buffer missing; /* texts: the values that the request must give */
 };
 
 /* --- where --- */
-
-/* Whether only an agent can keep the trial and the runs of the saved job apart. */
-static bool needs_agent(const struct job_current *saved)
-{
-    if (saved == NULL || !saved->spec.rules.is_autonomous)
-        return false;
-    return saved->spec.concurrency != CONCURRENCY_ALLOW;
-}
-
-static enum status check_agent(struct state_view *view, const struct job_place *place, struct error *err)
-{
-    struct host_row host;
-    TRY(state_get_host(view, place->host, &host, err));
-    if (host.facts.feature_level < LEVEL_EVERYDAY)
-        return error_set(err, STATUS_CONFLICT,
-                         "the agent on %s could start the saved job during the trial; upgrade it to version 0.5.0",
-                         place->name);
-    return STATUS_OK;
-}
 
 static enum status walk_places(const struct trial_request *trial, const struct checked_job *checked,
                                struct choice *choice, struct error *err)
@@ -79,8 +59,6 @@ static enum status walk_places(const struct trial_request *trial, const struct c
         const bool is_usable = place.may_get_job && (place.node[0] != '\0' || choice->takes_all);
         if (!is_wanted || !is_usable)
             continue;
-        if (choice->needs_agent && place.host != 0)
-            TRY(check_agent(&view, &place, err));
         if (choice->count++ < NAMES_MAX)
             texts_add(&choice->names, place.name);
     }
@@ -313,7 +291,6 @@ static enum status build_trial(struct edit *edit, const struct job_current *save
     __attribute__((cleanup(choice_deinit))) struct choice choice = {
         .names = {.limit = TEXT_BYTES_MAX},
         .missing = {.limit = JOB_DOCUMENT_MAX},
-        .needs_agent = needs_agent(saved),
         .is_paused = is_paused(&edit->change, saved),
         .has_sets = definition->spec.rules.set_count > 0 && cJSON_GetArraySize(trial->values.params) == 0};
     auto_json cJSON *input = NULL;

@@ -62,7 +62,7 @@ function Runs({name, now}) {
   );
 }
 
-function Actions({host: {name, version, draining, running, autonomous_jobs: copies, watched_lines: lines}, onReplaced}) {
+function Actions({host: {name, draining, running, autonomous_jobs: copies, watched_lines: lines}, onReplaced}) {
   const [asked, setAsked] = useState("");
   const path = pathOf(name);
   const droppedWork = ({warnings = [], warning_details: details}) => ({warnings: warnings.filter((_, i) => details?.[i].code === "drops_counted_work")});
@@ -72,8 +72,7 @@ function Actions({host: {name, version, draining, running, autonomous_jobs: copi
       location.hash = "#/hosts";
       say(`${name} is deleted.`, null, noted(answer ?? {}));
     });
-  const which = version?.startsWith("0.3.") ? "also those of jobs that are" : "unless their jobs are";
-  const ofCopies = copies > 0 ? [`When its agent next calls, it erases its autonomous jobs and gives adopted lines back to cron, ${which} disabled, paused, edited or run once.`] : [];
+  const ofCopies = copies > 0 ? ["When its agent next calls, it erases its autonomous jobs and gives adopted lines back to cron, unless their jobs are disabled, paused, edited or run once."] : [];
   const ask = (verb, onConfirm, ...lines) =>
     asked === verb && h(Confirm, {title: `${verb} ${name}?`, action: `${verb} ${name}`, onConfirm, onClose: () => setAsked("")}, h("ul", null, lines.map((line) => h("li", {key: line}, line))));
   return h(Fragment, null,
