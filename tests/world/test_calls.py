@@ -106,7 +106,8 @@ class OneNode(CtlCase):
         for text in (json.dumps(calls), json.dumps({"calls": calls}, indent=1), "\ufeff" + json.dumps(calls, indent=2), "\r\n".join(json.dumps(call, indent=2) for call in calls)):
             self.assertEqual(self.out("call", "add", "remind", "-f", "-", stdin=text), "calls added: 2\n")
         for text, words in (('[\n{},\n{"key": 1}]', "line 3 .*in quotes"), ("key,delay\na,3d", "line 1 is no JSON object"), ("\n[{},", "line 2 begins a list"),
-                            ('{}\n{"key": "a}\\"\n{}', "line 2 is no JSON"), ('{"key": "' + "x" * (16 << 20), "line 1 .*16 MiB")):
+                            ('{}\n{"key": "a}\\"\n{}', "line 2 is no JSON"), ('{"key": "' + "x" * (16 << 20), "line 1 .*16 MiB"),
+                            ("[{}]".encode("utf-16-le").decode(), "line 1: this is UTF-16")):
             self.assertRegex(self.err("call", "add", "remind", "-f", "-", stdin=text, code=1), "(?s)" + words)
         self.assertEqual(self.counts()["waiting"], 2)
 
