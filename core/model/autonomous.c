@@ -5,7 +5,6 @@
 #include "lib/base/json_get.h"
 #include "model/hosts.h"
 #include "state/hosts/match.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 
 #define USE_RELEASE "chronosctl cron release gives its line back to cron"
@@ -125,7 +124,7 @@ static bool keeps_entry(const struct fields *document, const char *entry, const 
 }
 
 void autonomous_read(const struct fields *document, const cJSON *stored, const struct schedule *schedule,
-                     uint32_t level, struct job_document *job, struct json_writer *out)
+                     struct job_document *job, struct json_writer *out)
 {
     struct job_rules *rules = &job->spec.rules;
     const char *entry = field_string(document, "cron_entry", NULL);
@@ -139,8 +138,6 @@ void autonomous_read(const struct fields *document, const cJSON *stored, const s
         check_references(document, job);
     if (document->errors->count == errors && !rules->is_autonomous && schedule != NULL && schedule_has_reboot(schedule))
         field_refuse(document, "schedule", "@reboot needs a job on hosts with autonomous: true");
-    if (document->errors->count == errors && entry != NULL && !rules->is_autonomous && level < LEVEL_POLICY)
-        field_refuse(document, "autonomous", "an adopted job without it " JOB_NEEDS_LEVEL_4);
     if (document->errors->count > errors || (!rules->is_autonomous && entry == NULL))
         return;
     if (field_get(document, "ping") != NULL) {

@@ -8,7 +8,7 @@
 /* Reads both into the job and writes them. Call it after all other fields. `stored`: as for job_document_parse.
  * `schedule` NULL: it was refused. Reports errors. */
 void autonomous_read(const struct fields *document, const cJSON *stored, const struct schedule *schedule,
-                     uint32_t level, struct job_document *job, struct json_writer *out);
+                     struct job_document *job, struct json_writer *out);
 
 bool job_has_cron_entry(const cJSON *document); /* accepts NULL */
 

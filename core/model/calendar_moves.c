@@ -4,7 +4,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/time_order.h"
 #include "model/fields.h"
-#include "state/level.h"
 
 #define YEAR_MS (INT64_C(366) * 24 * 3600 * 1000)
 
@@ -40,7 +39,7 @@ void calendar_moves_check(const struct fields *document, const struct job_defaul
     const bool has_fixed_times = schedule_after_ms(*schedule) == 0 && rules->ping_every_ms == 0;
     if (rules->on_excluded == ON_EXCLUDED_SKIP) {
         const bool has_calendars = calendars->exclude_count + calendars->only_count > 0;
-        if (has_calendars && has_fixed_times && defaults->feature_level >= LEVEL_ALERTS)
+        if (has_calendars && has_fixed_times)
             advise(defaults, calendars, *schedule, job);
         return;
     }

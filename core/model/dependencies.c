@@ -13,7 +13,6 @@
 #include "lib/base/map.h"
 #include "model/fields.h"
 #include "state/jobs/selection.h"
-#include "state/level.h"
 #include "lib/base/codec.h"
 #include "state/tables.h"
 
@@ -472,17 +471,14 @@ static void take_long_list(const struct reading *r, struct long_depends *depends
     buffer_append(out, depends->depends.data, depends->depends.size);
 }
 
-static void read_conditions(const struct fields *document, uint32_t level, struct job_document *job)
+static void read_conditions(const struct fields *document, struct job_document *job)
 {
     struct job_rules *rules = &job->spec.rules;
     for (size_t at = sizeof(struct id); at < job->depends.size; at += DEPENDS_ITEM_SIZE) {
         rules->is_cleanup |= job->depends.data[at] == LINK_ON_ALWAYS;
         rules->has_not_failed |= job->depends.data[at] == LINK_ON_NOT_FAILED;
     }
-    if ((rules->is_cleanup || rules->has_not_failed) && level < LEVEL_POLICY)
-        field_refuse(document, "depends_on", "on: %s " JOB_NEEDS_LEVEL_4,
-                     link_on_name(rules->is_cleanup ? LINK_ON_ALWAYS : LINK_ON_NOT_FAILED));
-    else if (rules->is_cleanup && rules->depends_any && rules->depends_count > 1)
+    if (rules->is_cleanup && rules->depends_any && rules->depends_count > 1)
         field_refuse(document, "depends_match",
                      "\"any\" cannot be combined with on: always, which waits for all steps above the job");
 }
@@ -521,7 +517,7 @@ void depends_read(const struct fields *document, const struct job_defaults *defa
         state_view_end(&view);
     job->spec.rules.depends_count = (int64_t)(job->depends.size / DEPENDS_ITEM_SIZE);
     job->spec.rules.depends_any = any;
-    read_conditions(document, defaults->feature_level, job);
+    read_conditions(document, job);
     if (any != 0)
         json_member_string(out, "depends_match", job_field_word("depends_match", any));
 }

@@ -21,7 +21,6 @@
 #include "model/each/sets.h"
 #include "model/effects/conditions.h"
 #include "model/effects/unused.h"
-#include "model/executor_levels.h"
 #include "model/expect.h"
 #include "model/deadline.h"
 #include "model/describe/defaults.h"
@@ -43,7 +42,6 @@
 #include "lib/options/value_places.h"
 #include "model/each/steps.h"
 #include "model/questions.h"
-#include "state/level.h"
 #include "state/nodes/match.h"
 
 enum {
@@ -431,7 +429,7 @@ static void check_config(struct parsing *p, const struct plugin_component *compo
         bind_references(p, component, config, false);
     if (fits && p->defaults->files == NULL)
         status = plugin_schema_unmask(component->schema, config, stored_config(p, component), &err);
-    if (fits && p->defaults->feature_level >= 3)
+    if (fits)
         bind_references(p, component, config, true);
     if (status == STATUS_NO_MEMORY)
         p->no_memory = true;
@@ -439,18 +437,9 @@ static void check_config(struct parsing *p, const struct plugin_component *compo
         report_config(p, err.field, err.message);
     /* The number of reported errors counts, not the result. */
     (void)plugin_schema_check(component->schema, PLUGIN_SCOPE_JOB, config, report_config, p);
-    plugin_schema_check_level(component->schema, config, p->defaults->feature_level, report_config, p);
-    executor_check_level(component->id, config, p->defaults->feature_level, report_config, p);
-    if (p->defaults->feature_level < 4 && strcmp(component->id, "kubernetes") == 0 &&
-        json_get(config, "labels") != NULL)
-        report_config(p, "/labels", JOB_NEEDS_LEVEL_4);
 
     if (strcmp(component->id, "smtp") == 0 && job_has_hosts(p->input))
         field_refuse(&p->fields, "executor", "\"smtp\" does not run on hosts; remove placement.hosts");
-
-    const bool starts_at_home = strcmp(component->id, "shell") == 0 && json_has_string(config, "cwd", "~");
-    if (starts_at_home && p->defaults->feature_level < LEVEL_MACHINES)
-        report_config(p, "/cwd", "\"~\" needs feature level 7; upgrade all nodes, or write the absolute path");
 }
 
 static void warn_of_config(struct parsing *p, const struct plugin_component *component, const cJSON *config)
@@ -468,8 +457,6 @@ static void warn_of_config(struct parsing *p, const struct plugin_component *com
 /* Apply sets both rules again, but the checks of this node need them before that. */
 static void note_program(struct parsing *p, const struct plugin_component *component, const cJSON *config)
 {
-    if (p->defaults->feature_level < LEVEL_ALERTS)
-        return;
 
     struct job_rules *rules = &p->job->spec.rules;
     rules->program = plugin_program_kind(component);
@@ -542,7 +529,7 @@ static void read_policies(struct parsing *p)
 {
     struct job_spec *spec = &p->job->spec;
     for (const struct job_field *const *row = job_field_rows(JOB_ROWS_POLICIES); *row != NULL; row++)
-        job_value_write(*row, job_value_read(&p->fields, *row, p->defaults->feature_level, spec), &p->out);
+        job_value_write(*row, job_value_read(&p->fields, *row, spec), &p->out);
     if (p->config != NULL)
         config_warn_timeouts(p->config, spec->timeout_ms, &p->job->warnings);
 }
@@ -579,7 +566,7 @@ static void read_retry(struct parsing *p)
         return;
     }
     for (const struct job_field *const *row = job_field_rows(JOB_ROWS_RETRY); *row != NULL; row++)
-        (void)job_value_read(&fields, *row, p->defaults->feature_level, spec);
+        (void)job_value_read(&fields, *row, spec);
     align_intervals(&fields, p->fields.errors->count == before, &spec->retry);
     write_retry(spec, &p->out);
 }
@@ -600,10 +587,6 @@ static void read_placement(struct parsing *p)
     p->job->spec.node_tag_count = placement.count;
     for (uint32_t i = 0; i < placement.count; i++)
         p->job->spec.node_tags[i] = placement.texts[i];
-
-    const bool needs_homes = placement.kind == PLACEMENT_SPREAD || spec_named_node(&p->job->spec) != NULL;
-    if (needs_homes && p->defaults->feature_level < LEVEL_REPAIRS)
-        field_refuse(&p->fields, "placement", "needs feature level 6; upgrade all nodes");
 }
 
 static void check_text(struct parsing *p)
@@ -698,8 +681,6 @@ static void check_detaching(struct parsing *p)
         return;
     if (job_has_hosts(p->input))
         field_refuse(&p->fields, "executor", "\"%s\" does not run on hosts; remove placement.hosts", executor->id);
-    else if (p->defaults->feature_level < 3)
-        field_refuse(&p->fields, "executor", JOB_NEEDS_LEVEL_3);
 }
 
 /* An agent reports old results in ranges, which do not say which of their times have failed. */
@@ -746,8 +727,7 @@ static void parse(struct parsing *p)
         !job_short_expand(p->input, p->defaults->registry, job_field_names(JOB_NAMES_ALL), p->fields.errors,
                           &p->form) ||
         !sets_prepare(p->input, p->stored, &p->job->warnings) ||
-        !ping_set_schedule(p->input, &p->fields, &p->job->warnings) ||
-        !hook_prepare(p->input, p->defaults->feature_level)) {
+        !ping_set_schedule(p->input, &p->fields, &p->job->warnings) || !hook_prepare(p->input)) {
         p->no_memory = true;
         return;
     }
@@ -771,18 +751,18 @@ static void parse(struct parsing *p)
         read_placement(p);
     check_detaching(p);
     if (is_unit_component(p->job->executor))
-        hosts_check_unit(&p->fields, p->config, p->defaults->feature_level);
-    hosts_read_rollout(&p->fields, p->defaults->feature_level, p->job, &p->out);
+        hosts_check_unit(&p->fields, p->config);
+    hosts_read_rollout(&p->fields, p->job, &target);
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     deadline_read(&p->fields, &p->job->spec.rules, &p->out);
-    autonomous_read(&p->fields, p->stored, p->schedule, p->defaults->feature_level, p->job, &p->out);
+    autonomous_read(&p->fields, p->stored, p->schedule, p->job, &p->out);
     read_every_run_counts(p, &target);
     const bool counts_from_end = p->schedule != NULL && schedule_after_ms(p->schedule) > 0;
     if (counts_from_end)
         schedule_check_after(&p->fields, &p->job->spec);
     p->no_memory |= !steps_read(&p->fields, p->input, p->defaults, p->job);
-    p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->defaults->feature_level, p->job, &p->out);
-    hook_read(&p->fields, p->defaults->feature_level, p->job, &p->out);
+    p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->job, &target);
+    hook_read(&p->fields, p->job, &target);
     expect_read(&p->fields, &target);
     json_object_end(&p->out);
     if (p->fields.errors->count == 0)

@@ -19,10 +19,6 @@
 enum { JOB_HOST_LISTS = 3 };
 enum { JOB_LISTS_MAX = 8 }; /* fields that are lists of names */
 
-#define JOB_NEEDS_LEVEL_2 "needs feature level 2; upgrade all nodes"
-#define JOB_NEEDS_LEVEL_4 "needs feature level 4; upgrade all nodes"
-#define JOB_NEEDS_LEVEL_3 "needs feature level 3; upgrade all nodes"
-
 struct job_document {
     /* Normalised JSON: known fields in a fixed order with defaults, shortest durations; without `enabled` and the
      * read-only fields. */
@@ -59,7 +55,7 @@ struct job_defaults {
     const struct plugin_registry *registry;
     const struct runner *runner;       /* says which executors are available; NULL (fuzzing): every loaded one */
     struct scheduler *scheduler;       /* for time zones */
-    uint32_t feature_level;            /* of the cluster; options of a higher level are refused */
+    uint32_t feature_level;            /* of the cluster; fields of a higher level are refused */
     int64_t now_ms;                    /* a schedule without a run after this time is refused */
     const struct id *job;              /* for which H picks its values; NULL: not known */
     const struct scope *scope;         /* of the caller, for what the job depends on and names; NULL: all */

@@ -4,7 +4,6 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/jobs/job_file.h"
-#include "state/level.h"
 
 static void check_contradictions(const struct fields *expect)
 {
@@ -34,14 +33,6 @@ static void check_min_duration(const struct fields *expect, int64_t timeout_ms)
     }
 }
 
-static void check_of_ping(const struct fields *document, const struct fields *expect, uint32_t feature_level)
-{
-    if (feature_level < LEVEL_ALERTS)
-        field_refuse(document, "expect", "together with \"ping\", it needs feature level 9; upgrade all nodes");
-    else if (field_get(expect, "min_duration") != NULL)
-        field_refuse(expect, "min_duration", "cannot be combined with \"ping\": the work runs elsewhere");
-}
-
 void expect_read(const struct fields *document, const struct job_target *to)
 {
     struct fields expect;
@@ -58,6 +49,6 @@ void expect_read(const struct fields *document, const struct job_target *to)
         check_min_duration(&expect, to->spec->timeout_ms);
         check_contradictions(&expect);
     }
-    if (has_any && to->spec->rules.ping_grace_ms > 0)
-        check_of_ping(document, &expect, to->feature_level);
+    if (has_any && to->spec->rules.ping_grace_ms > 0 && field_get(&expect, "min_duration") != NULL)
+        field_refuse(&expect, "min_duration", "cannot be combined with \"ping\": the work runs elsewhere");
 }

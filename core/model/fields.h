@@ -20,7 +20,7 @@ enum job_value {
     JOB_VALUE_DECIMAL,  /* in thousandths */
     JOB_VALUE_DURATION, /* in milliseconds */
     JOB_VALUE_DURATION_OR_UNLIMITED,
-    JOB_VALUE_DURATION_OR_NEVER, /* "never" is FAILOVER_NEVER, and needs the level in `newer_words` */
+    JOB_VALUE_DURATION_OR_NEVER, /* "never" is FAILOVER_NEVER */
     JOB_VALUE_TIME,              /* milliseconds since 1970 */
     JOB_VALUE_NAMES,             /* at most `most` names of resources; the member is a struct bytes with texts */
     JOB_VALUE_SHARE,             /* a number of hosts in the member, or a percentage in the member after it */
@@ -76,9 +76,6 @@ struct job_field {
 
     /* The feature level that the field needs; 0: any. */
     uint32_t level;
-    struct {
-        uint32_t from, level; /* the words from this index on need this feature level */
-    } newer_words;
 
     bool is_simple;      /* the loops over the table read and write it; otherwise a parser asks for it by name */
     size_t offset, size; /* of its member in struct job_spec; size 0: only the document has it */

@@ -10,7 +10,6 @@
 #include "model/tags.h"
 #include "model/values.h"
 #include "state/hosts/match.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 
 static const char *const nothing[] = {NULL};
@@ -45,14 +44,6 @@ void hosts_read_patterns(const struct fields *object, const char *key, struct bu
             "must be a list of 1 to %d names or patterns, such as [\"db-1\", \"web-*\"], with letters, digits, "
             "\".\", \"-\", \"_\", \"*\" and \"?\"; \"!web-3\" leaves hosts out",
             HOST_PATTERNS_MAX);
-}
-
-static bool has_exclusion(struct bytes patterns)
-{
-    const char *pattern = texts_next(patterns, NULL);
-    while (pattern != NULL && !host_pattern_excludes(pattern))
-        pattern = texts_next(patterns, pattern);
-    return pattern != NULL;
 }
 
 static void write_placement(const struct job_spec *spec, struct bytes tags, struct json_writer *out)
@@ -92,13 +83,9 @@ void hosts_read_placement(const struct fields *document, const struct job_defaul
     struct job_spec *spec = &job->spec;
     for (int i = 0; i < JOB_HOST_LISTS; i++)
         buffer_init(&job->hosts[i], JOB_DOCUMENT_MAX);
-    if (defaults->feature_level < 3)
-        field_refuse(&placement, "hosts", JOB_NEEDS_LEVEL_3);
     fields_check_known(&placement, known, nothing);
     check_silencing_tag(document, spec);
     hosts_read_patterns(&placement, "hosts", patterns);
-    if (defaults->feature_level < LEVEL_POLICY && has_exclusion(texts_of(patterns)))
-        field_refuse(&placement, "hosts", "a pattern with \"!\" " JOB_NEEDS_LEVEL_4);
     tag_texts_read(&placement, "tags", NODE_TAGS_MAX, tags);
     scope_texts_read(&placement, scope);
     if (scope->size == 0 && defaults->scope != NULL && !spec->rules.watched)
@@ -155,8 +142,7 @@ static void check_rollout(const struct fields *rollout, struct job_document *job
                      "further hosts may reboot after one has failed; set stop_after (--stop-after 1)");
 }
 
-void hosts_read_rollout(const struct fields *document, uint32_t feature_level, struct job_document *job,
-                        struct json_writer *out)
+void hosts_read_rollout(const struct fields *document, struct job_document *job, const struct job_target *to)
 {
     const cJSON *given = field_get(document, "rollout");
     const bool is_empty = given == NULL || (cJSON_IsObject(given) && !has_values(given));
@@ -168,22 +154,20 @@ void hosts_read_rollout(const struct fields *document, uint32_t feature_level, s
         return;
     }
 
-    const struct job_group_start start = job_group_begin(&rollout, out);
-    const bool has_any = job_group_copy(&rollout, &(struct job_target){feature_level, &job->spec, out});
-    job_group_end(&start, has_any, out);
+    const struct job_group_start start = job_group_begin(&rollout, to->out);
+    const bool has_any = job_group_copy(&rollout, to);
+    job_group_end(&start, has_any, to->out);
 
     check_rollout(&rollout, job);
 }
 
 /* --- the executor's check --- */
 
-void hosts_check_unit(const struct fields *document, const cJSON *config, uint32_t feature_level)
+void hosts_check_unit(const struct fields *document, const cJSON *config)
 {
     const struct fields options = {.object = config, .prefix = "/config", .errors = document->errors};
     const char *unit = json_get_string(config, "unit");
-    if (feature_level < LEVEL_POLICY)
-        field_refuse(document, "executor", JOB_NEEDS_LEVEL_4);
-    else if (!job_has_hosts(document->object))
+    if (!job_has_hosts(document->object))
         field_refuse(document, "executor",
                      "\"" UNIT_EXECUTOR "\" is only for jobs on hosts; add placement.hosts (--hosts). A node's machine "
                      "becomes a host with chronos agent join --local");

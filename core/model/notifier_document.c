@@ -11,11 +11,9 @@
 #include "model/fields.h"
 #include "model/read_member.h"
 #include "model/resource_document.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 
 enum { GROUP_WAIT_MS = 10000, GROUP_WAIT_MS_MAX = 3600000 };
-#define NEEDS_LEVEL_5 "needs feature level 5, which the cluster has once every node runs this version or a later one"
 static const char *const own_names[] = {"on",         "repeat", "group_wait", "output",
                                         "skip_empty", "report", "report_at",  NULL};
 
@@ -49,43 +47,36 @@ static bool is_for_pagerduty(const cJSON *config)
 }
 
 /* Whether an incident that this event opens in PagerDuty would stay open until a person resolves it. */
-static bool stays_unresolved(const struct event_type *type, uint32_t level)
+static bool stays_unresolved(const struct event_type *type)
 {
-    if (type->role == IS_NOTE && level < LEVEL_POLICY)
-        return true; /* No note names a problem yet. */
     return type->role != CLOSES_ALERT && type->closed_by == EVENT_NONE;
 }
 
-/* Returns the bits of the events with this choice that the cluster has, and that suit the receiver. */
-static int64_t events_of_choice(enum event_choice choice, uint32_t level, bool is_pagerduty)
+/* Returns the bits of the events with this choice that suit the receiver. */
+static int64_t events_of_choice(enum event_choice choice, bool is_pagerduty)
 {
     int64_t events = 0;
     for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++) {
         const struct event_type *type = job_event_type(kind);
-        const bool is_known = type->level <= level || type->level < LEVEL_ROUNDS;
-        const bool is_unsuitable = is_pagerduty && stays_unresolved(type, level);
-        if (type->choice == choice && is_known && !is_unsuitable)
+        const bool is_unsuitable = is_pagerduty && stays_unresolved(type);
+        if (type->choice == choice && !is_unsuitable)
             events |= INT64_C(1) << kind;
     }
     return events;
 }
 
 /* Returns the bits of the events that a word in `on` stands for, or 0 for an unknown word. */
-static int64_t events_of_word(const char *word, uint32_t level, bool is_pagerduty)
+static int64_t events_of_word(const char *word, bool is_pagerduty)
 {
-    if (strcmp(word, RECOMMENDED_EVENTS) == 0) {
-        /* The word came with level 5, so an older cluster refuses its events. */
-        const uint32_t known = level > LEVEL_EVERYDAY ? level : LEVEL_EVERYDAY;
-        return events_of_choice(SENT_BY_DEFAULT, level, is_pagerduty) |
-               events_of_choice(SENT_IF_RECOMMENDED, known, is_pagerduty);
-    }
+    if (strcmp(word, RECOMMENDED_EVENTS) == 0)
+        return events_of_choice(SENT_BY_DEFAULT, is_pagerduty) | events_of_choice(SENT_IF_RECOMMENDED, is_pagerduty);
 
     const enum job_event kind = job_event_parse(word);
     return notifier_event_name(kind) != NULL ? INT64_C(1) << kind : 0;
 }
 
 /* Returns the bits of the events in `on`, or 0 if that is no list of known words. */
-static int64_t events_of_list(const cJSON *list, uint32_t level, bool is_pagerduty)
+static int64_t events_of_list(const cJSON *list, bool is_pagerduty)
 {
     if (!cJSON_IsArray(list))
         return 0;
@@ -93,29 +84,12 @@ static int64_t events_of_list(const cJSON *list, uint32_t level, bool is_pagerdu
     int64_t events = 0;
     const cJSON *word;
     cJSON_ArrayForEach(word, list) {
-        const int64_t more = cJSON_IsString(word) ? events_of_word(word->valuestring, level, is_pagerduty) : 0;
+        const int64_t more = cJSON_IsString(word) ? events_of_word(word->valuestring, is_pagerduty) : 0;
         if (more == 0)
             return 0;
         events |= more;
     }
     return events;
-}
-
-/* Refuses the events that the cluster does not have yet. check_receiver does that for successes and reports. */
-static void refuse_newer_events(const struct fields *fields, int64_t events, uint32_t level)
-{
-    for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++) {
-        const struct event_type *type = job_event_type(kind);
-        if ((events >> kind & 1) == 0 || type->level <= level || type->level < LEVEL_ROUNDS)
-            continue;
-
-        if (level < LEVEL_ROUNDS) {
-            field_refuse(fields, "on", "\"%s\" " JOB_NEEDS_LEVEL_3, type->name);
-            return;
-        }
-        if (kind != EVENT_SUCCESS && kind != EVENT_REPORT)
-            field_refuse(fields, "on", "\"%s\" needs feature level %u; upgrade all nodes", type->name, type->level);
-    }
 }
 
 static void refuse_event_words(const struct fields *fields)
@@ -126,20 +100,19 @@ static void refuse_event_words(const struct fields *fields)
 }
 
 /* Returns `tells` of the notifier. The bit of `deleted` says that the list was made at level 3: see notifier_events. */
-static int64_t read_events(const struct fields *fields, uint32_t level)
+static int64_t read_events(const struct fields *fields)
 {
     const bool is_pagerduty =
         is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
     const cJSON *list = field_get(fields, "on");
-    const int64_t events = list != NULL ? events_of_list(list, level, is_pagerduty)
-                                        : events_of_choice(SENT_BY_DEFAULT, level, is_pagerduty);
+    const int64_t events =
+        list != NULL ? events_of_list(list, is_pagerduty) : events_of_choice(SENT_BY_DEFAULT, is_pagerduty);
     if (events == 0) {
         refuse_event_words(fields);
         return 0;
     }
 
-    refuse_newer_events(fields, events, level);
-    return events | (level >= LEVEL_ROUNDS ? INT64_C(1) << EVENT_DELETED : 0);
+    return events | INT64_C(1) << EVENT_DELETED;
 }
 
 static int64_t read_group_wait(const struct fields *fields)
@@ -187,23 +160,14 @@ static void read_report(const struct fields *fields, struct job_rules *rules)
         field_refuse(fields, "report_at", "must be a time of day, such as \"07:30\"");
 }
 
-/* Any node may send a message, so each must know what the notifier asks for. */
-static void check_receiver(const struct fields *fields, const struct job_rules *rules, uint32_t level)
+static void check_receiver(const struct fields *fields, const struct job_rules *rules)
 {
-    static const char *const newer_forms[] = {"ntfy", "discord", "telegram", NULL};
-    const char *key = field_get(fields, "webhook") != NULL ? "webhook" : "config";
-    const cJSON *config = field_get(fields, key);
-    const bool has_oauth = json_has_string(fields->object, "executor", "smtp") && json_get(config, "oauth") != NULL;
-    const bool is_newer = has_oauth || is_among(json_get_text(config, "form"), newer_forms);
-    if (is_newer && level < LEVEL_EVERYDAY)
-        field_refuse(fields, key, NEEDS_LEVEL_5);
-
     if (rules->report_days == 0 && (rules->tells >> EVENT_SUCCESS & 1) == 0)
         return;
-    key = rules->report_days > 0 ? "report" : "on";
-    if (level < LEVEL_EVERYDAY)
-        field_refuse(fields, key, NEEDS_LEVEL_5);
-    else if (is_for_pagerduty(config))
+
+    const cJSON *config = field_get(fields, field_get(fields, "webhook") != NULL ? "webhook" : "config");
+    const char *key = rules->report_days > 0 ? "report" : "on";
+    if (is_for_pagerduty(config))
         field_refuse(fields, key, "PagerDuty would open an incident for each success or report; use another notifier");
 }
 
@@ -295,13 +259,13 @@ static void write_text(struct notifier_document *document, const char *name)
 }
 
 /* A notifier that has become one for PagerDuty keeps the events that `recommended` gave it before. */
-static void advise_on_unresolved_events(struct notifier_document *document, uint32_t level)
+static void advise_on_unresolved_events(struct notifier_document *document)
 {
     if (!is_for_pagerduty(json_get(document->input, "config")))
         return;
 
-    const int64_t usual = events_of_word(RECOMMENDED_EVENTS, level, false);
-    const int64_t suitable = events_of_word(RECOMMENDED_EVENTS, level, true);
+    const int64_t usual = events_of_word(RECOMMENDED_EVENTS, false);
+    const int64_t suitable = events_of_word(RECOMMENDED_EVENTS, true);
     const int64_t unresolved = document->job.spec.rules.tells & usual & ~suitable;
     if (unresolved != 0)
         warnings_put(&document->job.warnings,
@@ -369,17 +333,13 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
         field_errors_add(errors, "/name", "has at most %d bytes", NOTIFIER_NAME_MAX);
     refuse_job_fields(&fields);
     refuse_job_list(&fields);
-    struct job_rules rules = {.tells = read_events(&fields, defaults->feature_level),
+    struct job_rules rules = {.tells = read_events(&fields),
                               .tells_output = field_bool(&fields, "output", false),
                               .skips_empty = field_bool(&fields, "skip_empty", false),
                               .tells_repeats = field_bool(&fields, "repeat", false),
                               .group_wait_ms = read_group_wait(&fields)};
-    if (rules.tells_output && defaults->feature_level < LEVEL_ROUNDS)
-        field_refuse(&fields, "output", JOB_NEEDS_LEVEL_3);
-    if (rules.skips_empty && defaults->feature_level < LEVEL_REPAIRS)
-        field_refuse(&fields, "skip_empty", "needs feature level 6; upgrade all nodes");
     read_report(&fields, &rules);
-    check_receiver(&fields, &rules, defaults->feature_level);
+    check_receiver(&fields, &rules);
     if (errors->count > 0)
         return false;
     document.input = make_job(input, name);
@@ -399,7 +359,7 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
         rules.notify_after_ms = document.job.spec.rules.notify_after_ms;
         document.job.spec.rules = rules;
         add_warnings(&document);
-        advise_on_unresolved_events(&document, defaults->feature_level);
+        advise_on_unresolved_events(&document);
         done = finish(&document, name, ret_code, errors);
     }
     if (done)

@@ -6,7 +6,6 @@
 #include "lib/base/json_get.h"
 #include "model/resource_scope.h"
 #include "model/resource_users.h"
-#include "state/level.h"
 #include "state/resources/team.h"
 #include "state/tables.h"
 
@@ -48,15 +47,9 @@ bool untagged_notifier_uses(struct state_view *view, const char *variable)
     return rows_end(&rows, STATUS_OK) != STATUS_OK || uses;
 }
 
-bool variable_is_for_notifiers(struct state_view *view, const cJSON *tags)
+bool variable_is_for_notifiers(const cJSON *tags)
 {
-    if (cJSON_GetArraySize(tags) != 1 || !json_has_string(tags, "for", "notifiers"))
-        return false;
-
-    uint32_t level = 0;
-    struct error ignored; /* the stricter rule holds */
-    const enum status status = state_get_feature_level(view, &level, &ignored);
-    return status == STATUS_OK && level >= LEVEL_EVERYDAY;
+    return cJSON_GetArraySize(tags) == 1 && json_has_string(tags, "for", "notifiers");
 }
 
 /* The loop calls this, so it looks at few jobs. */

@@ -19,7 +19,7 @@ bool scope_has_notifier(struct state_view *view, uint64_t serial, const struct s
 /* Whether a notifier without tags uses this variable. True after an error. */
 bool untagged_notifier_uses(struct state_view *view, const char *variable);
 /* Whether `for=notifiers` is the only tag of a variable. The tag hides the variable from the teams, but notifiers
- * without tags may use it. False below feature level 5, because older nodes withhold the value. */
-bool variable_is_for_notifiers(struct state_view *view, const cJSON *tags);
+ * without tags may use it. */
+bool variable_is_for_notifiers(const cJSON *tags);
 
 #endif

@@ -40,12 +40,9 @@ bool ping_set_schedule(cJSON *input, const struct fields *document, struct warni
     return cJSON_AddStringToObject(input, "schedule", schedule) != NULL;
 }
 
-static void check_every(const struct fields *document, const struct job_defaults *defaults)
+static void check_every(const struct fields *document)
 {
     static const char *const keys[] = {"start_at", "max_runs"};
-    const struct fields ping = fields_of_ping(document);
-    if (defaults->feature_level < 3)
-        field_refuse(&ping, "every", JOB_NEEDS_LEVEL_3);
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         if (field_get(document, keys[i]) != NULL)
             field_refuse(document, keys[i], "cannot be combined with ping.every; write a schedule instead");
@@ -74,7 +71,7 @@ void ping_read(const struct fields *document, const struct job_defaults *default
         field_duration(&(struct fields){.object = ping.object, .prefix = ping.prefix, .errors = &reported}, "every", 0);
     job->given_url = cJSON_GetStringValue(field_get(document, "ping_url"));
     if (field_get(&ping, "every") != NULL)
-        check_every(document, defaults);
+        check_every(document);
     else
         warn_of_interval(document, job);
     json_key(out, "ping");
@@ -128,8 +125,8 @@ bool ping_key_stays(const struct job_spec *before, const struct job_spec *after)
            (before->rules.has_hook ? after->rules.has_hook != 0 : after->rules.ping_grace_ms > 0);
 }
 
-void ping_key_find(const struct state *state, uint32_t agreed_level, const struct job_spec *before,
-                   const struct job_document *job, char out[PING_KEY_MAX + 1], struct warnings *warnings)
+void ping_key_find(const struct state *state, const struct job_spec *before, const struct job_document *job,
+                   char out[PING_KEY_MAX + 1], struct warnings *warnings)
 {
     const bool is_hook = job->spec.rules.has_hook != 0;
     const char *field = is_hook ? "/hook_url" : "/ping_url", *path = is_hook ? "/hook/" : "/ping/";
@@ -149,8 +146,6 @@ void ping_key_find(const struct state *state, uint32_t agreed_level, const struc
         warnings_add(warnings, "url_changes", field,
                      "must end in %s and %d to %d letters, digits, \"_\" and \"-\"; the job gets a new URL", path,
                      PING_KEY_MIN, PING_KEY_MAX);
-    else if (agreed_level < 3)
-        warnings_add(warnings, "url_changes", field, "keeping it needs feature level 3; the job gets a new URL");
     else if (!is_free(state, brought))
         warnings_add(warnings, "url_changes", field, "belongs to another job; this one gets a new URL");
     else

@@ -19,8 +19,8 @@ void ping_drop_replaced(cJSON *base, const cJSON *patch);
 bool ping_key_stays(const struct job_spec *before, const struct job_spec *after);
 /* The key that the job has after this change: its own, or else the one in the document, if it can be used. "":
  * it needs a new one, or none. Warns if the document has another key. `before` NULL: a new job. */
-void ping_key_find(const struct state *state, uint32_t agreed_level, const struct job_spec *before,
-                   const struct job_document *job, char out[PING_KEY_MAX + 1], struct warnings *warnings);
+void ping_key_find(const struct state *state, const struct job_spec *before, const struct job_document *job,
+                   char out[PING_KEY_MAX + 1], struct warnings *warnings);
 void ping_key_make(char out[PING_KEY_MAX + 1]);
 /* A job that leaves its team for `team` (NULL: none) keeps its URL, because a new one would cut its sender off. */
 void ping_warn_of_move(const struct teams *teams, const cJSON *stored, const struct team *team,

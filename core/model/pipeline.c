@@ -8,7 +8,6 @@
 #include "model/each/sets.h"
 #include "model/fields.h"
 #include "model/values.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/values/outputs.h"
 #include "state/values/params.h"
@@ -25,8 +24,8 @@ static bool report(const struct fields *document, enum status status, const stru
 
 /* --- params, outputs, skip_exit_codes --- */
 
-static bool read_params(const struct fields *document, const struct schedule *schedule, uint32_t level,
-                        struct job_document *job, struct json_writer *out)
+static bool read_params(const struct fields *document, const struct schedule *schedule, struct job_document *job,
+                        struct json_writer *out)
 {
     const cJSON *declarations = field_get(document, "params");
     struct params *params = NULL;
@@ -39,8 +38,6 @@ static bool read_params(const struct fields *document, const struct schedule *sc
     const bool has_schedule = schedule != NULL && (!schedule_is_manual(schedule) || schedule_has_reboot(schedule));
     if (params == NULL)
         return status ? report(document, status, &err) : sets_read(document, NULL, false, job, out);
-    if (params_use_distinct(params) && level < LEVEL_POLICY)
-        field_refuse(document, "params", "\"distinct\" " JOB_NEEDS_LEVEL_4);
     json_key(out, "params");
     params_write(params, out);
     buffer_append(&job->values.defaults, params_defaults(params).data, params_defaults(params).size);
@@ -55,7 +52,7 @@ static bool read_params(const struct fields *document, const struct schedule *sc
     return has_memory && job->values.defaults.failed == STATUS_OK && job->values.param_names.failed == STATUS_OK;
 }
 
-static void check_row_pointers(const struct fields *document, const cJSON *declared, uint32_t level)
+static void check_row_pointers(const struct fields *document, const cJSON *declared)
 {
     bool has_other = false;
     const cJSON *pointer;
@@ -64,12 +61,9 @@ static void check_row_pointers(const struct fields *document, const cJSON *decla
 
     if (has_other)
         field_refuse(document, "outputs", "must be a list of columns, or {NAME: /rows} for all rows");
-    else if (level < LEVEL_ALERTS)
-        field_refuse(document, "outputs", "/rows needs feature level 9; upgrade all nodes");
 }
 
-static bool read_outputs(const struct fields *document, uint32_t level, struct job_document *job,
-                         struct json_writer *out)
+static bool read_outputs(const struct fields *document, struct job_document *job, struct json_writer *out)
 {
     const cJSON *declared = field_get(document, "outputs");
     const char *executor = job->spec.executor;
@@ -77,12 +71,10 @@ static bool read_outputs(const struct fields *document, uint32_t level, struct j
     const enum status status = outputs_declare(declared, &job->values.outputs, out, &err);
     if (status != STATUS_OK || job->values.outputs.size == 0 || executor[0] == '\0')
         return report(document, status, &err);
-    if (level < LEVEL_POLICY && outputs_have_optional(declared))
-        field_refuse(document, "outputs", "an optional output " JOB_NEEDS_LEVEL_4);
-    else if (strcmp(executor, "mqtt") == 0 || strcmp(executor, "smtp") == 0)
+    if (strcmp(executor, "mqtt") == 0 || strcmp(executor, "smtp") == 0)
         field_refuse(document, "outputs", "the executor \"%s\" gives none", executor);
     else if (cJSON_IsObject(declared) && strcmp(executor, "sql") == 0)
-        check_row_pointers(document, declared, level);
+        check_row_pointers(document, declared);
     else if (cJSON_IsObject(declared) && strcmp(executor, "http") != 0)
         field_refuse(document, "outputs", "must be a list of names; only a webhook and SQL have JSON pointers");
     else if (!cJSON_IsObject(declared) && strcmp(executor, "http") == 0)
@@ -245,25 +237,25 @@ static void check_changing(const struct fields *document)
         field_refuse(document, "changing", "must be a list of names");
 }
 
-bool pipeline_read(const struct fields *document, const struct schedule *schedule, uint32_t level,
-                   struct job_document *job, struct json_writer *out)
+bool pipeline_read(const struct fields *document, const struct schedule *schedule, struct job_document *job,
+                   const struct job_target *to)
 {
+    struct json_writer *out = to->out;
     struct job_rules *rules = &job->spec.rules;
     buffer_init(&job->values.defaults, RUN_PARAMS_BYTES_MAX);
     buffer_init(&job->values.param_names, JOB_DOCUMENT_MAX);
     buffer_init(&job->values.outputs, JOB_DOCUMENT_MAX);
     buffer_init(&job->values.exit_codes, EXIT_CODE_MAX);
-    const bool done = read_params(document, schedule, level, job, out) && read_outputs(document, level, job, out);
+    const bool done = read_params(document, schedule, job, out) && read_outputs(document, job, out);
     read_exit_codes(document, job, out);
     if (job->values.exit_codes.size > 0)
         need_exit_codes(document, "skip_exit_codes", job);
-    const struct job_target target = {level, &job->spec, out};
-    if (job_value_copy_named(document, "guarded", &target))
+    if (job_value_copy_named(document, "guarded", to))
         check_guarded(document, "guarded", job);
-    if (job_value_copy_named(document, "observe_guards", &target))
+    if (job_value_copy_named(document, "observe_guards", to))
         check_guarded(document, "observe_guards", job);
-    read_approval(document, &target);
-    read_calls(document, &target);
+    read_approval(document, to);
+    read_calls(document, to);
     rules->params = buffer_bytes(&job->values.defaults);
     rules->param_names = texts_of(&job->values.param_names);
     rules->outputs = texts_of(&job->values.outputs);

@@ -3,11 +3,12 @@
 #define CHRONOS_MODEL_PIPELINE_H
 
 #include "model/document.h"
+#include "model/values.h"
 #include "model/read_member.h"
 
 /* Reads them into job->spec.rules, with lists in job->values, and writes those that are given. Call it after all other
  * fields, which it compares them with. `schedule` NULL: it was refused. Reports errors. False: out of memory. */
-must_use bool pipeline_read(const struct fields *document, const struct schedule *schedule, uint32_t level,
-                            struct job_document *job, struct json_writer *out);
+must_use bool pipeline_read(const struct fields *document, const struct schedule *schedule, struct job_document *job,
+                            const struct job_target *to);
 
 #endif

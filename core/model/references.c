@@ -8,7 +8,6 @@
 #include "model/lineage.h"
 #include "model/scope.h"
 #include "state/jobs/selection.h"
-#include "state/level.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
@@ -154,8 +153,6 @@ static void bind_output(struct binding *b, const struct value_reference *referen
         texts_add(&b->needed, use);
         if (is_above && is_declared)
             warn_if_optional(b, &spec, name);
-    } else if (reference->fallback.data != NULL && b->job->defaults->feature_level < LEVEL_POLICY) {
-        report_reference(b, "a default " JOB_NEEDS_LEVEL_4);
     }
     if (!add_use(b, use) || is_in_file(b, is_above ? spec.name : job, name))
         return;

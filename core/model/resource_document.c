@@ -11,7 +11,6 @@
 #include "model/document.h"
 #include "model/resource_scope.h"
 #include "model/tags.h"
-#include "state/level.h"
 
 static const char *const nothing[] = {NULL};
 const char *const resource_answer_names[] = {"name",          "id",         "version", "created_at", "updated_at",
@@ -30,7 +29,7 @@ void resource_check_name(const struct fields *fields, const char *name)
         field_refuse(fields, "name", "must be the one in the path, \"%s\"", name);
 }
 
-void resource_check_tags(const struct fields *fields, bool is_notifier, uint32_t feature_level)
+void resource_check_tags(const struct fields *fields, bool is_notifier)
 {
     cJSON *tag;
     struct scope scope;
@@ -47,8 +46,6 @@ void resource_check_tags(const struct fields *fields, bool is_notifier, uint32_t
         return;
     if (!scope_read(fields->object, &scope))
         field_refuse(fields, "tags", "have more than %d bytes in all", SCOPE_TAGS_MAX);
-    else if (feature_level < LEVEL_ROUNDS)
-        field_refuse(fields, "tags", JOB_NEEDS_LEVEL_3);
 }
 
 static void check_known(const struct fields *fields, const char *const *known)
@@ -117,8 +114,8 @@ static void write_periods(struct json_writer *w, const struct fields *fields)
     json_array_end(w);
 }
 
-bool calendar_document(cJSON *input, const char *name, struct scheduler *scheduler, uint32_t feature_level,
-                       struct buffer *out, struct field_errors *errors)
+bool calendar_document(cJSON *input, const char *name, struct scheduler *scheduler, struct buffer *out,
+                       struct field_errors *errors)
 {
     static const char *const known[] = {"timezone", "days", "weekly", "periods", "tags", NULL};
     const struct fields fields = {.object = input, .prefix = "", .errors = errors};
@@ -132,8 +129,6 @@ bool calendar_document(cJSON *input, const char *name, struct scheduler *schedul
         field_refuse(&fields, "timezone", "%s", err.message);
     if (calendar_parse(input, zone, &calendar, &err) != STATUS_OK)
         field_errors_add_error(errors, err.field, &err);
-    else if (calendar_has_yearly_range(calendar) && feature_level < LEVEL_ROUNDS)
-        field_refuse(&fields, "days", "a yearly range such as \"12-24/01-02\" " JOB_NEEDS_LEVEL_3 ", or list its days");
     calendar_free(calendar);
     if (errors->count > 0)
         return false;

@@ -13,12 +13,12 @@ extern const char *const resource_answer_names[];
  */
 void resource_check_name(const struct fields *fields, const char *name);
 /* Of a calendar, lock, variable or notifier. Turns their values into texts. */
-void resource_check_tags(const struct fields *fields, bool is_notifier, uint32_t feature_level);
+void resource_check_tags(const struct fields *fields, bool is_notifier);
 
 /* `input` may be changed. False: `errors` has every reason. `out` gets an object that begins with the name. It
  * has no tags: see resource_append_tags. */
-bool calendar_document(cJSON *input, const char *name, struct scheduler *scheduler, uint32_t feature_level,
-                       struct buffer *out, struct field_errors *errors);
+bool calendar_document(cJSON *input, const char *name, struct scheduler *scheduler, struct buffer *out,
+                       struct field_errors *errors);
 bool lock_document(cJSON *input, const char *name, struct buffer *out, struct field_errors *errors);
 struct variable_wanted {
     const char *value; /* borrowed from the input */

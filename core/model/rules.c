@@ -13,7 +13,6 @@
 #include "model/fields.h"
 #include "model/uses.h"
 #include "model/values.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/warnings/kinds.h"
 
@@ -186,14 +185,7 @@ static void check_accepted_warnings(const struct reading *r)
         if (!cJSON_IsString(item))
             continue;
 
-        const enum warning_kind accepted = warning_id_kind(item->valuestring);
-        const uint32_t level = warning_kind_level(accepted);
-        if (level > LEVEL_OWNERS && r->defaults->feature_level < level) {
-            field_refuse(r->fields, ACCEPTED_WARNINGS, "the kind %s needs feature level %u; upgrade all nodes",
-                         warning_kind_name(accepted), (unsigned)level);
-            return;
-        }
-        if (accepted != WARNING_NONE)
+        if (warning_id_kind(item->valuestring) != WARNING_NONE)
             continue;
 
         auto_buffer struct buffer kinds = {.limit = ERROR_TEXT_SIZE};

@@ -1,4 +1,4 @@
-/* The fields of a job that need feature level 2 or higher: bounds of its schedule, counts, calendars, locks, notifiers.
+/* The rules of a job: bounds of its schedule, counts, calendars, locks, notifiers.
  */
 #ifndef CHRONOS_MODEL_RULES_H
 #define CHRONOS_MODEL_RULES_H

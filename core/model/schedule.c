@@ -5,7 +5,6 @@
 
 #include "lib/base/json_get.h"
 #include "model/document.h"
-#include "state/level.h"
 
 enum { KEY_SIZE = 32, SENTENCE_MAX = 4 * JOB_SCHEDULE_TEXT_MAX };
 
@@ -103,14 +102,6 @@ static const struct zone *find_zone(const struct fields *fields, const char *nam
     return NULL;
 }
 
-/* Nodes that only know level 1 could not read these schedules. */
-static void check_level(const struct fields *fields, const char *pointer, const struct schedule *member)
-{
-    if (schedule_has_picked(member) || schedule_is_repeat(member))
-        field_errors_add(fields->errors, pointer, "%s " JOB_NEEDS_LEVEL_2,
-                         schedule_has_picked(member) ? "\"H\"" : "a repeating interval");
-}
-
 struct schedule *schedule_fields_compile(const struct fields *fields, const struct schedule_fields *from,
                                          const struct job_defaults *defaults, bool reachable)
 {
@@ -130,15 +121,6 @@ struct schedule *schedule_fields_compile(const struct fields *fields, const stru
             text != NULL ? compile_member(text, zone, options, anchor_ms, reachable, now_ms, &err) : NULL;
         if (text != NULL && member == NULL)
             field_errors_add_error(fields->errors, pointer, &err);
-        if (member != NULL && defaults->feature_level < 2)
-            check_level(fields, pointer, member);
-        if (member != NULL && defaults->feature_level < LEVEL_POLICY && schedule_after_ms(member) > 0)
-            field_errors_add(fields->errors, pointer, "@after " JOB_NEEDS_LEVEL_4);
-        if (member != NULL && defaults->feature_level < LEVEL_POLICY && schedule_reboot_delay_ms(member) > 0)
-            field_errors_add(fields->errors, pointer, "@reboot with a delay " JOB_NEEDS_LEVEL_4);
-        if (member != NULL && defaults->feature_level < LEVEL_ALERTS && schedule_has_local_start(member))
-            field_errors_add(fields->errors, pointer,
-                             "a start without an offset needs feature level 9; add the offset, or upgrade all nodes");
         if (from->count == 1)
             return member; /* the only member */
         complete = complete && member != NULL;
@@ -176,7 +158,7 @@ struct schedule *job_document_schedule(const cJSON *object, const struct job_def
     uint32_t before = errors->count;
     fields_check_known(&fields, schedule_keys, nothing);
     schedule_fields_read(&fields, defaults->settings->timezone, &from);
-    from.options.allows_reboot = defaults->feature_level >= 3;
+    from.options.allows_reboot = true;
     struct schedule *schedule = schedule_fields_compile(&fields, &from, defaults, true);
     if (errors->count == before) {
         if (schedule_has_reboot(schedule))

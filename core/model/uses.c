@@ -82,7 +82,7 @@ static enum status judge(const struct job_user *user, struct state_view *view, e
         return STATUS_OK;
 
     const bool is_shared_notifier = user->is_notifier && user->tags == NULL && scope_is_all(scope);
-    if (is_shared_notifier && variable_is_for_notifiers(view, tags))
+    if (is_shared_notifier && variable_is_for_notifiers(tags))
         return STATUS_OK;
 
     if (scope_sees(scope, tags))

@@ -28,37 +28,24 @@ static void set_member(const struct job_field *field, int64_t value, struct job_
     memcpy((char *)spec + field->offset, field->size == sizeof value ? (const void *)&value : &narrow, field->size);
 }
 
-static uint32_t read_choice(const struct fields *object, const struct job_field *field, uint32_t feature_level,
-                            uint32_t fallback)
-{
-    const uint32_t index = field_choice(object, field->name, fallback);
-    if (index >= field->newer_words.from && feature_level < field->newer_words.level)
-        field_refuse(object, field->name, "\"%s\" " NEEDS_LEVEL, field->words[index], field->newer_words.level);
-    return index;
-}
-
-static int64_t read_duration_or_never(const struct fields *object, const struct job_field *field,
-                                      uint32_t feature_level, int64_t fallback)
+static int64_t read_duration_or_never(const struct fields *object, const struct job_field *field, int64_t fallback)
 {
     const char *text = cJSON_GetStringValue(field_get(object, field->name));
     if (text == NULL || !isdigit((unsigned char)text[0])) {
         if (text == NULL || strcmp(text, "never") != 0)
             field_refuse(object, field->name, "must be a duration such as \"5m\", or \"never\"");
-        else if (feature_level < field->newer_words.level)
-            field_refuse(object, field->name, "\"never\" " NEEDS_LEVEL, field->newer_words.level);
         return FAILOVER_NEVER;
     }
     return field_duration(object, field->name, fallback);
 }
 
-static int64_t read_given(const struct fields *object, const struct job_field *field, uint32_t feature_level,
-                          int64_t fallback)
+static int64_t read_given(const struct fields *object, const struct job_field *field, int64_t fallback)
 {
     switch (field->value) {
     case JOB_VALUE_BOOLEAN:
         return field_bool(object, field->name, fallback != 0);
     case JOB_VALUE_CHOICE:
-        return read_choice(object, field, feature_level, (uint32_t)fallback);
+        return field_choice(object, field->name, (uint32_t)fallback);
     case JOB_VALUE_NUMBER:
         return field_int(object, field->name, fallback);
     case JOB_VALUE_DECIMAL:
@@ -66,19 +53,18 @@ static int64_t read_given(const struct fields *object, const struct job_field *f
     case JOB_VALUE_TIME:
         return field_time(object, field->name);
     case JOB_VALUE_DURATION_OR_NEVER:
-        return read_duration_or_never(object, field, feature_level, fallback);
+        return read_duration_or_never(object, field, fallback);
     default:
         assert(field->value == JOB_VALUE_DURATION || field->value == JOB_VALUE_DURATION_OR_UNLIMITED);
         return field_duration(object, field->name, fallback);
     }
 }
 
-int64_t job_value_read(const struct fields *object, const struct job_field *field, uint32_t feature_level,
-                       struct job_spec *spec)
+int64_t job_value_read(const struct fields *object, const struct job_field *field, struct job_spec *spec)
 {
     int64_t value = job_value_get(field, spec);
     if (field_get(object, field->name) != NULL) {
-        value = read_given(object, field, feature_level, value);
+        value = read_given(object, field, value);
         set_member(field, value, spec);
     }
     return value;
@@ -208,7 +194,7 @@ bool job_value_copy(const struct fields *object, const struct job_field *field, 
     if (field->value == JOB_VALUE_MAP)
         return copy_map(object, field, given, to->out);
 
-    const int64_t value = job_value_read(object, field, to->feature_level, to->spec);
+    const int64_t value = job_value_read(object, field, to->spec);
     if (value == 0 && !field->keeps_zero)
         return false;
     job_value_write(field, value, to->out);

@@ -9,8 +9,7 @@
 
 /* Sets the field's member of `spec`, and returns its value. If the field is absent or invalid, the member keeps its
  * value, so the caller sets the defaults first. Reports errors. */
-int64_t job_value_read(const struct fields *object, const struct job_field *field, uint32_t feature_level,
-                       struct job_spec *spec);
+int64_t job_value_read(const struct fields *object, const struct job_field *field, struct job_spec *spec);
 /* The value of the field's member; 0 if it has none. */
 int64_t job_value_get(const struct job_field *field, const struct job_spec *spec);
 /* Writes key and value. */

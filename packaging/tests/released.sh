@@ -1,7 +1,7 @@
 # Upgrades the packages of the newest release in place, with a running command and an adopted line; sourced by run.sh after agent.sh.
 
 # CHRONOS_TEST_RELEASED names the commit of an older release.
-released=${CHRONOS_TEST_RELEASED:-12afcc3}
+released=${CHRONOS_TEST_RELEASED:-2d6bda1}
 
 # The root sees them as /packages/released. Without optimization, because only their files and scripts matter.
 released_packages() { DEB_BUILD_OPTIONS=noopt build deb "$packages/released" $released; }

@@ -67,7 +67,6 @@ class Estate(contextlib.ExitStack):
         self.cluster = self.push(cluster)
         self.node = cluster.nodes[0].start()
         self.connection = http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=DEADLINE_S)
-        wait_for(lambda: self.node.status()["feature_level"] >= 3, "the feature level to rise")
 
     def start_hosts(self) -> None:
         word = token(self.node)

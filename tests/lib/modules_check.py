@@ -3,6 +3,7 @@ Every include of a header of core/ is a path from core/, and the files that core
 The folders of core/node/api keep the order of that file, and no folder of core/ or plugins/ has more than 40 C files.
 The folders of core/state use each other as that file says (state_folders.py).
 A folder of plugins/ includes only the modules that its row in that file lists; without a row, it includes none.
+Only the state machine names a feature level at or below LEVEL_FLOOR, because no other module works there.
 
     modules_check.py ROOT [--print]
 
@@ -19,6 +20,7 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]*)"', re.MULTILINE)
 ROW = re.compile(r"^\| `([a-z_]+)` \|.*\|([^|\n]*)\|$", re.MULTILINE)
 API_ROW = re.compile(r"^\| `(node/api/[a-z]+)/` \|", re.MULTILINE)
 PLUGIN_ROW = re.compile(r"^\| `\.\./(plugins/[a-z_/]+)/` \|.*\|([^|\n]*)\|$", re.MULTILINE)
+LEVEL_COMPARISON = re.compile(r"feature_level\b(?:\([^()]*\))? *[<>]=? *(\d+)")
 C_FILES_MAX = 40
 
 
@@ -111,12 +113,31 @@ def cycle(graph):
     return next(filter(None, map(visit, sorted(graph))), None)
 
 
+def old_levels(core: Path) -> list[str]:
+    """Finds the names and numbers of such levels in the scheduler and outside of state/."""
+    header = (core / "state/level.h").read_text()
+    floor = int(re.findall(r"\bLEVEL_FLOOR = (\d+)", header)[0])
+    declared = re.findall(r"\b((?:LEVEL|RULE)_[A-Z_]+) =\s+(\d+)", header + (core / "state/policy/old_rules.h").read_text())
+    old = {name for name, level in declared if int(level) <= floor} - {"LEVEL_FLOOR"}
+
+    lines = []
+    for path in sorted(core.rglob("*.[ch]")):
+        name = path.relative_to(core)
+        if name.is_relative_to("state") and not name.is_relative_to("state/scheduler"):
+            continue
+        text = path.read_text()
+        found = old.intersection(re.findall(r"\b(?:LEVEL|RULE)_[A-Z_]+\b", text))
+        found |= {f"level {number}" for number in LEVEL_COMPARISON.findall(text) if int(number) <= floor}
+        lines += [f"core/{name} asks for {one}, but works only from feature level {floor} on" for one in sorted(found)]
+    return lines
+
+
 def problems(root):
     core = root / "core"
     modules = {path.parent.name for path in core.rglob("CMakeLists.txt")}
     found, wrong = includes(core)
     table = allowed(core / "README.md", modules)
-    lines = wrong + api_problems(core) + state_folders.problems(core) + plugin_problems(root) + large_folders(root)
+    lines = wrong + api_problems(core) + state_folders.problems(core) + plugin_problems(root) + large_folders(root) + old_levels(core)
     lines += [f"core/README.md has no row for {m}" for m in sorted(modules - set(table))]
     lines += [f"core/README.md has a row for {m}, which is no module" for m in sorted(set(table) - modules)]
     for module in sorted(modules & set(table)):

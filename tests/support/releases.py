@@ -33,7 +33,8 @@ RELEASE_0_4 = Release("9f311b7c53955d5bc9c4ac42045b24624f2ff0ee", 4)
 RELEASE_0_5 = Release("5e015ff9055d51638b3285c7f514d71a1ebf79c1", 5)
 RELEASE_0_6 = Release("d3c5616012cc4c9502008eba838e9e2f3b814ba1", 6)
 RELEASE_0_7 = Release("08b94454defa802d1bba2decbf08676583e04fba", 7)
-NEWEST_RELEASE = Release("12afcc38d8b8a5ec6fb2a6d5f808eb7e9f978e79", 8)
+RELEASE_0_8 = Release("12afcc38d8b8a5ec6fb2a6d5f808eb7e9f978e79", 8)
+NEWEST_RELEASE = Release("2d6bda1cc9d299e9ef8e4b6b31ba22f434c903b6", 9)
 
 
 def git(*arguments):

@@ -10,7 +10,6 @@ class Steps:
 
     def __init__(self, node):
         self.node, self.given = node, {}
-        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level to rise")
 
     def create(self, executor, config, given=None, **fields):
         params = {name: {"type": TYPES[type(value)]} for name, value in given.items()} if given else None

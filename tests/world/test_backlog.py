@@ -95,9 +95,9 @@ class Backlog(CtlCase):
 class SilentHost(TestCase):
     """The agent is gone for some time. The cluster calls its host lost only after 33 s."""
 
-    def play(self, silent_s, jobs, hosts=("web-1",), level="8"):
+    def play(self, silent_s, jobs, hosts=("web-1",)):
         """Returns the runs of each job, the oldest first."""
-        with Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": level}) as node, Fleet(node) as fleet:
+        with Node(listens()) as node, Fleet(node) as fleet:
             fleet.add(*hosts)
             for name, fields in jobs.items():
                 node.create(name=name, **{"schedule": "@every 3s", "command": "true", "placement": {"hosts": ["web-*"]}, **fields})
@@ -136,9 +136,6 @@ class SilentHost(TestCase):
 
     def test_a_few_seconds_skip_nothing(self):
         self.assertEqual({run["status"] for run in self.play(8, {"job": {}})["job"][:-1]}, {"success"})
-
-    def test_at_level_7_they_pile_up(self):
-        self.assertGreater(self.most_in_one_interval(self.play(25, {"job": {}}, level="7")["job"]), 6)
 
 
 if __name__ == "__main__":

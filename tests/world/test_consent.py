@@ -253,25 +253,6 @@ class Return(Case):
         self.assertEqual(([(run["status"], len(run["attempts"])) for run in self.node.executions()], self.outside()), ([("success", 1)] * 20, ["db"] * 20))
 
 
-class OldLevel(Case):
-    environment = {"CHRONOS_TEST_FEATURE_LEVEL": "6"}
-
-    def test_a_consent_waits_for_the_upgrade(self):
-        self.list.write("db", USER)
-        self.assertIn("needs feature level 7", self.refusal(**AS_DB))
-        self.create("own", user=USER)
-        self.assertEqual(self.run_job("own"), "sandbox")
-
-        self.node.stop()
-        self.node.kill9()
-        del self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.node.start()
-        self.assertEqual(self.run_job("own"), USER)
-        self.api("PATCH", "/jobs/own", {"timeout": "1m"})
-        self.list.write()
-        self.assertIn("allow-sandbox", self.run_job("own"))
-
-
 class Rights(Case):
     def setUp(self):
         super().setUp()

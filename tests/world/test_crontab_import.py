@@ -132,14 +132,5 @@ class Import(CtlCase):
                 self.assertEqual((job.get("user"), job.get("enabled", True)), wanted)
 
 
-class OldLevel(CtlCase):
-    environment = {"CHRONOS_TEST_FEATURE_LEVEL": "6"}
-
-    def test_a_tilde_as_directory_waits_for_the_upgrade(self):
-        job = "{name: a, schedule: '@daily', command: id, cwd: '~'}"
-        self.assertIn("needs feature level 7", self.err("job", "import", "-f", "-", stdin=job, code=REFUSED))
-        self.ctl("job", "import", "-f", "-", stdin=job.replace("~", "/"))
-
-
 if __name__ == "__main__":
     unittest.main()

@@ -245,19 +245,5 @@ class Clones(Hosts):
         self.check_refused(self.real.spawn())
 
 
-class ClonesDuringAnUpgrade(unittest.TestCase):
-    def test_the_problem_needs_no_new_row(self):
-        with Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": "8"}) as node, Fleet(node) as fleet:
-            fleet.add("web-1")
-            clone = fleet.new_agent("clone")
-            shutil.copytree(fleet.agents["web-1"].data_dir, clone.data_dir, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock", "runs"))
-            (clone.data_dir / "boot").write_text("+")
-            clone.spawn()
-            problem, = wait_for(lambda: node.get("/api/v1/problems").json["problems"], "the problem")
-            self.assertEqual(problem["kind"], "clone")
-            fleet.agents["web-1"].stop()
-            clone.await_link()
-
-
 if __name__ == "__main__":
     unittest.main()

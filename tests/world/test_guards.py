@@ -114,17 +114,6 @@ class Guards(CtlCase):
                 self.fleet.run(name)
                 self.assertEqual([one["warning_kind"] for one in warnings()], ["second_guard"])
 
-    def test_feature_level_8_has_no_new_kind_of_warning(self):
-        with Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": "8"}) as node, Fleet(node) as fleet:
-            fleet.add("web-1")
-            for place in "node", "host":
-                for name, command in ("probe", "[ -d . ] && grep -q a /dev/null && true"), ("word", "echo upload failed"):
-                    node.create(name=f"{name}-{place}", schedule="@manually", command=command, observe_guards=True, **PLACES[place])
-                    runs = [fleet.run(f"{name}-{place}") for _ in range(2)]
-                    self.assertEqual([(run["status"], run.get("warning")) for run in runs], [("success", None)] * 2)
-            for kind in "second_guard-00000001", "error_word":
-                self.assertIn("needs feature level 9", node.patch("/api/v1/jobs/word-node", {"accepted_warnings": [kind]}).json["detail"])
-
     def test_filters(self):
         for fields in {}, {"streams": "separate"}:
             self.assertEqual({command: self.result(f"{command} 2>&1 | grep -v noise", **fields) for command in FILTERS}, FILTERS)

@@ -337,21 +337,6 @@ class FormerHosts(Case):
         self.assertEqual([problem for problem in self.problems("deploy") if problem["kind"] == "times"], [])
 
 
-class BelowLevel4(TestCase):
-    def test_the_new_fields_and_actions_are_refused(self):
-        with Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": "3"}) as node, Fleet(node) as fleet:
-            fleet.add("web-1")
-            job = {"name": "job", "schedule": "@manually", "command": "true", "placement": {"hosts": ["web-*"], "all": True}}
-            node.create(**job)
-            fields = {"guarded": True}, {"rollout": {"reboots": True}}, {"rollout": {"wait_between": "1s"}}, {"placement": {"hosts": ["*", "!web-2"]}}
-            answers = [node.post("/api/v1/jobs", {**job, "name": "new", **more}) for more in fields]
-            answers += [node.patch("/api/v1/jobs/job", more) for more in fields]
-            answers += [node.post("/api/v1/jobs/job/trigger", {"hosts": ["web-1"]}),
-                        node.post("/api/v1/cron/adopt?dry_run=true", {"entries": ["0" * 26], "once": True})]
-            for answer in answers:
-                self.assertEqual((answer.status // 100, b"feature level 4" in answer.body), (4, True), answer)
-
-
 class NewAddresses(TestCase):
     def test_join_repairs_a_host_that_was_off(self):
         with Node(listens()) as node, Fleet(node) as fleet:

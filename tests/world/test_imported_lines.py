@@ -136,12 +136,5 @@ class EditedCrontab(Case):
         self.assertEqual(self.node.post(REPORT, {"crontab": "a", "cause": "b", "job": "missing"}).status, 404)
 
 
-class OldLevel(CtlCase):
-    environment = {"CHRONOS_TEST_FEATURE_LEVEL": "8"}
-
-    def test_the_report_waits_for_the_upgrade(self):
-        self.assertIn("level", self.node.post(REPORT, {"crontab": "a", "cause": "b"}).json["detail"])
-
-
 if __name__ == "__main__":
     unittest.main()

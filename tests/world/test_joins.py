@@ -227,11 +227,6 @@ class Triggers(JoinCase):
         self.node.patch("/api/v1/jobs/b", {"enabled": False})
         self.assertEqual(self.play("2T01"), "2T01:2T01+1T19")
 
-    def test_level_7_takes_the_nearer_result(self):
-        with Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "7"}) as self.node:
-            self.pipeline()
-            self.assertEqual(self.play("1T01 1T09 1T19b 2T01"), "1T09:1T01+1T09 2T01:2T01+1T19")
-
 
 class Batches(JoinCase):
     """A person triggers the parents one by one."""

@@ -69,37 +69,6 @@ class OnlyNodeIsDrained(Case):
         self.assertEqual([run["scheduled_time"][11:16] for run in self.node.executions("each") if run["started_at"]], ["01:00"])
 
 
-class RestoreOfAnOlderLevel(Case):
-    def setUp(self):
-        super().setUp()
-        self.node.close()
-        self.node = self.enterContext(Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "4"}))
-        self.notifier("ops")
-        backup = shutil.copy(take_snapshot(self.node), self.node.work / "backup")
-        self.node.stop()
-        self.node.arguments = ["--restore-snapshot", str(backup)]
-
-    def upgrade(self):
-        self.node.kill9()  # only a new process gets the new environment
-        del self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.node.start()
-        self.node.clock.step(5)
-
-    def test_it_is_announced_when_the_level_rises(self):
-        self.upgrade()
-        self.assertEqual([problem["kind"] for problem in self.problems()], ["restore"])
-        subject, = wait_for(self.subjects, "the notification")
-        self.assertIn("needs a review", subject)
-
-    def test_a_later_upgrade_says_nothing(self):
-        self.node.start()
-        self.node.arguments = []
-        self.skip_time(HOUR)
-        self.node.stop()
-        self.upgrade()
-        self.assertEqual((self.subjects(), self.problems()), ([], []))
-
-
 class Drain(Case):
     def start_long_run(self):
         self.node.create(name="invoices", schedule="@manually", command="sleep 300", timeout="1h")

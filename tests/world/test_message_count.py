@@ -176,20 +176,6 @@ class WarningsOfOtherKinds(Case):
         self.assertEqual(self.days(4, "new\n", "old\n"), [1, 1, 0, 0])
         self.assertEqual([one["warning_kind"] for one in self.api("GET", "/attention")["run_warnings"]], ["second_guard"])
 
-    def test_the_rise_to_level_9_repeats_no_message(self):
-        self.node = self.enterContext(type(self.node)(environment={"CHRONOS_TEST_FEATURE_LEVEL": "8"}))
-        self.notifier("chat", on=["warning"])
-        self.report()
-        self.prints(NOT_FOUND)
-        del self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.node.kill9()
-        self.node.start()
-        self.node.clock.set(self.node.clock.now() + 2 * DAY_S)
-        self.prints(NOT_FOUND)
-        self.assertEqual(self.warned(), ["missing_command"])
-        self.prints(TRACEBACK)
-        self.assertEqual(self.warned(), ["missing_command", "traceback"])
-
     def test_two_hosts_with_two_kinds(self):
         self.enterContext(Fleet(self.node)).add("web-1", "web-2", "web-3")
         self.report(placement=ALL_HOSTS)

@@ -110,22 +110,5 @@ class State(Case):
         self.shows("untested")
 
 
-class Upgrade(Case):
-    environment = {"CHRONOS_TEST_FEATURE_LEVEL": "6"}
-
-    def test_an_old_delivery_counts(self):
-        self.send(503)
-        self.shows("failing")
-        self.code = 200
-        self.minutes(2)
-        del self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.restart()
-        self.shows("ok")
-        self.delete_history()
-        self.shows("ok")
-        self.save("/other")
-        self.shows("untested")
-
-
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -63,11 +63,6 @@ class Expectations(PingCase):
             self.assertEqual(self.report(node, url + "/start", "ERROR")[0], "running")
             self.assertRegex(self.report(node, url, "a\n" * 100_000 + "saved")[1], "a part of the output is lost")
 
-    def test_they_need_feature_level_9(self):
-        with Node("", {"CHRONOS_TEST_FEATURE_LEVEL": "8"}) as node:
-            response = node.post("/api/v1/jobs", {"name": "nas", "schedule": "@daily", "ping": {"grace": "5m"}, "expect": self.RULES})
-            self.problem(response, 422, "INVALID", contains="feature level 9", field="/expect")
-
 
 class Senders(PingCase):
     def test_the_end_of_logs_stays_without_a_last_ping(self):
@@ -175,17 +170,6 @@ class Keys(PingCase):
             self.assertEqual(node.create(**{**exported, "ping_url": "https://chronos.example" + url})["ping_url"], url)
             self.assertEqual(node.get(url).status, 200)
             self.assertEqual(self.newest(node)["status"], "success")
-
-    def test_level_2_has_none_of_it(self):
-        with Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "2"}) as node:
-            brought = "/ping/" + "k" * 26
-            url = self.create(node, ping_url=brought)
-            self.assertNotEqual(url, brought)
-            self.problem(node.post("/api/v1/jobs/nas/renew-ping-url"), 422, "INVALID", "feature level 3")
-            for patch, field in (({"ping": {"every": "1h"}}, "/ping/every"), ({"after_last": "delete_on_success"}, "/after_last")):
-                self.problem(node.patch("/api/v1/jobs/nas", patch), 422, "INVALID", field=field)
-            node.post(url + "?rid=a", b"x" * 2_000_000)
-            self.assertEqual(self.newest(node)["output"], "\n... 1989760 bytes left out ...\n" + "x" * 10240)
 
 
 class Commands(CtlCase):

@@ -258,25 +258,6 @@ class Rights(RetryCase):
         self.assertEqual((blocked["can_retry"], blocked["command"]), (False, f"chronosctl run get {blocked['execution']}"))
 
 
-class FromLevel3(RetryCase):
-    def new_node(self):
-        return Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": "3"})
-
-    def test_a_retry_closes_an_inherited_problem(self):
-        self.node.create(name="dump", schedule="@manually", params=REGION, command=self.command("$CHRONOS_PARAM_REGION"))
-        self.node.create(name="load", depends_on=["dump"], command=self.command("load"))
-        self.fail_for("us")
-        self.trigger("dump", params={"region": "us"})
-        self.assertIn("feature level", self.say("retry", "dump", code=1))
-        self.node.kill9()
-        del self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.node.start()
-        wait_for(lambda: self.node.status()["feature_level"] > 3, "the rise")
-        self.fail_for()
-        self.say("retry", "dump", "--wait")
-        self.assertEqual((self.did(), self.problems()), (["load", "us", "us"], []))
-
-
 class OnHosts(RetryCase):
     def setUp(self):
         super().setUp()

@@ -131,13 +131,6 @@ class Routes(TestCase):
             self.assertEqual(again.json.keys() & {"token", "command"}, set())
         self.problem(send(json.dumps(body or {}) + " "), 422, "IDEMPOTENCY_KEY_REUSED")
 
-    def test_below_level_4_only_the_released_routes_use_a_key(self):
-        with new_node(CHRONOS_TEST_FEATURE_LEVEL="3") as node:
-            key = {"Idempotency-Key": "key"}
-            node.create(name="a", **JOB)
-            self.assertEqual(len({node.post("/api/v1/jobs/a/trigger", headers=key).json["id"] for _ in range(2)}), 1)
-            self.assertEqual([node.patch("/api/v1/jobs/a", {"description": text}, headers=key).json["version"] for text in "ab"], [2, 3])
-
     def test_a_key_covers_a_request_with_several_commands(self):
         with new_node() as node, Receiver(lambda path, nth: (400, {}, b"")) as hook:
             job = node.create(name="a", schedule="@manually", webhook=hook.url, max_concurrent=4, retry_policy={"max_attempts": 1})["id"]

@@ -197,17 +197,5 @@ class Renewal(TokenCase):
             self.assertEqual(self.node.get(f"/api/v1/tokens/{name}").json.get("needs_renewal", False), is_due)
 
 
-class DuringAnUpgrade(TokenCase):
-    environment = {"CHRONOS_TEST_FEATURE_LEVEL": "7"}
-
-    def test_nothing_new_is_written(self):
-        self.used("ci", 30)
-        self.skip(20 * DAY)
-        applied = self.node.status()["applied_index"]
-        self.assertIn("feature level", self.renew("ci").json["detail"])
-        self.node.clock.step(10)
-        self.assertEqual((self.warned(), self.node.status()["applied_index"]), ([], applied))
-
-
 if __name__ == "__main__":
     unittest.main()

@@ -143,16 +143,5 @@ class Units(CtlCase):
         self.assertEqual(self.node.patch(f"{JOBS}/backup", {"schedule": "@yearly"}, **editor).status, 200)
 
 
-class BeforeLevel4(TestCase):
-    def test_the_state_has_no_units_and_no_such_job(self):
-        with Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": "3"}) as node, Fleet(node) as fleet:
-            fleet.add("db-1")
-            (fleet.agents["db-1"].data_dir / "agent.yaml").write_text("users: []\ninventory: false\nunits: backup.service\n")
-            fleet.agents["db-1"].call("reload")
-            wait_for(lambda: node.get("/api/v1/hosts/db-1").json["users"] == [], "the new facts")
-            self.assertEqual(node.get("/api/v1/hosts/db-1").json["units"], [])
-            self.problem(node.post(JOBS, job()), 422, "INVALID", field="/executor")
-
-
 if __name__ == "__main__":
     unittest.main()

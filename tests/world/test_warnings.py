@@ -359,22 +359,5 @@ class Restore(Case):
         self.assertEqual(self.warnings("warning_kind"), ["output"])
 
 
-class Level7(Case):
-    def test_it_begins_with_level_8(self):
-        self.node = self.enterContext(type(self.node)(environment={"CHRONOS_TEST_FEATURE_LEVEL": "7"}))
-        self.notifier("old", on=["recommended"])
-        self.assertIn("needs feature level 8", self.err("notifier", "set", "old", "--add-on", "warning", code=REFUSED))
-        self.silent()
-        self.assertNotIn("warning", self.api("GET", "/executions/" + self.prints(DENIED)))
-        self.assertIn("warning", self.api("GET", "/executions/" + self.prints(NOT_FOUND)))
-        self.assertEqual(self.warnings("job_name"), [])
-
-        del self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.node.kill9()
-        self.node.start()
-        self.trigger("backup")
-        self.assertEqual((self.warnings("warning_kind"), self.kinds("old")), (["missing_command"], []))
-
-
 if __name__ == "__main__":
     unittest.main()

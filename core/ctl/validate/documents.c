@@ -258,7 +258,7 @@ static void check_calendar(struct checking *c, cJSON *json, struct buffer *out)
     const struct zone *zone = NULL;
     struct calendar *calendar;
     struct error ignored; /* calendar_document has reported the same */
-    if (calendar_document(json, c->name, c->defaults.scheduler, FEATURE_LEVEL, out, &c->errors) &&
+    if (calendar_document(json, c->name, c->defaults.scheduler, out, &c->errors) &&
         (zone_name == NULL || scheduler_zone(c->defaults.scheduler, zone_name, &zone, &ignored) == STATUS_OK) &&
         calendar_parse(json, zone, &calendar, &ignored) == STATUS_OK)
         graph_keep_calendar(&c->graph, calendar);
@@ -284,9 +284,9 @@ static void check_resource(struct checking *c, cJSON *json)
     else if (kind == KIND_VARIABLE)
         check_variable(c, json);
     else
-        team_document(json, c->name, &(struct teams){.count = 0}, FEATURE_LEVEL, &unused, &c->errors);
+        team_document(json, c->name, &(struct teams){.count = 0}, &unused, &c->errors);
     if (kind != KIND_TEAM)
-        resource_check_tags(&(struct fields){.object = json, .prefix = "", .errors = &c->errors}, false, FEATURE_LEVEL);
+        resource_check_tags(&(struct fields){.object = json, .prefix = "", .errors = &c->errors}, false);
     if (strlen(c->name) > JOB_NAME_MAX && kind != KIND_VARIABLE) /* the node finds that in the path */
         field_errors_add(&c->errors, "/name", "has at most %d bytes", JOB_NAME_MAX);
     buffer_deinit(&unused);

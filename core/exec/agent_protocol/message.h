@@ -13,8 +13,7 @@
 #include "state/command.h"
 
 enum {
-    PROTOCOL_LEVEL = 5,       /* the feature level of this program's messages */
-    PROTOCOL_LEVEL_HOSTS = 3, /* from this one on, a cluster has hosts */
+    PROTOCOL_LEVEL = 5, /* the feature level of this program's messages */
 
     PROTOCOL_NAME_SIZE = 254,
     PROTOCOL_FACT_SIZE = 64,
@@ -237,7 +236,7 @@ struct protocol_recalled {
 #define PROTOCOL_REFUSAL_TABLE(X)                                                                                      \
     X(ELSEWHERE, 1, "elsewhere", false)    /* no leader, stopping, or removed: try another node at once */             \
     X(BUSY, 2, "busy", false)              /* a limit of connections or joins */                                       \
-    X(HELD, 3, "held", false)              /* the cluster holds its jobs, or is below feature level 3 */               \
+    X(HELD, 3, "held", false)              /* the cluster holds its jobs */                                            \
     X(SUPERSEDED, 4, "superseded", false)  /* a newer link has replaced this one */                                    \
     X(PROTOCOL, 5, "protocol", false)      /* a bad message, or too many */                                            \
     X(TOKEN, 6, "token", true)             /* unknown, expired, used up, revoked; or a local join by another user */   \

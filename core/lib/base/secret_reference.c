@@ -141,18 +141,6 @@ void secret_text_escape(struct buffer *out, const char *text)
     buffer_append_string(out, from);
 }
 
-bool secret_text_needs_level_2(const char *text)
-{
-    for (const char *at = text; (at = strstr(at, "${")) != NULL; at += 2) {
-        const char *behind = at + 2 + strspn(at + 2, "abcdefghijklmnopqrstuvwxyz");
-        bool is_word = (*behind == ':' && behind > at + 2) || begins_with(at, "${env}") || begins_with(at, "${file}");
-        bool is_escaped = at > text && at[-1] == '$';
-        if (is_word && !is_escaped && (secret_reference_size(at) == 0 || begins_with(at, "${var:")))
-            return true;
-    }
-    return false;
-}
-
 /* "evn" for "env": edit_distance counts two wrong letters. */
 static bool is_swapped(const char *word, size_t size, const char *kind)
 {

@@ -28,9 +28,6 @@ size_t secret_reference_size(const char *text);
 bool secret_text_has_reference(const char *text);
 /* Appends the text, escaped so that none of it is a reference. */
 void secret_text_escape(struct buffer *out, const char *text);
-/* True if version 0.1.0 would read the text differently: it treats "${word:" and "${env}" as references too, and
- * refuses the unknown ones, such as "${var:". */
-bool secret_text_needs_level_2(const char *text);
 /* Whether a variable can have this name: one that ${var:NAME} can have, of at most JOB_NAME_MAX bytes. */
 bool variable_name_is_valid(const char *name);
 /* True if the text has "${env:", "${var:" or "${file:", or one of these with a wrong letter or two swapped ones, and a

@@ -14,7 +14,7 @@ static void put_path(struct buffer *out, const char *path)
     buffer_append_char(out, '\0');
 }
 
-/* A node of 0.3.0 refuses the whole inventory for an obstacle that it does not know. So CLUSTERED is DIALECT without
+/* The stored inventory has no value for two obstacles. CLUSTERED is DIALECT without
  * the digest, which only an adoption needs. LINK is PACKAGE in the same way. */
 static const uint8_t no_digest[CRON_DIGEST_SIZE];
 
@@ -128,7 +128,7 @@ void cron_inventory_add_note(struct cron_inventory_writer *writer, const struct 
     writer->has_last_note =
         writer->note_count + 1 >= CRON_NOTES_MAX || writer->notes.size + 2 * NOTE_SIZE_MAX > CRON_NOTES_SIZE_MAX;
     writer->note_count++;
-    /* A node of 0.3.0 refuses the whole inventory for a kind that it does not know. */
+    /* The stored inventory has no value for this kind. */
     const enum cron_note_kind kind = note->kind == CRON_NOTE_STOPPED ? CRON_NOTE_UNREADABLE : note->kind;
     put_u8(&writer->notes, (uint8_t)(writer->has_last_note ? CRON_NOTE_LIMIT : kind));
     put_u32(&writer->notes, note->line);

@@ -51,10 +51,6 @@ size_t plugin_schema_check(const struct plugin_schema *schema, enum plugin_scope
 void plugin_schema_deprecated(const struct plugin_schema *schema, enum plugin_scope scope, const cJSON *config,
                               plugin_problem_report report, void *arg);
 
-/* Reports each option of `config` that nodes of feature level `level` do not know, or whose text they refuse. */
-void plugin_schema_check_level(const struct plugin_schema *schema, const cJSON *config, uint32_t level,
-                               plugin_problem_report report, void *arg);
-
 /* A checked config as parameters for the plugin: with defaults, converted durations and sizes, in the order of the
  * schema. */
 struct plugin_params {

@@ -34,8 +34,7 @@ static struct link *find_original(const struct transport *transport, const struc
         char old_host[HELLO_ADDRESS_SIZE];
         link_host(link, old_host);
         const bool is_elsewhere = strcmp(old_host, host) != 0 || strcmp(link->remote.address, remote->address) != 0;
-        const bool can_respond = link->remote.channel == CHANNEL_CONTROL && (link->remote.features & HELLO_PONGS) != 0;
-        if (is_elsewhere && can_respond)
+        if (is_elsewhere && link->remote.channel == CHANNEL_CONTROL)
             return link;
     }
     return NULL;

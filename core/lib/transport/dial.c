@@ -177,7 +177,7 @@ static void begin(struct dial *dial)
 void dial_try(struct dial *dial)
 {
     dial->next_ms = 0;
-    /* An older version takes a probe for a link, so it must not replace a control link. */
+    /* A probe needs only one channel. */
     bool is_used = !dial->peer->is_probe || dial->channel == CHANNEL_BULK;
     if (is_used && dial->link == NULL && dial->lookup == NULL && !dial->peer->is_self)
         begin(dial);

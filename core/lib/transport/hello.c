@@ -66,16 +66,13 @@ enum status hello_decode(struct bytes encoded, struct hello *ret, struct error *
     take_string(&r, hello.name, sizeof hello.name);
     take_string(&r, hello.address, sizeof hello.address);
     take_raw(&r, hello.restored_from.bytes, sizeof hello.restored_from.bytes);
-    if (r.at != r.end) /* version 0.1.0 ends here */
-        hello.founders = take_u64(&r);
-    if (r.at != r.end) /* as those before this field */
-        take_string(&r, hello.http_address, sizeof hello.http_address);
-    if (r.at != r.end) { /* version 0.2.0 ends here */
-        hello.restored_ms = (int64_t)(take_u64(&r) & INT64_MAX);
-        hello.running_since_ms = (int64_t)(take_u64(&r) & INT64_MAX);
-    }
+    hello.founders = take_u64(&r);
+    take_string(&r, hello.http_address, sizeof hello.http_address);
+    hello.restored_ms = (int64_t)(take_u64(&r) & INT64_MAX);
+    hello.running_since_ms = (int64_t)(take_u64(&r) & INT64_MAX);
     if (r.failed)
-        return error_set(err, STATUS_MALFORMED, "its introduction is incomplete or damaged");
+        return error_set(err, STATUS_MALFORMED,
+                         "its introduction is incomplete or damaged; if it is older than version 0.9.0, upgrade it");
     if (hello.protocol_min == 0 || hello.protocol_min > hello.protocol_max || channel >= CHANNEL_COUNT ||
         hello.node == 0)
         return error_set(err, STATUS_MALFORMED, "its introduction has an invalid protocol, lane or id");

@@ -42,10 +42,9 @@ struct hello {
     char name[NODE_NAME_MAX + 1];     /* its node_id */
     char address[HELLO_ADDRESS_SIZE]; /* where other nodes reach its node link; "" is valid for tools */
     struct id restored_from;          /* the cluster whose snapshot this cluster was founded from; zero: none */
-    /* Hash of the addresses of the nodes that found a cluster together; 0: none, or an older version. */
+    /* Hash of the addresses of the nodes that found a cluster together; 0: none. */
     uint64_t founders;
-    /* Of its HTTP API: "https://10.0.0.1:8080"; without a host it is that of `address`. "": unknown, or an older
-     * version. */
+    /* Of its HTTP API: "https://10.0.0.1:8080"; without a host it is that of `address`. "": unknown. */
     char http_address[HELLO_HTTP_SIZE];
     int64_t restored_ms;      /* wall clock of the restore that founded its cluster; 0: none, or unknown */
     int64_t running_since_ms; /* since when its cluster runs jobs without a break, wall clock; 0: it does not */

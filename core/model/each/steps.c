@@ -5,7 +5,6 @@
 #include "lib/base/value_reference.h"
 #include "model/each/sets.h"
 #include "model/references.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/values/list.h"
 
@@ -66,9 +65,7 @@ bool steps_read(const struct fields *document, cJSON *input, const struct job_de
 
     rules->fans_out = 1;
     const bool is_output = cJSON_IsString(each) && is_one_output(each->valuestring);
-    if (defaults->feature_level < LEVEL_ALERTS)
-        field_refuse(document, "each", "with \"depends_on\", it needs feature level 9; upgrade all nodes first");
-    else if (cJSON_IsArray(each) && each->child == NULL)
+    if (cJSON_IsArray(each) && each->child == NULL)
         field_refuse(document, "each", "has no item, so the job would never run; add one, or remove \"each\"");
     else if (!is_output && !cJSON_IsArray(each))
         field_refuse(document, "each", "must be a list, or one output without a default, such as ${output:JOB.NAME}");

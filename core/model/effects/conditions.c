@@ -10,7 +10,6 @@
 #include "model/dependencies.h"
 #include "model/effects/old_agents.h"
 #include "model/scope.h"
-#include "state/level.h"
 #include "state/rounds/conditions.h"
 #include "state/rows/members.h"
 #include "state/values/outputs.h"
@@ -233,7 +232,7 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
     old_agents_warn(defaults, job);
     values_warn_of_unexpanded(job);
     const bool has_conditions = job->depends.size + rules->skip_exit_codes.size + rules->outputs.size > 0;
-    if (!(has_conditions || has_lone_hook(rules)) || defaults->state == NULL || defaults->feature_level < LEVEL_POLICY)
+    if (!(has_conditions || has_lone_hook(rules)) || defaults->state == NULL)
         return;
     struct check c = {.scope = defaults->scope, .job = job};
     struct job_row stored;

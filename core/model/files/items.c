@@ -45,7 +45,7 @@ static enum status add_item(struct manifest *manifest, enum kind kind, const cha
     cJSON *written = json_get(json, "name");
     if (written != NULL && !scalar_make_text(written)) /* a name such as 2024 */
         return error_no_memory(err);
-    scalar_make_bool(json_get(json, "enabled")); /* servers of version 0.1 do not accept the text "True" */
+    scalar_make_bool(json_get(json, "enabled"));
     const char *name = json_get_string(json, "name");
     place_of(file, json, place, sizeof place);
     if (!cJSON_IsObject(json))

@@ -9,13 +9,11 @@
 #include "lib/base/secret_reference.h"
 #include "model/values.h"
 #include "state/calls/calls.h"
-#include "state/level.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define SOURCE_FORMS "a JSON pointer such as /repository/name, or a header such as X-GitHub-Event"
-#define NEEDS_LEVEL_5 "needs feature level 5; upgrade all nodes"
 
 /* --- the order of events --- */
 
@@ -57,7 +55,7 @@ void hook_drop_implied(cJSON *base, const cJSON *patch)
         cJSON_DeleteItemFromObjectCaseSensitive(base, "max_concurrent");
 }
 
-static void warn_of_overlap(const struct fields *hook, uint32_t level, struct job_document *job)
+static void warn_of_overlap(const struct fields *hook, struct job_document *job)
 {
     const struct job_spec *spec = &job->spec;
     const bool is_limited = spec->max_concurrent != JOB_CONCURRENT_MAX || spec->rules.calls_group_max_concurrent > 0 ||
@@ -66,9 +64,9 @@ static void warn_of_overlap(const struct fields *hook, uint32_t level, struct jo
     if (is_limited || is_chosen)
         return;
 
-    warnings_add(&job->warnings, "events_overlap", "/hook",
-                 "events run in parallel; set %s to run one at a time, or \"concurrency: allow\" if they may overlap",
-                 level >= LEVEL_EVERYDAY ? "hook.in_order" : "\"max_concurrent: 1\"");
+    warnings_add(
+        &job->warnings, "events_overlap", "/hook",
+        "events run in parallel; set hook.in_order to run one at a time, or \"concurrency: allow\" if they may overlap");
 }
 
 /* --- the input --- */
@@ -78,7 +76,7 @@ cJSON *hook_filter_excluded(const cJSON *entry)
     return cJSON_IsObject(entry) && cJSON_GetArraySize(entry) == 1 ? json_get(entry, "not") : NULL;
 }
 
-bool hook_prepare(cJSON *input, uint32_t level)
+bool hook_prepare(cJSON *input)
 {
     cJSON *hook = json_get_given(input, "hook"), *entry, *value;
     if (hook == NULL)
@@ -95,7 +93,7 @@ bool hook_prepare(cJSON *input, uint32_t level)
         cJSON_ArrayForEach(value, values)
             done = done && scalar_make_text(value);
     }
-    if (done && level >= LEVEL_EVERYDAY)
+    if (done)
         done = imply_order(input);
     if (json_get_given(input, "schedule") != NULL || json_get_given(input, "depends_on") != NULL)
         return done;
@@ -167,7 +165,7 @@ static struct fields entries_of(const struct fields *hook, const char *key, cons
     return (struct fields){.object = cJSON_IsObject(given) ? given : NULL, .prefix = prefix, .errors = hook->errors};
 }
 
-static void check_filter(const struct fields *hook, uint32_t level)
+static void check_filter(const struct fields *hook)
 {
     const struct fields filter = entries_of(hook, "filter", "/hook/filter");
     const cJSON *values;
@@ -175,8 +173,6 @@ static void check_filter(const struct fields *hook, uint32_t level)
         const cJSON *excluded = hook_filter_excluded(values);
         if (!is_source(values->string))
             field_refuse(&filter, values->string, "is not " SOURCE_FORMS);
-        else if (excluded != NULL && level < LEVEL_EVERYDAY)
-            field_refuse(&filter, values->string, "\"not\" " NEEDS_LEVEL_5);
         else if (!are_filter_values(excluded != NULL ? excluded : values))
             field_refuse(&filter, values->string,
                          "must be 1 to %d texts of at most %d bytes, with no reference, and \"*\" only at the end; "
@@ -185,7 +181,7 @@ static void check_filter(const struct fields *hook, uint32_t level)
     }
 }
 
-static void check_params(const struct fields *hook, uint32_t level, const struct job_rules *rules)
+static void check_params(const struct fields *hook, const struct job_rules *rules)
 {
     const struct fields params = entries_of(hook, "params", "/hook/params");
     const cJSON *source;
@@ -194,8 +190,6 @@ static void check_params(const struct fields *hook, uint32_t level, const struct
         const bool is_whole = json_has_string(params.object, source->string, HOOK_WHOLE_BODY);
         if (!value_names_have(rules->param_names, source->string))
             field_refuse(&params, source->string, "the job has no such parameter; declare it in \"params\"");
-        else if (is_whole && level < LEVEL_EVERYDAY)
-            field_refuse(&params, source->string, NEEDS_LEVEL_5);
         else if (!is_whole && !is_source(cJSON_GetStringValue(source)))
             field_refuse(&params, source->string, "must be \"" HOOK_WHOLE_BODY "\", " SOURCE_FORMS);
     }
@@ -217,16 +211,15 @@ static void read_key(const struct fields *hook, struct json_writer *out)
                      HOOK_TEXT_MAX);
 }
 
-void hook_read(const struct fields *document, uint32_t level, struct job_document *job, struct json_writer *out)
+void hook_read(const struct fields *document, struct job_document *job, const struct job_target *to)
 {
+    struct json_writer *out = to->out;
     struct fields hook;
     struct job_rules *rules = &job->spec.rules;
     if (!job_group_open(document, "/hook", &hook))
         return;
     const char *obstacle = calls_obstacle(rules, job->spec.placement == PLACEMENT_ALL);
-    if (level < LEVEL_POLICY)
-        field_refuse(document, "hook", JOB_NEEDS_LEVEL_4);
-    else if (rules->ping_grace_ms > 0)
+    if (rules->ping_grace_ms > 0)
         field_refuse(document, "hook", "cannot be combined with \"ping\": the work runs elsewhere");
     else if (obstacle != NULL)
         field_refuse(document, "hook",
@@ -241,11 +234,11 @@ void hook_read(const struct fields *document, uint32_t level, struct job_documen
     json_key(out, "hook");
     json_object_begin(out);
     read_secret(&hook, out);
-    (void)job_group_copy(&hook, &(struct job_target){level, &job->spec, out});
-    check_filter(&hook, level);
-    check_params(&hook, level, rules);
+    (void)job_group_copy(&hook, to);
+    check_filter(&hook);
+    check_params(&hook, rules);
     read_key(&hook, out);
-    warn_of_overlap(&hook, level, job);
+    warn_of_overlap(&hook, job);
     json_object_end(out);
 }
 

@@ -4,19 +4,20 @@
 #define CHRONOS_MODEL_HOOK_FIELDS_H
 
 #include "model/document.h"
+#include "model/values.h"
 #include "model/read_member.h"
 
 #define HOOK_WHOLE_BODY "body" /* a further source, for parameters */
 
 /* Drops `hook: false`, turns numbers into texts, sets `in_order` where `concurrency` implies it, and gives "@manually"
  * to a job that only its hook starts. False: out of memory. */
-must_use bool hook_prepare(cJSON *input, uint32_t level);
+must_use bool hook_prepare(cJSON *input);
 /* Prepares the stored job for a patch, so that `in_order` follows a new `concurrency` or `max_concurrent`. */
 void hook_drop_implied(cJSON *base, const cJSON *patch);
 /* The values of a filter's entry of the form {not: VALUES}; NULL: the entry has another form. */
 cJSON *hook_filter_excluded(const cJSON *entry);
 /* Checks the field and writes it. Call it after pipeline_read. Reports errors. */
-void hook_read(const struct fields *document, uint32_t level, struct job_document *job, struct json_writer *out);
+void hook_read(const struct fields *document, struct job_document *job, const struct job_target *to);
 /* The variable that the secret of `hook` names. False: it names none. */
 bool hook_secret_name(const cJSON *hook, char ret[JOB_NAME_TEXT_SIZE]);
 

@@ -16,7 +16,6 @@
 #include "model/jobs_file/labels.h"
 #include "model/jobs_file/paths.h"
 #include "model/ofelia/ini.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/sources/jobs_file.h"
 
@@ -290,12 +289,12 @@ static enum status use_old_guard(cJSON *job, struct error *err)
 }
 
 static enum status write_item(struct json_writer *w, const struct manifest_item *item, const cJSON *renames,
-                              uint32_t level, struct error *err)
+                              bool is_for_digest, struct error *err)
 {
     const char *name = json_get_text(renames, json_get_text(item->json, "name"));
     const bool is_renamed = item->kind == KIND_JOB && name[0] != '\0';
     const bool needs_old_guard =
-        level < LEVEL_MACHINES && json_has_true(item->json, "observe_guards") && jobs_item_is_line(item);
+        is_for_digest && json_has_true(item->json, "observe_guards") && jobs_item_is_line(item);
     if (!is_renamed && !needs_old_guard) {
         json_tree(w, item->json);
         return STATUS_OK;
@@ -313,9 +312,9 @@ static enum status write_item(struct json_writer *w, const struct manifest_item 
     return STATUS_OK;
 }
 
-enum status jobs_content_write_request(struct jobs_content *content, const cJSON *renames, uint32_t level,
-                                       struct error *err)
+enum status jobs_content_write_request(struct jobs_content *content, const cJSON *renames, struct error *err)
 {
+    const bool is_for_digest = content->digest[0] == '\0';
     buffer_clear(&content->request);
     struct json_writer w = json_writer_on(&content->request);
     json_object_begin(&w);
@@ -324,11 +323,11 @@ enum status jobs_content_write_request(struct jobs_content *content, const cJSON
         json_array_begin(&w);
         for (size_t i = 0; i < content->manifest.count; i++)
             if (content->manifest.items[i].kind == kind)
-                TRY(write_item(&w, &content->manifest.items[i], renames, level, err));
+                TRY(write_item(&w, &content->manifest.items[i], renames, is_for_digest, err));
         json_array_end(&w);
     }
 
-    if (content->digest[0] == '\0')
+    if (is_for_digest)
         (void)snprintf(content->digest, sizeof content->digest, "%016llx",
                        (unsigned long long)hash64(0, content->request.data, content->request.size));
     json_member_string(&w, "source", JOBS_FILE_SOURCE);
@@ -390,7 +389,7 @@ static enum status read_all(const struct jobs_settings *settings, const struct j
 
     if (!r.has_jobs && content->manifest.count == file_items)
         settings->tell(JOBS_NOTE_WARNING, settings->paths[0], 0, "the files have no jobs, so nothing runs");
-    return jobs_content_write_request(content, NULL, LEVEL_EVERYDAY, err);
+    return jobs_content_write_request(content, NULL, err);
 }
 
 void jobs_content_read(const struct jobs_settings *settings, const struct jobs_content *previous,

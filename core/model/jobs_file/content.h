@@ -62,9 +62,8 @@ void jobs_content_read(const struct jobs_settings *settings, const struct jobs_c
 void jobs_content_tell_skipped(const struct jobs_settings *settings, struct jobs_content *content);
 void jobs_content_deinit(struct jobs_content *content); /* accepts a zeroed one */
 /* Writes `request` again, with the `renames` of line_names.h. The digest stays, because the nodes compare it.
- * Below feature level 7, lines are written as 0.6.0 does, and the digest is always that of this form. */
-must_use enum status jobs_content_write_request(struct jobs_content *content, const cJSON *renames, uint32_t level,
-                                                struct error *err);
+ * All versions compute it from a request in which lines have `guarded` in place of `observe_guards`. */
+must_use enum status jobs_content_write_request(struct jobs_content *content, const cJSON *renames, struct error *err);
 /* Equals the stamp of the content until a file changes, appears or disappears. Reads no file. */
 uint64_t jobs_content_stamp(const struct jobs_settings *settings, const struct jobs_content *content);
 /* The document for an element of a plan's `changes` or `refused`; or NULL. */

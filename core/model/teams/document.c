@@ -7,7 +7,6 @@
 #include "lib/base/scalar.h"
 #include "model/resource_document.h"
 #include "model/tags.h"
-#include "state/level.h"
 
 static void copy_limit(const struct fields *fields, const char *key, int most, struct json_writer *w)
 {
@@ -62,7 +61,7 @@ static int64_t read_share(enum share_kind kind, cJSON *value)
     return amount > 0 && amount <= share_types[kind].limit ? amount : 0;
 }
 
-static void copy_shares(const struct fields *team, uint32_t feature_level, struct json_writer *w)
+static void copy_shares(const struct fields *team, struct json_writer *w)
 {
 #define X(symbol, name, ...) name,
     static const char *const known[] = {SHARE_TABLE(X) NULL}, *const nothing[] = {NULL};
@@ -73,8 +72,6 @@ static void copy_shares(const struct fields *team, uint32_t feature_level, struc
         field_refuse(team, "shares", "must be an object, such as {\"backfills\": 200}");
     if (!cJSON_IsObject(shares.object) || shares.object->child == NULL)
         return;
-    if (feature_level < LEVEL_POLICY)
-        field_refuse(team, "shares", "needs feature level %d; upgrade all nodes", LEVEL_POLICY);
     fields_check_known(&shares, known, nothing);
     json_key(w, "shares");
     json_object_begin(w);
@@ -119,8 +116,8 @@ static void check_distinct(const struct teams *teams, const char *name, const st
         field_errors_add(errors, "/tags", "the team \"%s\" has the same jobs", other->name);
 }
 
-void team_document(cJSON *input, const char *name, const struct teams *teams, uint32_t feature_level,
-                   struct buffer *out, struct field_errors *errors)
+void team_document(cJSON *input, const char *name, const struct teams *teams, struct buffer *out,
+                   struct field_errors *errors)
 {
     static const char *const known[] = {"description",  "tags", "name_prefix", "max_jobs", "max_running", "max_pauses",
                                         "min_interval", "user", "node_tags",   "shares",   NULL};
@@ -147,6 +144,6 @@ void team_document(cJSON *input, const char *name, const struct teams *teams, ui
     copy_interval(&fields, &w);
     copy_user(&fields, &w);
     node_tags_read(&fields, &w);
-    copy_shares(&fields, feature_level, &w);
+    copy_shares(&fields, &w);
     json_object_end(&w);
 }

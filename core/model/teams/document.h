@@ -6,7 +6,7 @@
 #include "state/resources/team.h"
 
 /* `input` may be changed. `teams`: those that exist. `errors` gets every reason. */
-void team_document(cJSON *input, const char *name, const struct teams *teams, uint32_t feature_level,
-                   struct buffer *out, struct field_errors *errors);
+void team_document(cJSON *input, const char *name, const struct teams *teams, struct buffer *out,
+                   struct field_errors *errors);
 
 #endif

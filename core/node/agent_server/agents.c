@@ -182,8 +182,6 @@ void agent_send_welcome(struct agent_server *server, struct agent *agent, enum p
 
 static void propose_facts(struct agent_server *server, struct agent *agent)
 {
-    agent->is_new_facts |=
-        agent->facts_level != 0 && cluster_feature_level(server->config.cluster) >= agent->facts_level;
     if (agent->is_new_facts && agent->place.queue == NULL && agent_may_change(server, agent))
         outbox_add(server, OUTBOX_PRESENCE, &agent->place);
 }
@@ -345,7 +343,7 @@ void agent_work(struct agent_server *server, struct agent *agent)
         copies_work(server, agent);
         lines_work(server, agent);
         transfers_look(server, agent);
-        restore_work(server, agent);
+        restore_work(agent);
         propose_facts(server, agent);
     } else if (agent->stage == AGENT_GONE) {
         give_up(server, agent);

@@ -4,7 +4,6 @@
 
 #include "lib/base/clock.h"
 #include "node/agent_server/server_internal.h"
-#include "state/level.h"
 
 enum {
     SKEW_STEP_MS = 2000, /* a smaller change causes no log entry */
@@ -64,7 +63,7 @@ static void follow_problem(const struct agent_server *server, struct agent *agen
 void clocks_take_beat(struct agent_server *server, struct agent *agent)
 {
     struct agent_clock *clock = &agent->clock;
-    if (agent->beat.wall_ms == 0 || cluster_feature_level(server->config.cluster) < LEVEL_POLICY)
+    if (agent->beat.wall_ms == 0)
         return;
     int64_t skew_ms = agent->beat.wall_ms - cluster_wall_ms(server->config.cluster);
     clock->samples_ms[clock->sample_count++ % SKEW_SAMPLES] = skew_ms;

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "node/agent_server/server_internal.h"
-#include "state/level.h"
 
 enum {
     /* A wrong proof would lock the real host out, and a proxy can deliver one beat of a crashed machine late. */
@@ -64,10 +63,6 @@ void clones_note_call(struct agent_server *server, struct agent *linked, const s
     }
     if (!prove(linked, &caller->incarnation, server->now_ms))
         return;
-    if (cluster_feature_level(server->config.cluster) < LEVEL_ALERTS) {
-        report(server, linked, caller);
-        return;
-    }
 
     /* If this proposal is lost, the next call repeats it. */
     memcpy(linked->clones.proved, &caller->incarnation, sizeof linked->clones.proved);

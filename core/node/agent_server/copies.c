@@ -6,7 +6,6 @@
 #include "node/agent_server/server_internal.h"
 #include "node/runner/copies.h"
 #include "state/copies/read.h"
-#include "state/level.h"
 
 enum {
     COPIES_AT_ONCE = 64,     /* of one agent, before the others have their turn */
@@ -242,10 +241,9 @@ void copies_take(struct agent_server *server, struct agent *agent, const struct 
     copy->held = (struct copy_held){said->version, said->changed_ms, (int64_t)said->stamp};
     copy->start_after_ms = said->start_after_ms;
     copy->last_due_ms = said->last_due_ms;
-    const bool is_new_level = cluster_feature_level(server->config.cluster) >= LEVEL_POLICY;
-    copy->has_left = is_new_level && said->has_left;
+    copy->has_left = said->has_left;
     /* The job may get this zone, so the node must have it. */
-    const bool has_zone = is_new_level && said->zone[0] != '\0' && is_zone(said->zone);
+    const bool has_zone = said->zone[0] != '\0' && is_zone(said->zone);
     set_texts(server, copy, said->name, said->text, has_zone ? said->zone : "");
 }
 

@@ -7,7 +7,6 @@
 #include "state/jobs/selection.h"
 #include "state/results/report.h"
 #include "state/watched/kept_output.h"
-#include "state/level.h"
 
 enum {
     DECIDED_MAX = 4096, /* of one agent: running, or without an ACK */
@@ -168,10 +167,8 @@ void decided_take_report(struct agent_server *server, struct agent *agent, const
 }
 
 /* The log may hold only reasons that all nodes know. */
-static enum reason reason_of_range(const struct agent_server *server, const struct protocol_range *range)
+static enum reason reason_of_range(const struct protocol_range *range)
 {
-    if (range->reason == REASON_DECLINED && cluster_feature_level(server->config.cluster) < LEVEL_EVERYDAY)
-        return REASON_SKIPS_REST;
     return range->reason < REASON_COUNT ? (enum reason)range->reason : REASON_NONE;
 }
 
@@ -197,7 +194,7 @@ void decided_take_range(struct agent_server *server, struct agent *agent, const 
                                           .is_backlog = range->has_more || range->count > 1,
                                           .has_more = range->has_more};
     assigned->report = (struct run_report){
-        .outcome = (enum run_status)range->outcome, .reason = reason_of_range(server, range), .exit_code = -1};
+        .outcome = (enum run_status)range->outcome, .reason = reason_of_range(range), .exit_code = -1};
     assigned->stage = ASSIGNED_REPORTING;
     assigned->is_stale = false;
     server->stats.reports++;

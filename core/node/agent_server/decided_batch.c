@@ -4,7 +4,6 @@
 
 #include "node/agent_server/server_internal.h"
 #include "node/runner/copies.h"
-#include "state/level.h"
 #include "state/results/report.h"
 
 enum {
@@ -119,8 +118,7 @@ static void add_neighbours(const struct agent_server *server, struct batch *b)
 static void fill(const struct agent_server *server, struct outbox *outbox, struct batch *ret)
 {
     const struct cluster *cluster = server->config.cluster;
-    const bool shares_rounds = cluster_feature_level(cluster) >= LEVEL_POLICY;
-    const bool is_large = shares_rounds && outbox == &server->outboxes[OUTBOX_BACKLOG];
+    const bool is_large = outbox == &server->outboxes[OUTBOX_BACKLOG];
     *ret = (struct batch){.outbox = outbox,
                           .wall_ms = cluster_wall_ms(cluster),
                           .count_max = is_large ? DUE_REPORTS_SHARED_MAX : DUE_REPORTS_MAX};
@@ -129,8 +127,7 @@ static void fill(const struct agent_server *server, struct outbox *outbox, struc
             add_neighbours(server, ret);
         else
             add_report(ret, OWNER_OF(outbox->waiting.first, assigned, place));
-    if (shares_rounds)
-        sort_by_round(ret->reports, ret->count);
+    sort_by_round(ret->reports, ret->count);
 }
 
 /* --- the command --- */

@@ -3,7 +3,6 @@
 
 #include "node/agent_server/server_internal.h"
 #include "state/differences/rows.h"
-#include "state/level.h"
 
 enum {
     ALL_KINDS = (1 << DIFFERENCE_KIND_COUNT) - 1,
@@ -36,8 +35,7 @@ void differences_tick(struct agent_server *server, struct agent *agent)
         of->set.changed |= ALL_KINDS & ~of->set.checked;
         of->set.checked = ALL_KINDS;
     }
-    if (of->set.changed != 0 && of->place.queue == NULL &&
-        cluster_feature_level(server->config.cluster) >= LEVEL_POLICY)
+    if (of->set.changed != 0 && of->place.queue == NULL)
         outbox_add(server, OUTBOX_DIFFERENCES, &of->place);
 }
 

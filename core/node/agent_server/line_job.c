@@ -3,12 +3,11 @@
 
 #include "lib/crontab/job.h"
 #include "node/agent_server/server_internal.h"
-#include "state/policy/old_rules.h"
 
 /* Such a line calls anacron, or leaves its work to it. */
 static const char of_anacron[] = "The result is that of this line alone. What anacron starts has no result.";
 
-static cJSON *make_input(struct bytes encoded, bool guesses_guards)
+static cJSON *make_input(struct bytes encoded)
 {
     const struct id id = cron_entry_id(encoded);
     char name[CRON_JOB_NAME_SIZE];
@@ -17,7 +16,7 @@ static cJSON *make_input(struct bytes encoded, bool guesses_guards)
         return NULL;
     cron_line_name(&entry, &id, name);
     cJSON *input = cron_job_document(&entry, &id, name);
-    if (cJSON_AddBoolToObject(input, "guarded", guesses_guards && cron_command_is_guarded(entry.command)) != NULL &&
+    if (cJSON_AddFalseToObject(input, "guarded") != NULL &&
         cJSON_AddStringToObject(input, "description", strstr(entry.command, "anacron") != NULL ? of_anacron : "") !=
             NULL)
         return input;
@@ -34,7 +33,7 @@ enum status line_job_make(const struct agent_server *server, struct bytes entry,
     struct field_errors errors;
     struct job_document job;
     enum status code;
-    cJSON *input = make_input(entry, !level_has_rule(cluster_feature_level(cluster), RULE_OBSERVED_LINES));
+    cJSON *input = make_input(entry);
     if (input == NULL)
         return error_no_memory(err);
     defaults.is_of_line = true;

@@ -5,7 +5,6 @@
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
 #include "node/agent_server/server_internal.h"
-#include "state/level.h"
 
 enum { PRESENCES_MAX = 256 }; /* with the longest facts, they fit into a log entry */
 
@@ -79,26 +78,14 @@ static void describe(const struct agent_server *server, struct agent *agent, str
                                      .skew_ms = agent->clock.skew_ms,
                                      .restore_ms = agent->restore.reported_ms,
                                      .executors = texts_of_list(agent->facts.executors, lists[0]),
-                                     .users = texts_of_list(agent->facts.users, lists[1])};
+                                     .users = texts_of_list(agent->facts.users, lists[1]),
+                                     .units = texts_of_list(agent->facts.units, lists[2]),
+                                     .exposes_data = agent->facts.exposes_data,
+                                     .is_booting = agent->facts.is_booting,
+                                     .syncs_journal = agent->facts.syncs_journal};
     memcpy(ret->facts.system, agent->facts.system, PROTOCOL_FACT_SIZE);
     memcpy(ret->facts.architecture, agent->facts.architecture, PROTOCOL_FACT_SIZE);
     memcpy(ret->facts.version, agent->facts.version, PROTOCOL_FACT_SIZE);
-    const uint32_t level = cluster_feature_level(server->config.cluster);
-    agent->facts_level = 0;
-    if (level >= LEVEL_ALERTS)
-        ret->facts.exposes_data = agent->facts.exposes_data;
-    else if (agent->facts.exposes_data)
-        agent->facts_level = LEVEL_ALERTS;
-    if (level >= LEVEL_MACHINES) {
-        ret->facts.is_booting = agent->facts.is_booting;
-        ret->facts.syncs_journal = agent->facts.syncs_journal;
-    } else if (agent->facts.syncs_journal) {
-        agent->facts_level = LEVEL_MACHINES;
-    }
-    if (level >= LEVEL_POLICY)
-        ret->facts.units = texts_of_list(agent->facts.units, lists[2]);
-    else if (agent->facts.units[0] != '\0')
-        agent->facts_level = LEVEL_POLICY;
     if (agent->clones.has_proved)
         ret->clone_boot = (struct bytes){agent->clones.proved, sizeof agent->clones.proved};
     agent->clones.has_proved = false;

@@ -194,7 +194,7 @@ static bool keep_report(const struct agent_server *server, struct assigned *assi
     report->outputs = copy_to(&at, given->outputs.data, given->outputs.size);
     report->cause = copy_to(&at, given->cause.data, given->cause.size);
     report->output_truncated |= is_cut;
-    report_fit_warning(report, cluster_feature_level(server->config.cluster));
+    report_fit_warning(report);
     if ((unsigned)report->reason >= REASON_COUNT)
         report->reason = REASON_NONE;
     if (report->kind == REPORT_FINISHED && report->outcome != RUN_SUCCESS && report->outcome != RUN_TIMEOUT &&

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "node/agent_server/server_internal.h"
-#include "state/level.h"
 #include "state/restore/rows.h"
 #include "state/tables.h"
 
@@ -51,13 +50,8 @@ void restore_begin_link(struct agent_server *server, struct agent *agent, const 
         !restore_lacks_report(restores_newest_ms(&restores), row))
         return;
     const struct past_restore *last = &restores.items[restores.count - 1];
-    if (cluster_feature_level(server->config.cluster) >= LEVEL_POLICY) {
-        agent->restore.recall_acked_after_ms = last->snapshot_ms - SLACK_MS;
-        const bool takes_all = last->dropped_ms == 0 || cluster_feature_level(server->config.cluster) >= LEVEL_EVERYDAY;
-        agent->restore.recall_runs_until_ms = takes_all ? last->restored_ms : last->snapshot_ms;
-    } else if (!restore_is_recent(last->restored_ms, cluster_wall_ms(server->config.cluster))) {
-        return; /* the state cannot note the report, and no job waits for it */
-    }
+    agent->restore.recall_acked_after_ms = last->snapshot_ms - SLACK_MS;
+    agent->restore.recall_runs_until_ms = last->restored_ms;
     agent->restore.owed_ms = last->restored_ms;
 }
 
@@ -85,18 +79,16 @@ bool restore_awaits_report(const struct assigned *assigned)
     return is_of_old_cluster(assigned) && (!agent->copies.is_listed || has_pending_reports(agent, false));
 }
 
-void restore_work(struct agent_server *server, struct agent *agent)
+void restore_work(struct agent *agent)
 {
     struct agent_restore *restore = &agent->restore;
     if (restore->owed_ms == 0)
         return;
     if (!agent->copies.is_compared || has_pending_reports(agent, true)) {
         agent->has_waiting = true;
-    } else if (cluster_feature_level(server->config.cluster) >= LEVEL_POLICY) {
+    } else {
         *restore = (struct agent_restore){.reported_ms = restore->owed_ms};
         agent->is_new_facts = true;
-    } else { /* the level may rise in time */
-        agent->has_waiting |= restore_is_recent(restore->owed_ms, cluster_wall_ms(server->config.cluster));
     }
 }
 
@@ -136,11 +128,10 @@ void strays_encode(struct agent_server *server, struct outbox *outbox, struct bu
     struct stray items[STRAYS_MAX];
     struct server_place *place;
     uint32_t count = 0;
+    (void)server;
     while (count < STRAYS_MAX && (place = outbox_take(outbox)) != NULL)
         items[count++] = *OWNER_OF(place, assigned, place)->stray;
-    outbox->is_needless = cluster_feature_level(server->config.cluster) < LEVEL_POLICY;
-    if (!outbox->is_needless)
-        strays_command_encode(items, count, out);
+    strays_command_encode(items, count, out);
 }
 
 void strays_settle(struct agent_server *server, struct server_place *place, bool has_failed)

@@ -100,7 +100,7 @@ static void on_tick(uv_timer_t *timer);
 /* Each part has its own slice, so that none starves. */
 static bool step(struct agent_server *server)
 {
-    if (setup_is_stale(server))
+    if (server->is_setup_stale)
         setup_read(server);
     outboxes_settle(server);
     struct turn_slice slice = begin_slice();
@@ -160,7 +160,7 @@ static void on_tick(uv_timer_t *timer)
         agents_refuse_all(server, obstacle, text);
     channels_resume(&server->channels, server->now_ms);
     agents_tick(server);
-    if (setup_is_stale(server) || is_busy(server) || server->due.count > 0 || server->channels.dirty.count > 0)
+    if (server->is_setup_stale || is_busy(server) || server->due.count > 0 || server->channels.dirty.count > 0)
         agent_server_wake(server);
     else if (server->agents.count == 0)
         (void)uv_timer_stop(timer);

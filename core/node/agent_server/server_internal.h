@@ -127,11 +127,10 @@ struct agent {
     bool is_up;                 /* the state has had its number */
     bool is_away;               /* the state knows that it has ended */
     bool is_new_facts;
-    uint32_t facts_level; /* from this feature level on, the state takes more of its facts; 0: it has all */
-    bool needs_walk;      /* the state may have attempts that `attempts` lacks */
-    bool has_waiting;     /* work that is to be looked at again within a second */
-    bool is_storing;      /* the output of one attempt */
-    uint32_t outputs;     /* open in the runner */
+    bool needs_walk;  /* the state may have attempts that `attempts` lacks */
+    bool has_waiting; /* work that is to be looked at again within a second */
+    bool is_storing;  /* the output of one attempt */
+    uint32_t outputs; /* open in the runner */
     uint32_t level;
     struct id incarnation;
     struct id whole_journal; /* digest of whole_journal_id; zero: the link before did not sync its journal */
@@ -399,7 +398,7 @@ bool restore_spares(struct agent_server *server, const struct assigned *assigned
 void restore_begin_link(struct agent_server *server, struct agent *agent, const struct host_row *row);
 /* The attempt is from before the restore, and the agent may yet report it or a later one. */
 bool restore_awaits_report(const struct assigned *assigned);
-void restore_work(struct agent_server *server, struct agent *agent); /* notes in its facts that it has reported */
+void restore_work(struct agent *agent); /* notes in its facts that it has reported */
 void strays_take(struct assigned *assigned, const struct protocol_report *message);
 void strays_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
 void strays_settle(struct agent_server *server, struct server_place *place, bool has_failed);
@@ -424,7 +423,6 @@ void outboxes_send(struct agent_server *server);
 bool outboxes_are_idle(const struct agent_server *server);
 
 /* setup.c */
-bool setup_is_stale(const struct agent_server *server);
 void setup_read(struct agent_server *server);
 void setup_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
 void setup_settle(struct agent_server *server, struct server_place *place, bool has_failed);

@@ -3,7 +3,6 @@
 
 #include "lib/base/logging.h"
 #include "node/agent_server/server_internal.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -212,20 +211,9 @@ static enum status read_removed(struct state_view *view, char out[PROTOCOL_REMOV
 
 /* --- following the state --- */
 
-static bool watches_cron(const struct agent_server *server)
-{
-    return cluster_feature_level(server->config.cluster) >= LEVEL_POLICY;
-}
-
-bool setup_is_stale(const struct agent_server *server)
-{
-    return server->is_setup_stale || server->welcome.watches_cron != watches_cron(server);
-}
-
 void setup_read(struct agent_server *server)
 {
-    struct protocol_welcome welcome = {.level = PROTOCOL_LEVEL, .watches_cron = watches_cron(server)},
-                            *old = &server->welcome;
+    struct protocol_welcome welcome = {.level = PROTOCOL_LEVEL, .watches_cron = true}, *old = &server->welcome;
     struct cluster_key_row row;
     struct error ignored; /* the next tick tries again */
     if (read_addresses(&server->view, NULL, welcome.addresses, &ignored) != STATUS_OK ||
@@ -241,7 +229,7 @@ void setup_read(struct agent_server *server)
     (void)snprintf(welcome.node, sizeof welcome.node, "%s", cluster_node_id(server->config.cluster));
     server->welcome_version += memcmp(welcome.pin, old->pin, sizeof old->pin) != 0 ||
                                strcmp(welcome.addresses, old->addresses) != 0 ||
-                               strcmp(welcome.removed, old->removed) != 0 || welcome.watches_cron != old->watches_cron;
+                               strcmp(welcome.removed, old->removed) != 0;
     server->is_published |= status == STATUS_OK && has_all(welcome.addresses, server->own_addresses);
     *old = welcome;
     server->is_setup_stale = false;
@@ -255,7 +243,7 @@ void setup_encode(struct agent_server *server, struct outbox *outbox, struct buf
     bool needs_key =
         server->acceptor != NULL && (server->config.address != NULL || acceptor_wants_context(server->acceptor));
     (void)outbox_take(outbox);
-    if (cluster_feature_level(server->config.cluster) < PROTOCOL_LEVEL_HOSTS || agent_server_session(server) == 0) {
+    if (agent_server_session(server) == 0) {
         if (!needs_key)
             server_queue_leave(&server->setup); /* otherwise the outbox tries again */
         return;

@@ -9,8 +9,7 @@
 
 enum {
     LOOK_MS = 10000,
-    WAIT_MS = 500, /* for the feature level of a new cluster */
-    LEVEL = 2,     /* nodes of level 1 would show the job as one that users can change */
+    WAIT_MS = 500, /* for a proposal in flight */
     TIMEOUT_MS = 6 * 60 * 60 * 1000,
     ATTEMPTS = 3,
     RETRY_MS = 60000,
@@ -257,7 +256,7 @@ int64_t backup_job_step(struct backup_job *job, int64_t now_ms)
     bool is_due = now_ms >= job->look_ms || job->look_ms > now_ms + LOOK_MS; /* the clock may be set back */
     if (!is_due)
         return job->look_ms;
-    bool is_ready = job->in_flight == NULL && cluster_feature_level(job->cluster) >= LEVEL;
+    bool is_ready = job->in_flight == NULL;
     job->look_ms = now_ms + (is_ready ? LOOK_MS : WAIT_MS);
     if (is_ready)
         look(job, now_ms);

@@ -13,7 +13,6 @@
 #include "replication/cluster/members.h"
 #include "replication/cluster/node.h"
 #include "state/jobs/selection.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/scheduler/nodes/full_disk.h"
 #include "state/scheduler/nodes/roll_call.h"
@@ -167,21 +166,6 @@ static bool propose(struct leader *leader, const struct scheduler_command *comma
     return false;
 }
 
-/* A rolling upgrade elects each node in turn, before the nodes can tell each other their retention. */
-static bool awaits_settings(struct leader *leader, const struct cluster_status *cluster)
-{
-    enum { UPGRADE_MAX_MS = 24 * 3600 * 1000 };
-    const bool is_upgrading =
-        cluster_feature_level(leader->cluster) < LEVEL_REPAIRS && feature_level_known() >= LEVEL_REPAIRS;
-    if (!is_upgrading || cluster->member_count <= 1)
-        return false;
-
-    const int64_t now_ms = clock_read_monotonic_ms(leader->clock);
-    if (leader->upgrade_seen_ms == 0)
-        leader->upgrade_seen_ms = now_ms;
-    return cluster->disk == DISK_OK && now_ms - leader->upgrade_seen_ms < UPGRADE_MAX_MS;
-}
-
 /* Tells the scheduler the difference between the wall clock and the log's time stamps. Logs once when all schedules
  * have followed a step of the clock. Returns when to call it again. */
 static int64_t follow_clock(struct leader *leader, const struct cluster_status *cluster, int64_t now)
@@ -190,8 +174,7 @@ static int64_t follow_clock(struct leader *leader, const struct cluster_status *
     struct scheduler_clock clock = {.stamp_ahead_ms = cluster_stamp_ahead_ms(leader->cluster),
                                     .tolerance_ms = cluster_clock_tolerance_ms(leader->cluster),
                                     .feature_level = cluster_feature_level(leader->cluster),
-                                    .refuses_pings = outage_refuses_pings(cluster) || leader->sends_last_alerts,
-                                    .holds_retention = awaits_settings(leader, cluster)};
+                                    .refuses_pings = outage_refuses_pings(cluster) || leader->sends_last_alerts};
     scheduler_follow_clock(leader->scheduler, &clock);
     if (scheduler_clock_stepped(leader->scheduler, &step))
         LOG_WARN(clock_step_is_small(step.back_ms) ? "the wall clock was set back: no due time runs twice"

@@ -22,7 +22,6 @@ struct leader {
     const struct keyring *keys;
     struct shutdown_handover *handover;
     struct settings_watch *settings;
-    int64_t upgrade_seen_ms; /* monotonic: when it first led a cluster below level 6; 0: never */
     bool leads;
     const struct clock *clock;
     struct backup_job backup;

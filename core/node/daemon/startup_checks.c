@@ -148,7 +148,7 @@ static enum status check_schedule(const char *text, struct error *err)
         status = zone_table_get(zones, "UTC", &utc, err);
     if (status == STATUS_OK)
         status = schedule_parse(&text, 1, utc, (struct schedule_options){.job = NULL}, 0, &schedule, err);
-    if (status == STATUS_OK && schedule_after_ms(schedule) > 0) /* older nodes could not read it */
+    if (status == STATUS_OK && schedule_after_ms(schedule) > 0)
         status = error_set(err, STATUS_INVALID, "backups cannot have @after; use @every");
     if (status == STATUS_OK && !schedule_is_manual(schedule))
         status = schedule_check_reachable(schedule, clock_wall_ms(), err);

@@ -14,7 +14,7 @@ enum session_kind {
     SESSION_PASSWORD, /* of a person in auth.users */
     SESSION_PROVIDER, /* of an account of auth.oidc.issuer */
     SESSION_CODE,     /* a one-time code, which becomes such a session */
-    SESSION_FIRST,    /* from the link of auth.first_sign_in; only at LEVEL_POLICY */
+    SESSION_FIRST,    /* from the link of auth.first_sign_in */
     SESSION_KIND_COUNT
 };
 

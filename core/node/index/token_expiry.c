@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "state/level.h"
-
 #define HOUR_MS INT64_C(3600000)
 #define NAME_KEPT_MS (HOUR_MS * IDEMPOTENCY_KEPT_HOURS)
 #define WARNING_MS (HOUR_MS * 24 * 14)
@@ -26,9 +24,9 @@ bool token_name_is_free(const struct issued_token *token, int64_t now_ms)
     return token->end_ms <= now_ms - NAME_KEPT_MS;
 }
 
-bool token_is_kept(const struct issued_token *token, uint32_t level, int64_t now_ms)
+bool token_is_kept(const struct issued_token *token, int64_t now_ms)
 {
-    if (level >= LEVEL_OWNERS && gets_warning(token))
+    if (gets_warning(token))
         return token->end_ms > now_ms - KEPT_AFTER_WARNING_MS;
     return !token_name_is_free(token, now_ms);
 }

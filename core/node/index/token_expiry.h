@@ -8,8 +8,8 @@
 bool token_needs_renewal(const struct issued_token *token, int64_t now_ms);
 /* Whether a new token may take the name. Until then, idempotency keys belong to the ended token. */
 bool token_name_is_free(const struct issued_token *token, int64_t now_ms);
-/* Whether the cluster still keeps the token, so that an expired token can be renewed. `level`: the feature level. */
-bool token_is_kept(const struct issued_token *token, uint32_t level, int64_t now_ms);
+/* Whether the cluster still keeps the token, so that an expired token can be renewed. */
+bool token_is_kept(const struct issued_token *token, int64_t now_ms);
 
 /* Writes up to `most` tokens that have an end and are not revoked, and returns their number. Tokens that get a warning
  * come first, and then the earlier end decides. */

@@ -9,7 +9,6 @@
 #include "model/read_member.h"
 #include "model/scope.h"
 #include "state/jobs/selection.h"
-#include "state/level.h"
 #include "state/rounds/inheritance.h"
 #include "state/rows/members.h"
 #include "state/sets/items.h"
@@ -231,13 +230,10 @@ static enum status read_params(const struct taken *t, const cJSON *given, bool m
 {
     struct params *params = NULL;
     struct value value;
-    uint32_t level = 0;
     enum status status = params_compile(t->declarations, &params, err);
     if (status == STATUS_OK)
         status = read_values(t, params, given, &ret->params, err);
     if (status == STATUS_OK && ret->params.size > 0)
-        status = state_get_feature_level(t->above.view, &level, err);
-    if (status == STATUS_OK && level >= LEVEL_POLICY)
         params_mark_distinct(params, &ret->params);
     bool has_sets = false;
     if (status == STATUS_OK && t->count > 0)
@@ -299,15 +295,6 @@ static enum status read_outputs(struct taken *t, const struct scope *scope, cons
     return STATUS_OK;
 }
 
-/* From feature level 4 on, a trigger of a first job has the defaults. */
-static enum status find_inheritance(const struct taken *t, bool *ret, struct error *err)
-{
-    uint32_t level = 0;
-    const enum status status = state_get_feature_level(t->above.view, &level, err);
-    *ret = status == STATUS_OK && (level < LEVEL_POLICY || t->own.rules.depends_count > 0);
-    return status;
-}
-
 enum status given_read(struct state_view *view, uint64_t serial, const struct scope *scope, const cJSON *request,
                        bool may_repair, struct given_values *ret, struct error *err)
 {
@@ -317,7 +304,7 @@ enum status given_read(struct state_view *view, uint64_t serial, const struct sc
     struct id broken;
     enum status status = taken_init(&taken, view, serial, scope, false, err);
     if (status == STATUS_OK && may_repair && taken.count > 0)
-        status = find_inheritance(&taken, &ret->may_inherit, err);
+        ret->may_inherit = taken.own.rules.depends_count > 0; /* A trigger of a first job has the defaults. */
     const bool may_need_values = taken.own_count > 0 || taken.fan_out != 0;
     const bool repairs = status == STATUS_OK && ret->may_inherit && may_need_values &&
                          cJSON_GetArraySize(params) + cJSON_GetArraySize(outputs) == 0 &&

@@ -14,8 +14,8 @@ static void add_problem(void *arg, const char *field, const char *message)
     field_errors_add(arg, pointer, "%s", message);
 }
 
-enum status job_overrides_check(const struct plugin_component *executor, uint32_t feature_level, const cJSON *config,
-                                cJSON *overrides, struct plugin_params *ret, struct field_errors *errors)
+enum status job_overrides_check(const struct plugin_component *executor, const cJSON *config, cJSON *overrides,
+                                struct plugin_params *ret, struct field_errors *errors)
 {
     const struct plugin_schema *schema = executor->schema;
     struct error err;
@@ -28,8 +28,6 @@ enum status job_overrides_check(const struct plugin_component *executor, uint32_
                              : plugin_schema_unmask(schema, given, NULL, &err); /* a mask is no valid value here */
     if (status == STATUS_OK)
         status = masks_check_overrides(executor, config, overrides, &err);
-    if (status == STATUS_OK)
-        plugin_schema_check_level(schema, overrides, feature_level, add_problem, errors);
     if (status == STATUS_OK && plugin_schema_check(schema, PLUGIN_SCOPE_JOB, merged, add_problem, errors) == 0)
         status = plugin_schema_params(schema, PLUGIN_SCOPE_JOB, merged, NULL, ret, &err);
     cJSON_Delete(given);

@@ -10,9 +10,8 @@
 /* Checks the merged config like a job's, and converts `overrides` to the types of the executor's options. `config`: the
  * job's; NULL: {}. OK: free *ret, the parameters for the executor's own check. INVALID, NO_MEMORY: `errors` has the
  * reasons and *ret is unset. */
-must_use enum status job_overrides_check(const struct plugin_component *executor, uint32_t feature_level,
-                                         const cJSON *config, cJSON *overrides, struct plugin_params *ret,
-                                         struct field_errors *errors);
+must_use enum status job_overrides_check(const struct plugin_component *executor, const cJSON *config, cJSON *overrides,
+                                         struct plugin_params *ret, struct field_errors *errors);
 
 /* For a run that needs approval: INVALID if its approver would see a mask in place of one of these overrides. */
 must_use enum status job_overrides_check_visible(const struct plugin_component *executor, const cJSON *overrides,
@@ -22,7 +21,7 @@ must_use enum status job_overrides_check_visible(const struct plugin_component *
 void job_overrides_print_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,
                                 struct buffer *out);
 
-/* Feature level 4: adds the overrides with masks to a complete TRIGGER, for the message that asks for its approval.
+/* Adds the overrides with masks to a complete TRIGGER, for the message that asks for its approval.
  * Apply knows no schema. Without overrides, for large ones, and without memory it adds nothing. */
 void job_overrides_add_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,
                               struct buffer *command);

@@ -14,7 +14,6 @@
 #include "node/runner/runner_internal.h"
 #include "state/homes/homes.h"
 #include "state/runs/warning.h"
-#include "state/level.h"
 #include "state/warnings/kinds.h"
 
 /* --- shared steps --- */
@@ -66,7 +65,7 @@ static void leave_dispatcher(const struct runner *runner, struct attempt *attemp
     if (runner->sandbox != NULL && attempt->job != NULL) {
         if (!is_of_program(attempt))
             attempt->command = command_of_attempt(attempt);
-        else if (cluster_feature_level(runner->cluster) >= LEVEL_ALERTS) /* below it, no remedy would help */
+        else
             attempt->command = command_of_program(attempt);
     }
     job_unref(attempt->job);
@@ -154,7 +153,7 @@ static void name_sandbox(struct runner *runner, struct attempt *attempt, struct 
 
     const bool is_plain_success =
         report->outcome == RUN_SUCCESS && report->reason == REASON_NONE && attempt->check == 0;
-    if (!is_plain_success || cluster_feature_level(runner->cluster) < LEVEL_POLICY)
+    if (!is_plain_success)
         return;
     if (node_sandbox_hint(runner->sandbox, attempt, output)) {
         memcpy(attempt->cause, WARNING_CAUSE, sizeof WARNING_CAUSE);
@@ -244,24 +243,11 @@ void attempt_started(struct runner *runner, struct attempt *attempt)
 
 /* --- end --- */
 
-/* Nodes below that level cannot read these members. */
-static void fit_to_level(const struct runner *runner, struct run_report *report)
-{
-    if (report->outcome == RUN_SUCCESS && report->cause.size > 0 && strcmp(report->cause.data, WARNING_CAUSE) == 0 &&
-        cluster_feature_level(runner->cluster) < LEVEL_POLICY)
-        report->error = report->cause = (struct bytes){NULL, 0};
-    if (cluster_feature_level(runner->cluster) >= DETACH_LEVEL)
-        return;
-    report->cause = (struct bytes){NULL, 0};
-    report->is_output_lost = false;
-    report->usage = (struct run_usage){0, 0};
-}
-
 /* The sandbox may have changed the text of the warning since the report got it. */
-static void fit_warning(const struct runner *runner, struct attempt *attempt)
+static void fit_warning(struct attempt *attempt)
 {
     attempt->report.error = (struct bytes){attempt->message, strlen(attempt->message)};
-    report_fit_warning(&attempt->report, cluster_feature_level(runner->cluster));
+    report_fit_warning(&attempt->report);
     if (attempt->report.warning.kind == WARNING_SECOND_GUARD) /* queue_finished takes the text from the attempt */
         verdict_set_error(attempt, attempt->report.error.data);
 }
@@ -295,10 +281,9 @@ void attempt_completed(struct runner *runner, struct attempt *attempt)
         supervised_take_report(runner, attempt);
     else
         judge_own_result(attempt, &times);
-    fit_to_level(runner, &attempt->report);
     keep_output(runner, attempt);
     verdict_hint_at_guarded(attempt);
-    fit_warning(runner, attempt);
+    fit_warning(attempt);
     runner->finished += attempt->check == 0;
     queue_finished(runner, attempt);
 }

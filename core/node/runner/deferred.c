@@ -3,7 +3,6 @@
 #include <chronos/ext/defer.h>
 
 #include "node/runner/runner_internal.h"
-#include "state/level.h"
 
 void attempt_set_places(const struct runner *runner, struct attempt *attempt)
 {
@@ -16,8 +15,6 @@ static void defer(struct runner *runner, struct attempt *attempt)
 {
     if (attempt->cancel == REASON_NONE)
         deadline_clear(runner, attempt);
-    if (cluster_feature_level(runner->cluster) < LEVEL_ROUNDS)
-        return; /* older nodes do not know the report, so the run counts as started */
     attempt->report.kind = REPORT_WAITS;
     attempt->report.reason = REASON_CONNECTION;
     if (!runner->has_lease || attempt->given_up) /* that happened during start() */

@@ -229,8 +229,4 @@ void detach_follow_state(struct runner *runner, const struct state_changes *chan
 {
     if ((changes == NULL || changes->draining) && is_drained(runner))
         detach_all(runner, REASON_SHUTDOWN);
-    if (runner->untold_level == 0 || cluster_feature_level(runner->cluster) < runner->untold_level)
-        return;
-    runner->announce_wanted = true;
-    attempts_wake(&runner->attempts); /* the loop announces */
 }

@@ -5,8 +5,6 @@
 
 #include "state/state.h"
 
-enum { DETACH_LEVEL = 3 }; /* feature level */
-
 struct attempt;
 struct runner;
 
@@ -29,7 +27,7 @@ void detach_forget(struct runner *runner, struct attempt *attempt);
 
 void detach_all(struct runner *runner, enum reason reason);
 void detach_tell_held(struct runner *runner); /* sends the reasons to wait that came too soon */
-/* Follows the feature level, and a drain of this node. `changes` NULL: anything may have changed. */
+/* Follows a drain of this node. `changes` NULL: anything may have changed. */
 void detach_follow_state(struct runner *runner, const struct state_changes *changes);
 
 #endif

@@ -12,7 +12,6 @@
 #include "lib/secrets/keyring.h"
 #include "node/runner/consent/consent.h"
 #include "node/runner/runner_internal.h"
-#include "state/level.h"
 
 struct instance *instance_find(const struct runner *runner, const char *executor)
 {
@@ -127,17 +126,10 @@ static void on_announced(void *arg, uint64_t session, const struct outcome *outc
     announce(runner);
 }
 
-static void name_keys(const struct runner *runner, char out[NODE_KEYS_SIZE])
-{
-    keyring_names(runner->config.keys, out);
-    if (out[0] != '\0' && cluster_feature_level(runner->cluster) < LEVEL_EVERYDAY)
-        out[0] = '\0';
-}
-
 void runner_follow_keys(struct runner *runner)
 {
     char keys[NODE_KEYS_SIZE];
-    name_keys(runner, keys);
+    keyring_names(runner->config.keys, keys);
     if (strcmp(keys, runner->announced_keys) == 0)
         return;
 
@@ -155,32 +147,15 @@ void runner_announce_jobs(struct runner *runner, const char digest[NODE_JOBS_DIG
     attempts_wake(&runner->attempts); /* the loop announces */
 }
 
-static void name_users(struct runner *runner, struct node_row *node)
-{
-    if (runner->consent == NULL || runner->untold_level != 0)
-        return;
-
-    if (cluster_feature_level(runner->cluster) < LEVEL_MACHINES)
-        runner->untold_level = LEVEL_MACHINES;
-    else
-        memcpy(node->users, runner->consent->users, sizeof node->users);
-}
-
 /* Marks the executors that can read this node's data, although their settings do not ask for that. */
 static void name_unconfined(struct runner *runner, struct node_row *node)
 {
-    uint32_t bits = 0;
     for (uint32_t i = 0; i < node->executor_count; i++) {
         const struct instance *instance = instance_find(runner, node->executors[i]);
         const struct plugin_component *component = dispatcher_component(instance->dispatcher);
         if (component->isolated != NULL && confinement_is_missing(component->path))
-            bits |= UINT32_C(1) << i;
+            node->unconfined |= UINT32_C(1) << i;
     }
-
-    if (cluster_feature_level(runner->cluster) >= LEVEL_ALERTS)
-        node->unconfined = bits;
-    else if (bits != 0 && runner->untold_level == 0)
-        runner->untold_level = LEVEL_ALERTS;
 }
 
 void announce(struct runner *runner)
@@ -196,19 +171,13 @@ void announce(struct runner *runner)
         return;
     }
     runner_node(runner, &node);
-    const uint32_t detaching = detaching_of(runner, &node);
-    node.detaching = cluster_feature_level(runner->cluster) >= DETACH_LEVEL ? detaching : 0;
-    runner->untold_level = 0;
-    if (node.detaching != detaching)
-        runner->untold_level = DETACH_LEVEL;
-    else if (cluster_feature_level(runner->cluster) < LEVEL_REPAIRS)
-        runner->untold_level = LEVEL_REPAIRS;
-    else
-        (void)gethostname(node.host_name, sizeof node.host_name - 1); /* or it stays empty */
-    name_users(runner, &node);
+    node.detaching = detaching_of(runner, &node);
+    (void)gethostname(node.host_name, sizeof node.host_name - 1); /* or it stays empty */
+    if (runner->consent != NULL)
+        memcpy(node.users, runner->consent->users, sizeof node.users);
     name_unconfined(runner, &node);
     memcpy(node.jobs_digest, runner->jobs_digest, sizeof node.jobs_digest);
-    name_keys(runner, node.keys);
+    keyring_names(runner->config.keys, node.keys);
     memcpy(runner->announced_keys, node.keys, sizeof node.keys);
     buffer_clear(command);
     node_up_encode(&node, command);

@@ -5,7 +5,6 @@
 #include "lib/base/logging.h"
 #include "node/runner/runner_internal.h"
 #include "replication/cluster/cluster.h"
-#include "state/level.h"
 #include "state/retention/excess.h"
 
 enum {
@@ -83,8 +82,7 @@ bool runner_take_output_share(struct runner *runner, const struct id *run, const
     char owner[SCOPE_TEXT_SIZE];
     struct cluster_status cluster;
     int64_t given = 0;
-    struct output_use *use =
-        cluster_feature_level(runner->cluster) >= LEVEL_POLICY ? find_use(runner, run, job, &given) : NULL;
+    struct output_use *use = find_use(runner, run, job, &given);
     if (use == NULL)
         return true;
     cluster_status_get(runner->cluster, &cluster);

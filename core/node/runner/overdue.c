@@ -2,12 +2,10 @@
  * stays RUNNING until then, and keeps its locks and its place. The process gets no new runs, and is killed when its
  * other runs have ended. */
 #include "node/runner/runner_internal.h"
-#include "state/level.h"
 
 static void report_overdue(struct runner *runner, struct attempt *attempt)
 {
-    const bool can_report = attempt->phase == ATTEMPT_RUNNING && cluster_feature_level(runner->cluster) >= LEVEL_ALERTS;
-    if (!can_report || attempt->report.kind == REPORT_OVERDUE)
+    if (attempt->phase != ATTEMPT_RUNNING || attempt->report.kind == REPORT_OVERDUE)
         return;
 
     attempt->report.kind = REPORT_OVERDUE;

@@ -10,7 +10,6 @@
 #include "node/runner/runner_internal.h"
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
-#include "state/level.h"
 #include "state/runs/leases.h"
 
 enum { ANSWER_MS = 10 * 1000, ROW_MAX = CHRONOS_REATTACH_DATA_MAX + 256 };
@@ -147,8 +146,7 @@ void reattach_begin(struct runner *runner)
     struct error err;
     enum status status = state_view_begin(cluster_state(runner->cluster), &asking.view, &err);
     if (status == STATUS_OK) {
-        if (cluster_feature_level(runner->cluster) >= FOUND_LEVEL &&
-            state_get_node(&asking.view, runner->node_id, &node, &err) == STATUS_OK)
+        if (state_get_node(&asking.view, runner->node_id, &node, &err) == STATUS_OK)
             asking.session = node.session;
         status = local_read_kept(runner->local, take_row, &asking, &err);
         state_view_end(&asking.view);
@@ -185,18 +183,16 @@ bool reattach_can_carry(const struct attempt *attempt)
     return has_begun && !attempt->is_deferred && attempt->detaching == NULL;
 }
 
-static bool outlasts_session(const struct runner *runner, const struct attempt *attempt)
+static bool outlasts_session(const struct attempt *attempt)
 {
-    if (attempt->is_supervised || attempt->is_bound)
-        return true;
-    return attempt_is_command(attempt) && cluster_feature_level(runner->cluster) >= LEVEL_MACHINES;
+    return attempt->is_supervised || attempt->is_bound || attempt_is_command(attempt);
 }
 
 void reattach_carry(struct runner *runner)
 {
     for (uint32_t i = 0; i < runner->attempts.capacity; i++) {
         struct attempt *attempt = runner->attempts.slots[i];
-        if (attempt == NULL || !outlasts_session(runner, attempt))
+        if (attempt == NULL || !outlasts_session(attempt))
             continue;
 
         attempt->is_carried = reattach_can_carry(attempt);

@@ -15,8 +15,6 @@ struct attempt;
 struct dispatcher;
 struct runner;
 
-enum { FOUND_LEVEL = 2 };
-
 struct reattaching {
     bool is_pending;  /* runs were found, and the new session is not applied yet: no report may be sent */
     int64_t until_ms; /* monotonic: then the runs whose reattach() has not returned count as lost */

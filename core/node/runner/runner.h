@@ -63,7 +63,7 @@ struct runner_ops runner_ops(struct runner *runner);
 void runner_node(const struct runner *runner, struct node_row *ret);
 /* Announces the row again if the keys for secrets have changed. The runner also checks that after each batch. */
 void runner_follow_keys(struct runner *runner);
-/* The same for the file of --jobs. Needs feature level 5. */
+/* The same for the file of --jobs. */
 void runner_announce_jobs(struct runner *runner, const char digest[NODE_JOBS_DIGEST_SIZE]);
 /* Whether this node can run attempts of the executor now, as in its row. */
 bool runner_offers(const struct runner *runner, const char *executor);
@@ -92,7 +92,7 @@ must_use enum status runner_output(struct runner *runner, const struct id *execu
                                    size_t max, struct buffer *out, uint64_t *ret_total, bool *ret_done,
                                    struct error *err);
 /* An offset of OUTPUT_RECENT_AT plus a position reads the recent output (exec/attempt/capture.h) instead. *ret_total is
- * then OUTPUT_RECENT_AT plus the result of capture_read_recent. Older nodes take it for an offset past the end. */
+ * then OUTPUT_RECENT_AT plus the result of capture_read_recent. */
 #define OUTPUT_RECENT_AT ((uint64_t)3 << 61)
 #define OUTPUT_POSITION_MAX ((uint64_t)1 << 60)
 /* Appends the encoded marks of that output (output_marks.h), also if only the run's record has the text.

@@ -136,7 +136,6 @@ struct runner {
     char announced_keys[NODE_KEYS_SIZE];
     char jobs_digest[NODE_JOBS_DIGEST_SIZE];
     bool is_drained;            /* as its row says */
-    uint32_t untold_level;      /* from this feature level on, the node can announce more of itself; 0: it cannot */
     bool has_held_waits;        /* see detach_tell_held */
     uint64_t announced_session; /* the newest session whose NODE_UP is applied; 0: none */
     int64_t lease_until_ms;     /* monotonic; INT64_MAX: without end */

@@ -99,8 +99,7 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         attempt_give_back(runner, attempt, REASON_EXECUTOR_FAILED);
         return;
     }
-    if (dispatcher_detaches(instance->dispatcher) && cluster_feature_level(runner->cluster) >= DETACH_LEVEL &&
-        !detach_prepare(runner, attempt, run)) {
+    if (dispatcher_detaches(instance->dispatcher) && !detach_prepare(runner, attempt, run)) {
         attempt_give_back(runner, attempt, REASON_CAPACITY);
         return;
     }

@@ -8,10 +8,9 @@
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "node/runner/runner_internal.h"
-#include "state/level.h"
 #include "state/tables.h"
 
-enum { STRIKES_LEVEL = 2, JOBS_LOGGED_MAX = 16 };
+enum { JOBS_LOGGED_MAX = 16 };
 
 struct told_strike {
     struct told_strike *next;
@@ -180,7 +179,7 @@ static void strike_jobs(struct runner *runner, struct strike *strike, const stru
     const bool convicts = !strike_has_several_suspects(strike);
     if (instance != NULL && convicts)
         runner->strikes.counts[instance - runner->instances] += strike->job_count;
-    if (strike->job_count > 0 && cluster_feature_level(runner->cluster) >= (convicts ? STRIKES_LEVEL : LEVEL_ALERTS))
+    if (strike->job_count > 0)
         tell(runner, strike);
     free(jobs);
 }

@@ -10,9 +10,8 @@ struct runner;
 struct instance;
 
 /* The plugin of the instance crashed, or did not return from `function` ("start"; "": in a thread of its own), while it
- * had these runs. If they are of one job, it gets a strike (feature level 2); several jobs only become suspects (level
- * 9). Below those levels it is only logged. Call it before the attempts end, so that the cluster knows of the strike
- * when it looks for another node. */
+ * had these runs. If they are of one job, it gets a strike; several jobs only become suspects. Call it before the
+ * attempts end, so that the cluster knows of the strike when it looks for another node. */
 void strikes_add(struct runner *runner, const struct instance *instance, const struct id *executions, uint32_t count,
                  const char *function);
 

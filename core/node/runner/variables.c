@@ -118,7 +118,7 @@ static bool serves_as_shared_notifier(const struct variables_user *user, const c
     struct job_spec spec;
     const enum status status = state_get_spec(&view, user->job->key.serial, &spec, &ignored);
     const bool is_notifier = status == STATUS_OK && strncmp(spec.name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
-    const bool is_served = is_notifier && spec.rules.tells_of.size == 0 && variable_is_for_notifiers(&view, tags);
+    const bool is_served = is_notifier && spec.rules.tells_of.size == 0 && variable_is_for_notifiers(tags);
     state_view_end(&view);
     return is_served;
 }

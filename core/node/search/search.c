@@ -90,7 +90,7 @@ static uint32_t next_of_source(const struct search *search, uint32_t source, uin
 const char *search_wanted(const struct search *search, uint32_t node, struct search_part *ret)
 {
     const struct source *source = &search->sources[node];
-    if (source->node[0] == '\0' || source->failure != 0 || source->items.size - source->taken > AHEAD_MAX)
+    if (source->node[0] == '\0' || source->has_failed || source->items.size - source->taken > AHEAD_MAX)
         return NULL;
     ret->text = search->query.text;
     ret->position = source->position;
@@ -104,9 +104,9 @@ const char *search_wanted(const struct search *search, uint32_t node, struct sea
     return ret->count > 0 ? source->node : NULL;
 }
 
-void search_failed(struct search *search, uint32_t node, enum search_failure why)
+void search_failed(struct search *search, uint32_t node)
 {
-    search->sources[node].failure = why;
+    search->sources[node].has_failed = true;
 }
 
 void search_answered(struct search *search, uint32_t node, struct bytes answer)
@@ -132,7 +132,7 @@ void search_answered(struct search *search, uint32_t node, struct bytes answer)
     if (is_sound)
         buffer_append(&source->items, answer.data, size);
     if (!is_sound || source->items.failed != STATUS_OK)
-        search_failed(search, node, NODE_IS_AWAY);
+        search_failed(search, node);
 }
 
 /* --- targets --- */
@@ -264,8 +264,8 @@ static void end_any_node(struct search *search, struct state_view *view)
 {
     bool has_failure = false;
     for (int i = 0; i < SEARCH_NODES_MAX && !search->is_found; i++) {
-        search->sources[i].missed += search->sources[i].failure != 0;
-        has_failure |= search->sources[i].failure != 0;
+        search->sources[i].missed += search->sources[i].has_failed;
+        has_failure |= search->sources[i].has_failed;
     }
     if (search->is_found)
         end_target(search, 0, 0);
@@ -282,7 +282,7 @@ static bool advance_any_node(struct search *search, struct state_view *view, str
         end_any_node(search, view);
     else if (source->taken < source->items.size)
         take_item(search, view, source, out);
-    else if (source->failure != 0)
+    else if (source->has_failed)
         search->asked++;
     else
         return false;
@@ -328,7 +328,7 @@ static bool advance(struct search *search, struct state_view *view, struct buffe
         end_target(search, END_HAS_FAILED, 0);
     } else if (source == &search->sources[IN_RECORD]) {
         search->gaps[GAP_CUT] += !search_record(search, view);
-    } else if (source->failure != 0) {
+    } else if (source->has_failed) {
         source->missed += !search_record(search, view);
     } else {
         return false;

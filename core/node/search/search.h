@@ -50,7 +50,6 @@ enum search_state search_step(struct search *search, struct state_view *view, st
  * is wanted until it has answered or failed. */
 const char *search_wanted(const struct search *search, uint32_t node, struct search_part *ret);
 void search_answered(struct search *search, uint32_t node, struct bytes answer);
-enum search_failure { NODE_IS_AWAY = 1, NODE_IS_OLD };
-void search_failed(struct search *search, uint32_t node, enum search_failure why); /* it gets no further part */
+void search_failed(struct search *search, uint32_t node); /* it gets no further part */
 
 #endif

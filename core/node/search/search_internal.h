@@ -36,7 +36,7 @@ struct source {
     struct search_position position;
     struct buffer items; /* of its answers */
     size_t taken;        /* bytes of them */
-    enum search_failure failure;
+    bool has_failed;
     uint64_t missed; /* outputs, since the failure */
 };
 

@@ -112,10 +112,7 @@ void stream_write_end(const struct search *search, struct buffer *out)
                       " of cron lines, because cron_output in agent.yaml does not name the user."},
         [GAP_ERROR] = {"error", "An error ended the reading of ", "."},
     };
-    static const struct gap_text failures[] = {
-        [NODE_IS_AWAY] = {"node_away", " did not answer: of ", ONLY_ENDS},
-        [NODE_IS_OLD] = {"upgrade", " is not asked until all nodes are upgraded: of ", ONLY_ENDS},
-    };
+    static const struct gap_text node_away = {"node_away", " did not answer: of ", ONLY_ENDS};
     struct json_writer w = begin_counts(search, "end", out);
     json_key(&w, "gaps");
     json_array_begin(&w);
@@ -125,7 +122,7 @@ void stream_write_end(const struct search *search, struct buffer *out)
             write_gap(&w, &gaps[i], NULL, search->gaps[i]);
     for (const struct source *source = search->sources; source < search->sources + SEARCH_NODES_MAX; source++)
         if (source->missed > 0)
-            write_gap(&w, &failures[source->failure], source->node, source->missed);
+            write_gap(&w, &node_away, source->node, source->missed);
     if (search->complete_since_ms != 0)
         write_deleted_runs(search, &w);
     const bool is_complete = out->size == before;

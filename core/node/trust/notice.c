@@ -19,8 +19,7 @@ void notice_encode(const struct notice *notice, struct buffer *out)
     put_u8(out, notice->wants_key);
     put_i64(out, notice->sign_in_version);
     put_blob(out, notice->sign_in.data, notice->sign_in.size);
-    if (notice->has_sign_in_changes)
-        put_blob(out, notice->sign_in_changes.data, notice->sign_in_changes.size);
+    put_blob(out, notice->sign_in_changes.data, notice->sign_in_changes.size);
 }
 
 bool notice_decode(struct bytes encoded, struct notice *ret)
@@ -40,9 +39,7 @@ bool notice_decode(struct bytes encoded, struct notice *ret)
     notice.wants_key = take_u8(&r) != 0;
     notice.sign_in_version = take_i64(&r);
     notice.sign_in = take_blob(&r);
-    notice.has_sign_in_changes = r.at < r.end;
-    if (notice.has_sign_in_changes)
-        notice.sign_in_changes = take_blob(&r);
+    notice.sign_in_changes = take_blob(&r);
     if (r.failed)
         return false;
 

@@ -17,7 +17,6 @@ struct notice {
     bool has_key_file, wants_key;
     int64_t sign_in_version;
     struct bytes sign_in, sign_in_changes; /* borrowed */
-    bool has_sign_in_changes;              /* false: it is of version 0.5.0 */
 };
 
 void notice_encode(const struct notice *notice, struct buffer *out);

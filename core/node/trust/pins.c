@@ -5,7 +5,6 @@
 #include "lib/base/logging.h"
 #include "node/trust/trust_internal.h"
 #include "replication/cluster/node.h"
-#include "state/level.h"
 #include "state/nodes/roster.h"
 #include "state/tables.h"
 
@@ -246,7 +245,7 @@ void pins_look(struct trust *trust, const struct cluster_status *status)
         trust->file.peers[0] = '\0'; /* the log names the members */
         trust_save(trust);
     }
-    if (trust->is_proposing || cluster_feature_level(trust->cluster) < LEVEL_EVERYDAY)
+    if (trust->is_proposing)
         return;
 
     struct state_view view;

@@ -5,7 +5,6 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/logging.h"
 #include "node/trust/trust_internal.h"
-#include "state/level.h"
 
 const struct fellow *sharing_find(const struct trust *trust, const char *name)
 {
@@ -44,8 +43,7 @@ static bool send_to(const struct trust *trust, const char *name)
                             .wants_key = trust->looks < trust->wants_key_until_look,
                             .sign_in_version = trust->file.sign_in_version,
                             .sign_in = buffer_bytes(&trust->file.sign_in),
-                            .sign_in_changes = buffer_bytes(&trust->file.sign_in_changes),
-                            .has_sign_in_changes = true};
+                            .sign_in_changes = buffer_bytes(&trust->file.sign_in_changes)};
     /* A rotation takes the roster in a notice as proof that the sender has stored it. */
     if (!trust->is_unsaved)
         notice.roster = trust->file.roster;
@@ -63,8 +61,7 @@ void sharing_send(struct trust *trust)
     cluster_status_get(trust->cluster, &status);
     for (uint32_t i = 0; i < status.member_count; i++) {
         const struct cluster_member *member = &status.members[i];
-        const bool can_read = member->is_reachable && member->feature_level >= LEVEL_EVERYDAY;
-        if (!can_read || strcmp(member->name, cluster_node_id(trust->cluster)) == 0)
+        if (!member->is_reachable || strcmp(member->name, cluster_node_id(trust->cluster)) == 0)
             continue;
 
         struct fellow *fellow = find_or_add(trust, member->name);
@@ -129,11 +126,6 @@ enum status trust_check_members(const struct trust *trust, struct error *err)
                 err, STATUS_CONFLICT,
                 "a new key must reach all nodes, and node \"%s\" is unreachable; start it, or remove it with `chronosctl node delete %s`",
                 member->name, member->name);
-        if (member->feature_level < LEVEL_EVERYDAY)
-            return error_set(
-                err, STATUS_CONFLICT,
-                "node \"%s\" has an older version, which cannot receive a key; upgrade it, or set the same secrets.key_file on all nodes",
-                member->name);
     }
     return STATUS_OK;
 }

@@ -196,14 +196,10 @@ const struct config *trust_sign_in(const struct trust *trust)
 
 /* --- what other nodes publish --- */
 
-static enum status adopt_whole(struct trust *trust, const struct notice *notice, cJSON *changes, struct error *err)
+static enum status adopt_whole(struct trust *trust, const struct notice *notice, struct error *err)
 {
-    auto_json cJSON *before = NULL;
     auto_json cJSON *after = NULL;
-    TRY(sign_in_entries_read(buffer_bytes(&trust->file.sign_in), &before, err));
     TRY(sign_in_entries_read(notice->sign_in, &after, err));
-    if (!notice->has_sign_in_changes) /* an earlier change must not overrule what a node of 0.5.0 publishes */
-        TRY(sign_in_changes_record(changes, before, after, notice->sign_in_version, true, err));
     return store_whole(trust, after, notice->sign_in_version, err);
 }
 
@@ -216,7 +212,7 @@ static enum status adopt(struct trust *trust, const struct notice *notice, struc
 
     bool has_news = notice->sign_in_version > trust->file.sign_in_version;
     if (has_news)
-        TRY(adopt_whole(trust, notice, changes, err));
+        TRY(adopt_whole(trust, notice, err));
     TRY(sign_in_changes_merge(changes, other, &has_news, err));
     if (!has_news)
         return STATUS_OK;

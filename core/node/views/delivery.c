@@ -129,12 +129,6 @@ static enum status ask_notifiers(struct inquiry *q)
     if (problem_serial_is_job(q->serial))
         TRY(or_absent(state_get_spec(q->view, q->serial, &job, q->err)));
 
-    uint32_t level = FEATURE_LEVEL;
-    if (job.rules.tells != 0)
-        TRY(state_get_feature_level(q->view, &level, q->err));
-    if (level < LEVEL_MACHINES)
-        q->troubles = 0; /* No notifier reports on a notifier yet. */
-
     q->best.state = DELIVERY_UNCOVERED;
     struct rows rows = rows_of(q->view, KEY(&names_table, NOTIFIER_PREFIX), q->err);
     enum status status = STATUS_OK;

@@ -17,7 +17,6 @@
 #include "state/hosts/read.h"
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
-#include "state/policy/old_rules.h"
 #include "state/resources/team.h"
 #include "node/views/messages/senders.h"
 #include "state/trials/names.h"
@@ -27,7 +26,6 @@ enum { LISTED_MAX = 100, JOBS_READ_MAX = 100000, HOSTS_READ_MAX = 100000, SUMMAR
 struct survey {
     struct state_view *view;
     const char *only_node;
-    uint32_t level;
     struct node_row nodes[COMMAND_NODES_MAX];
     uint32_t node_count;
     struct teams teams;
@@ -334,7 +332,7 @@ static void add_move(struct survey *survey, const struct job_spec *spec, const s
         return;
 
     char wait[DURATION_TEXT_SIZE];
-    duration_format(level_has_rule(survey->level, RULE_FAILOVER) ? failover_wait_ms(spec, NULL, home) : 0, wait);
+    duration_format(failover_wait_ms(spec, NULL, home), wait);
     json_object_begin(&survey->moves_writer);
     json_member_string(&survey->moves_writer, "name", spec->name);
     json_member_string(&survey->moves_writer, "node_id", home->name);
@@ -431,7 +429,6 @@ static enum status read_nodes(struct survey *survey)
 static enum status write_survey(struct survey *survey)
 {
     TRY(read_nodes(survey));
-    TRY(state_get_feature_level(survey->view, &survey->level, survey->err));
     TRY(teams_load(&survey->teams, survey->view, survey->err));
 
     bool is_complete = true;

@@ -12,7 +12,6 @@
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
 #include "state/nodes/replacement.h"
-#include "state/policy/old_rules.h"
 #include "state/resources/team.h"
 
 enum { RUNS_READ_MAX = 16 }; /* the run at the front is among the oldest */
@@ -71,9 +70,7 @@ enum status home_needs_choice(struct state_view *view, const struct job_spec *sp
     if (!job_has_old_default(spec))
         return STATUS_OK;
 
-    uint32_t level = 0;
-    TRY(state_get_feature_level(view, &level, err));
-    return level_has_rule(level, RULE_JOBS_STAY) ? state_job_leaves_sandbox(view, spec, ret, err) : STATUS_OK;
+    return state_job_leaves_sandbox(view, spec, ret, err);
 }
 
 /* Released versions of `migrate` leave no mark, but they give these settings to each line. */
@@ -103,11 +100,9 @@ static enum status describe_move(struct state_view *view, const struct job_spec 
         return STATUS_OK;
     }
 
-    uint32_t level = 0;
     struct node_row node;
-    TRY(state_get_feature_level(view, &level, err));
     TRY(state_get_node(view, home[0] != '\0' ? home : other, &node, err));
-    const int64_t wait_ms = level_has_rule(level, RULE_FAILOVER) ? failover_wait_ms(spec, NULL, &node) : 0;
+    const int64_t wait_ms = failover_wait_ms(spec, NULL, &node);
     buffer_append_string(out, "moves to another node if its home is away");
     if (wait_ms > 0) {
         char wait[DURATION_TEXT_SIZE];

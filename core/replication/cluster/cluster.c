@@ -13,6 +13,7 @@
 #include "lib/base/turn.h"
 #include "replication/cluster/cluster_internal.h"
 #include "state/command.h"
+#include "state/level.h"
 
 enum { TIMER_MAX_MS = 24 * 60 * 60 * 1000 }; /* a longer wait is shortened to a day, which is harmless */
 
@@ -85,7 +86,6 @@ static void on_clock_step(uv_poll_t *poll, int status, int events)
     (void)events;
     if (clock_watch_take(cluster->clock_fd))
         LOG_WARN("the wall clock was changed");
-    consensus_check_clock(cluster->consensus);
     run_leader(cluster);
 }
 
@@ -94,9 +94,10 @@ static void on_clock_step(uv_poll_t *poll, int status, int events)
 enum status cluster_propose(struct cluster *cluster, enum proposal_class class, struct bytes command,
                             struct waiter waiter, struct error *err)
 {
-    /* Nodes of version 0.1.0 stop at such an entry. Callers look before, and say it better. */
-    if (command_format_of(command) == COMMAND_FORMAT_TAGGED && cluster_feature_level(cluster) < COMMAND_FORMAT_TAGGED)
-        return error_set(err, STATUS_INVALID, "this change needs feature level 2; upgrade all nodes");
+    const uint32_t level = cluster_feature_level(cluster);
+    if (level < LEVEL_FLOOR && !consensus_status(cluster->consensus)->is_led)
+        return consensus_refuse(cluster->consensus, err); /* A node without data has level 1, too. */
+    TRY(feature_level_check_floor(level, err));
     return forward_propose(cluster->forward, class, command, waiter, err);
 }
 
@@ -188,8 +189,16 @@ static void on_led(void *arg, bool is_led, bool is_news)
     struct cluster *cluster = arg;
     if (is_news)
         membership_led(cluster->membership, is_led);
-    if (is_news && cluster->config.runner.lead != NULL)
-        cluster->config.runner.lead(cluster->config.runner.arg, is_led);
+
+    const bool is_below_floor = cluster_feature_level(cluster) < LEVEL_FLOOR;
+    if (is_below_floor)
+        membership_raise_level(cluster->membership);
+
+    const bool takes_proposals = is_led && !is_below_floor;
+    if (takes_proposals != cluster->takes_proposals && cluster->config.runner.lead != NULL) {
+        cluster->takes_proposals = takes_proposals;
+        cluster->config.runner.lead(cluster->config.runner.arg, takes_proposals);
+    }
     lease_follow(cluster->lease);
 }
 
@@ -429,7 +438,6 @@ enum status cluster_start(struct cluster *cluster, struct error *err)
 {
     const struct cluster_config *config = &cluster->config;
     bool is_alone = consensus_is_alone(cluster->consensus);
-    consensus_check_clock(cluster->consensus);
     cluster->clock_fd = clock_watch_open();
     if (cluster->clock_fd < 0)
         return error_set_errno(err, STATUS_IO, errno, "make a timer that sees clock steps");
@@ -628,9 +636,4 @@ uint64_t cluster_call_roll(struct cluster *cluster)
 int64_t cluster_followed_ms(const struct cluster *cluster)
 {
     return consensus_followed_ms(cluster->consensus);
-}
-
-uint32_t cluster_feature_level_agreed(const struct cluster *cluster)
-{
-    return membership_level_agreed(cluster->membership);
 }

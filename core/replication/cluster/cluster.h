@@ -34,8 +34,6 @@ int64_t cluster_stamp_ahead_ms(const struct cluster *cluster);
 int64_t cluster_clock_tolerance_ms(const struct cluster *cluster);
 /* The feature level in force, as applied on this node: commands of that level may be proposed. */
 uint32_t cluster_feature_level(const struct cluster *cluster);
-/* The feature level in force, or a newer one that all members support and that is about to be in force. Loop thread. */
-uint32_t cluster_feature_level_agreed(const struct cluster *cluster);
 /* Since the last message of another leader, also on the leader; -1: there was none since the start. */
 int64_t cluster_followed_ms(const struct cluster *cluster);
 /* On the leader: asks all members for a response, which raises their `roll_response` to the result. */

@@ -49,6 +49,7 @@ struct cluster {
     uv_poll_t clock_steps; /* becomes readable when the wall clock is set */
     int clock_fd;
     int open_handles;      /* open handles, including those of links and consensus */
+    bool takes_proposals;  /* the value last passed to the runner's `lead` */
     bool is_campaign_owed; /* a single node leads as soon as its peers have answered */
     bool stopping, is_closing;
     void (*stopped)(void *arg);

@@ -15,6 +15,7 @@ const struct consensus_status *consensus_status(const struct consensus *consensu
     raft_status(consensus->raft, &status->core);
     status->conf =
         (struct raft_log_id){status->core.conf_index, raft_term_at(consensus->raft, status->core.conf_index)};
+    status->is_elected = consensus_is_elected(consensus);
     status->is_leader = consensus->is_leader;
     status->is_led = consensus->is_led;
     status->was_led = consensus->contact.heard_ns != 0;

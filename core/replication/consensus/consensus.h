@@ -100,7 +100,8 @@ void consensus_close(struct consensus *consensus, void (*closed)(void *arg), voi
 struct consensus_status {
     struct raft_status core; /* its configuration is borrowed until the next call */
     struct raft_log_id conf; /* position of the configuration's entry */
-    bool is_leader;          /* this node leads and has applied all earlier decisions, so it can decide */
+    bool is_elected;         /* this node leads and has applied all earlier decisions */
+    bool is_leader;          /* it is elected, and the feature level is at least LEVEL_FLOOR, so it can decide */
     bool is_led;             /* a leader takes proposals, here or on another node; the value last passed to `led` */
     bool was_led;            /* a leader was known at least once since the start */
     bool is_cut_off;         /* this node leads, but has lost the majority: it only serves reads */
@@ -178,8 +179,6 @@ void consensus_give_up(struct consensus *consensus);
 int64_t consensus_now_ms(const struct consensus *consensus);
 /* How far the newest stamp is ahead of this node's wall clock, in ms; 0: not ahead. */
 int64_t consensus_stamp_ahead_ms(const struct consensus *consensus);
-/* Logs a warning if the wall clock is far behind the newest stamp. */
-void consensus_check_clock(const struct consensus *consensus);
 
 /* --- other nodes --- */
 

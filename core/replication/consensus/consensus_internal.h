@@ -107,6 +107,7 @@ int64_t consensus_monotonic_ms(const struct consensus *consensus);
 int64_t consensus_clock_ms(const struct consensus *consensus); /* this node's wall clock */
 /* Carries out the core's output: writes, applies, answers reads, sends messages. Call it after every input. */
 void consensus_drive(struct consensus *consensus);
+bool consensus_is_elected(const struct consensus *consensus);                         /* as in the status */
 void consensus_tick(struct consensus *consensus);                                     /* passes time to the core */
 bool consensus_send(struct consensus *consensus, const struct raft_message *message); /* false: dropped */
 /* Tells all modules that a snapshot has replaced state and log. */

@@ -9,6 +9,7 @@
 #include "lib/base/turn.h"
 #include "replication/consensus/consensus_internal.h"
 #include "replication/consensus/frames.h"
+#include "state/level.h"
 
 enum {
     LOOK_TICKS = 1000 / CORE_TICK_MS / LOOKS_PER_SECOND,
@@ -58,7 +59,6 @@ static void set_leading(struct consensus *consensus, bool leading)
     if (leading) {
         LOG_INFO("became leader", LOG_STRING("node_id", consensus->config.node_id),
                  LOG_U64("term", raft_term(consensus->raft)), LOG_U64("index", consensus->applied_index));
-        consensus_check_clock(consensus);
     } else {
         LOG_WARN("no longer leader", LOG_STRING("node_id", consensus->config.node_id),
                  LOG_U64("term", raft_term(consensus->raft)));
@@ -87,10 +87,16 @@ static void follow_leader(struct consensus *consensus)
     ops->led(ops->arg, is_led, is_news);
 }
 
-/* A leader decides only after it has applied its term's no-op: then its state has all earlier decisions. */
+bool consensus_is_elected(const struct consensus *consensus)
+{
+    return raft_role(consensus->raft) == RAFT_LEADER && consensus->applied_index >= consensus->noop_index;
+}
+
+/* A leader decides only after it has applied its term's no-op: then its state has all earlier decisions. Below
+ * LEVEL_FLOOR, its only entry is the one that raises the level (replication/membership/levels.h). */
 static void follow_leadership(struct consensus *consensus)
 {
-    bool leads = raft_role(consensus->raft) == RAFT_LEADER && consensus->applied_index >= consensus->noop_index;
+    const bool leads = consensus_is_elected(consensus) && consensus->feature_level >= LEVEL_FLOOR;
     if (leads != consensus->is_leader)
         set_leading(consensus, leads);
     follow_leader(consensus);

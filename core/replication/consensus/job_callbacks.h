@@ -5,8 +5,6 @@
 
 #include "state/state.h"
 
-#define TWIN_SINCE_UNKNOWN INT64_MAX /* a copy of version 0.2.0, which cannot hold its jobs */
-
 /* Another cluster of the same origin (replication/membership/origin.h). Texts are borrowed until the next turn of the
  * loop. */
 struct twin {
@@ -20,7 +18,7 @@ struct twin {
 struct leader_ops {
     /* Changes of an applied transaction, on every node, before the waiting proposers are answered. */
     void (*changes)(void *arg, const struct state_changes *changes, struct state_position applied);
-    /* This node leads and has applied its term's no-op, or it stopped leading. */
+    /* This node leads and has applied its term's no-op at LEVEL_FLOOR or above, or it stopped leading. */
     void (*lead)(void *arg, bool leading);
     /* Leader: proposes what is due (with cluster_propose). Returns the wall-clock time of the next call; INT64_MAX:
      * not before the next change. Called at that time and after every applied transaction. */

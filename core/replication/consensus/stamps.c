@@ -1,10 +1,8 @@
 #include "replication/consensus/stamps.h"
 
-#include "lib/base/logging.h"
 #include "replication/consensus/consensus_internal.h"
 #include "state/command.h"
-
-enum { STAMP_AHEAD_WARN_MS = 5000 };
+#include "state/level.h"
 
 /* The newest stamp plus the time since it was seen. */
 static int64_t continued_ms(const struct consensus *consensus)
@@ -46,24 +44,12 @@ void stamps_follow_state(struct consensus *consensus)
 
 void stamps_write(const struct consensus *consensus, struct buffer *command, int64_t stamp_ms)
 {
-    bool has_room =
-        command->size + COMMAND_RAISE_SIZE <=
-        ENTRY_SIZE_MAX; /* a command of maximum size, made before the feature level rose, has no space for it */
-    if (consensus->feature_level >= COMMAND_FORMAT_TAGGED && has_room &&
-        command_format_of(buffer_bytes(command)) == COMMAND_FORMAT)
+    /* A command of maximum size has no space for the larger header. */
+    const bool has_room = command->size + COMMAND_RAISE_SIZE <= ENTRY_SIZE_MAX;
+    const bool is_tagged = consensus->feature_level >= LEVEL_FLOOR; /* The entry that leaves level 1 has format 1. */
+    if (is_tagged && has_room && command_format_of(buffer_bytes(command)) == COMMAND_FORMAT)
         command_raise(command, NULL);
     command_stamp(command->data, stamp_ms);
     if (command_format_of(buffer_bytes(command)) == COMMAND_FORMAT_TAGGED)
         command_set_wall(command->data, consensus->config.ops.wall_ms(consensus->config.ops.arg));
-}
-
-void consensus_check_clock(const struct consensus *consensus)
-{
-    int64_t ahead = consensus_stamp_ahead_ms(consensus);
-    if (ahead > STAMP_AHEAD_WARN_MS && consensus->feature_level < COMMAND_FORMAT_TAGGED)
-        LOG_ERROR(
-            "the wall clock is behind the newest entry: entries get their time from the monotonic clock",
-            LOG_MS("behind", ahead),
-            LOG_HINT(
-                "schedules wait until the clock catches up: check it (timedatectl), and install this version on all nodes"));
 }

@@ -25,24 +25,12 @@ static void put_beat(struct buffer *out, const struct heard_beat *beat, uint64_t
     put_u8(out, (uint8_t)beat->disk_fault);
 }
 
-/* Nodes of older versions do not send their time. */
 static int64_t take_wall_ms(struct reader *r)
 {
-    int64_t wall_ms = r->at < r->end ? take_i64(r) : 0;
+    int64_t wall_ms = take_i64(r);
     if (wall_ms < 0 || wall_ms > CLOCK_WALL_MAX_MS)
         r->failed = true;
     return wall_ms;
-}
-
-/* Nodes of older versions only send whether the disk is full. */
-static enum disk_state take_disk(struct reader *r, bool is_full)
-{
-    uint8_t disk = r->at < r->end ? take_u8(r) : is_full ? DISK_CRITICAL : DISK_OK;
-    if (disk > DISK_CRITICAL) {
-        r->failed = true;
-        return DISK_CRITICAL;
-    }
-    return (enum disk_state)disk;
 }
 
 static bool take_beat(struct bytes payload, struct heard_beat *ret, uint64_t *ret_applied)
@@ -54,15 +42,15 @@ static bool take_beat(struct bytes payload, struct heard_beat *ret, uint64_t *re
     uint8_t is_full = take_u8(&r);
     beat.is_full = is_full == 1;
     beat.wall_ms = take_wall_ms(&r);
-    beat.disk = take_disk(&r, beat.is_full);
-    uint8_t is_announced = r.at < r.end ? take_u8(&r) : 0; /* nodes of older versions do not send it */
+    const uint8_t disk = take_u8(&r);
+    beat.disk = (enum disk_state)disk;
+    const uint8_t is_announced = take_u8(&r);
     beat.is_announced = is_announced == 1;
-    if (r.at < r.end) /* from version 0.8 */
-        beat.lacks_inodes = take_u8(&r) == 1;
-    const uint8_t fault = r.at < r.end ? take_u8(&r) : 0; /* from version 0.9 */
+    beat.lacks_inodes = take_u8(&r) == 1;
+    const uint8_t fault = take_u8(&r);
     beat.disk_fault = fault < DISK_FAULT_COUNT ? (enum disk_fault)fault : DISK_FAULT_NONE;
     *ret = beat;
-    return !r.failed && beat.session != 0 && is_full <= 1 && is_announced <= 1;
+    return !r.failed && beat.session != 0 && is_full <= 1 && disk <= DISK_CRITICAL && is_announced <= 1;
 }
 
 static void put_answer(struct buffer *out, uint64_t seq, bool is_over, int64_t wall_ms, uint64_t target,
@@ -83,8 +71,8 @@ static bool take_answer(struct bytes payload, uint64_t *ret_seq, bool *ret_over,
     uint8_t is_over = take_u8(&r);
     *ret_over = is_over == 1;
     *ret_wall_ms = take_wall_ms(&r);
-    *ret_target = r.at < r.end ? take_u64(&r) : 0; /* leaders of older versions do not send it */
-    *ret_commit = r.at < r.end ? take_u64(&r) : *ret_target;
+    *ret_target = take_u64(&r);
+    *ret_commit = take_u64(&r);
     return !r.failed && is_over <= 1;
 }
 

@@ -33,7 +33,7 @@ struct clock_seen {
     int64_t heard_ms;                    /* monotonic */
     int64_t wall_ms;                     /* the time that it reported then */
     int64_t distances_ms[CLOCK_SAMPLES]; /* that node's wall clock minus this node's monotonic clock; a ring */
-    uint32_t samples;                    /* 0: its clock is unknown, because it runs an older version */
+    uint32_t samples;                    /* 0: its clock is unknown */
     int64_t off_since_ms;                /* monotonic: since when its reports show a skew; 0: they do not */
     bool is_noted;                       /* logged its clock skew */
 };

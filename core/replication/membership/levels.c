@@ -47,6 +47,16 @@ uint32_t membership_level_of(const struct membership *membership, uint64_t node)
     return 0;
 }
 
+enum status levels_check_link(const struct hello *remote, struct error *err)
+{
+    if (remote->feature_level >= LEVEL_FLOOR)
+        return STATUS_OK;
+    return error_set(err, STATUS_CONFLICT,
+                     "node \"%s\" is older than version 0.9.0: stop all such nodes, install " CHRONOS_VERSION
+                     " on them, and start them; they keep their data",
+                     remote->name);
+}
+
 /* --- the level in force --- */
 
 static enum status in_force(const struct membership *membership, uint32_t *ret, struct error *err)
@@ -85,13 +95,6 @@ static uint32_t known_to_all(const struct membership *membership)
     return least;
 }
 
-uint32_t membership_level_agreed(const struct membership *membership)
-{
-    const uint32_t in_force = standing(membership)->feature_level;
-    const uint32_t known = in_force < membership->self.feature_level ? known_to_all(membership) : 0;
-    return known > in_force ? known : in_force;
-}
-
 static void on_raised(void *arg, uint64_t token, const struct outcome *outcome)
 {
     struct membership *membership = arg;
@@ -109,20 +112,23 @@ static void raise_to(struct membership *membership, uint32_t level)
     feature_level_encode(level, &command);
     if (command.failed == STATUS_OK)
         membership->levels.is_rising =
-            forward_propose(membership->config.forward, PROPOSE_REPORT, buffer_bytes(&command),
-                            (struct waiter){on_raised, membership, level},
-                            &err) == STATUS_OK; /* otherwise the next call tries again */
+            consensus_propose(membership->config.consensus, PROPOSE_REPORT, buffer_bytes(&command),
+                              (struct waiter){on_raised, membership, level},
+                              &err) == STATUS_OK; /* otherwise the next call tries again */
     buffer_deinit(&command);
     consensus_wake(membership->config.consensus); /* a single node has no ticks that would continue */
 }
 
-void levels_look(struct membership *membership)
+void membership_raise_level(struct membership *membership)
 {
     struct levels *levels = &membership->levels;
     struct error err;
-    if (!standing(membership)->is_leader || standing(membership)->is_stopping || levels->is_rising)
+    if (!standing(membership)->is_elected || standing(membership)->is_stopping || levels->is_rising)
         return;
-    uint32_t level = known_to_all(membership);
+
+    /* The floor waits for no member. Otherwise an old cluster with a dead member would never start. */
+    const uint32_t known = known_to_all(membership);
+    const uint32_t level = known > LEVEL_FLOOR ? known : LEVEL_FLOOR;
     levels->reached = levels->reached == 0 ? 1 : levels->reached;
     if (level <= levels->reached || in_force(membership, &levels->reached, &err) != STATUS_OK ||
         level <= levels->reached)

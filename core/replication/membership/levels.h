@@ -20,13 +20,13 @@ struct levels {
     bool is_rising;   /* the entry is proposed and not decided yet */
 };
 
-/* Called for every new link. */
-void levels_heard(struct membership *membership, const struct hello *remote);
-/* Leader, a few times a second: raises the level in force. */
-void levels_look(struct membership *membership);
 /* CONFLICT: the node is too old for this cluster. A node whose level is unknown here is admitted, and checks the
  * level itself. */
 must_use enum status levels_admit(const struct membership *membership, uint64_t node, const char *name,
                                   struct error *err);
+/* CONFLICT: the node does not know LEVEL_FLOOR, so it gets no link. */
+must_use enum status levels_check_link(const struct hello *remote, struct error *err);
+/* Called for every new link. */
+void levels_heard(struct membership *membership, const struct hello *remote);
 
 #endif

@@ -62,7 +62,7 @@ void membership_replaced(struct membership *membership)
 void membership_look(struct membership *membership)
 {
     admission_look(membership);
-    levels_look(membership);
+    membership_raise_level(membership);
     voters_look(membership);
 }
 

@@ -96,10 +96,10 @@ bool membership_is_left_behind(const struct membership *membership); /* a later 
 bool membership_may_campaign(const struct membership *membership);
 /* The node leaves once its runs have ended. */
 bool membership_is_draining(const struct membership *membership, uint64_t node);
+/* On an elected node, raises the level in force to the one that all members support, and at least to LEVEL_FLOOR. */
+void membership_raise_level(struct membership *membership);
 /* The newest feature level that the node supports; 0: unknown. */
 uint32_t membership_level_of(const struct membership *membership, uint64_t node);
-/* The feature level in force, or a newer one that all members support and that is about to be in force. */
-uint32_t membership_level_agreed(const struct membership *membership);
 /* 0: the number is odd, or has been even only for a short time */
 uint32_t membership_even_voters(const struct membership *membership);
 

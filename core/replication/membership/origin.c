@@ -8,8 +8,7 @@ enum { SUPERSEDED_ELECTIONS = 4 };
 #define SECOND_NS UINT64_C(1000000000)
 #define NEXT_CALL_NS (3 * SECOND_NS) /* a node calls at least every two seconds */
 #define FRESH_NS (10 * SECOND_NS)
-#define BREAK_NS (10 * SECOND_NS)     /* longer than an election */
-#define OLD_LASTS_NS (30 * SECOND_NS) /* longer than the nodes of a superseded cluster need to leave it */
+#define BREAK_NS (10 * SECOND_NS) /* longer than an election */
 #define WARN_NS (3600 * SECOND_NS)
 
 static bool is_same(const struct id *a, const struct id *b)
@@ -99,7 +98,7 @@ static bool is_active(const struct hello *twin)
 static bool runs_longer(const struct membership *membership, const struct hello *twin)
 {
     const int64_t own_ms = own_since_ms(membership);
-    if (twin->running_since_ms == 0 || twin->running_since_ms == TWIN_SINCE_UNKNOWN)
+    if (twin->running_since_ms == 0)
         return false;
     if (refuses_key(twin))
         return true;
@@ -147,11 +146,6 @@ void origin_met_twin(struct membership *membership, const struct hello *remote)
         origin->first_ns = now;
     origin->met_ns = now;
     origin->twin = *remote;
-    /* Version 0.2.0 says nothing of its leader, and cannot hold its jobs. Without a leader it would have left.
-     * If it is the copy, this cluster must not stop for it. */
-    if ((remote->features & HELLO_TELLS_RUNNING) == 0 && now - origin->first_ns >= OLD_LASTS_NS)
-        origin->twin.running_since_ms =
-            is_same(&membership->self.restored_from, &remote->cluster_id) ? 1 : TWIN_SINCE_UNKNOWN;
     warn(membership);
     if (membership->config.leader->twin != NULL)
         membership->config.leader->twin(membership->config.leader->arg);

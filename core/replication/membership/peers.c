@@ -57,6 +57,8 @@ bool membership_admit(struct membership *membership, const struct hello *remote,
     bool is_member = !id_is_zero(own_cluster(membership)), is_guest = id_is_zero(&remote->cluster_id);
     if (is_member && !is_guest && origin_is_twin(&membership->self, remote))
         return admit_twin(membership, remote, is_dialled, err);
+    if (levels_check_link(remote, err) != STATUS_OK) /* after the twin, because an old twin runs the jobs too */
+        return false;
     if (!is_itself(membership, remote, err))
         return false;
     if (membership_is_peer(membership, remote)) {

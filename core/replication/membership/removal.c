@@ -10,11 +10,6 @@
 
 enum { REFUSED_AGAIN_S = 3600 };
 
-static bool knows_names(const struct membership *membership)
-{
-    return standing(membership)->feature_level >= COMMAND_FORMAT_TAGGED;
-}
-
 /* --- the list of draining nodes --- */
 
 bool membership_is_draining(const struct membership *membership, uint64_t node)
@@ -58,14 +53,13 @@ void membership_read_state(struct membership *membership)
     state_view_end(&view);
 }
 
-/* `name`: as in struct drain; the state at feature level 1 has no names. */
+/* `name`: as in struct drain. */
 static enum status propose(struct membership *membership, uint64_t node, bool is_leaving, const char *name,
                            struct waiter waiter, struct error *err)
 {
     struct buffer command;
     struct drain drain = {.node = node, .is_leaving = is_leaving};
-    if (knows_names(membership))
-        (void)snprintf(drain.name, sizeof drain.name, "%s", name); /* both arrays have the same size */
+    (void)snprintf(drain.name, sizeof drain.name, "%s", name); /* both arrays have the same size */
     buffer_init(&command, ENTRY_SIZE_MAX);
     drain_encode(&drain, &command);
     enum status status = STATUS_OK;
@@ -198,10 +192,7 @@ enum status removal_begin(struct membership *membership, const char *name, struc
     if (member->id == membership->self.node)
         return step_aside(membership, waiter, err);
     (void)leader->hold(leader->arg, name, true); /* if this fails, the next removal_look releases the member */
-    bool is_busy = leader->is_busy(leader->arg, name);
-    if (is_busy || knows_names(membership))
-        return announce(membership, member, is_busy, waiter, err);
-    return take_out(membership, member, false, waiter, err);
+    return announce(membership, member, leader->is_busy(leader->arg, name), waiter, err);
 }
 
 enum status removal_undo(struct membership *membership, const struct raft_member *member, struct waiter waiter,
@@ -223,8 +214,6 @@ static enum status was_removed(const struct membership *membership, const char *
 {
     struct state_view view;
     *ret = false;
-    if (!knows_names(membership))
-        return STATUS_OK;
     enum status status = state_view_begin(applier_state(membership->config.applier), &view, err);
     if (status != STATUS_OK)
         return status;

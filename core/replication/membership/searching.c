@@ -5,7 +5,6 @@
 
 #include "lib/base/cleanup.h"
 #include "replication/membership/membership_internal.h"
-#include "state/level.h"
 
 #define FIRST_SEARCH_NS UINT64_C(3000000000) /* longer than the time between two calls */
 #define TELL_AGAIN_NS UINT64_C(1000000000)
@@ -110,9 +109,8 @@ static void tell_move(struct membership *membership, const struct raft_member *m
     const struct raft_conf *conf = standing(membership)->core.conf;
     for (uint8_t i = 0; i < conf->count && payload.failed == STATUS_OK; i++) {
         const uint64_t to = conf->members[i].id;
-        const bool can_read = transport_is_up(membership->transport, to, CHANNEL_CONTROL) &&
-                              membership_level_of(membership, to) >= LEVEL_REPAIRS;
-        if (can_read && to != member->id) /* a lost frame is repeated */
+        if (transport_is_up(membership->transport, to, CHANNEL_CONTROL) &&
+            to != member->id) /* a lost frame is repeated */
             (void)transport_send(membership->transport, to, CHANNEL_CONTROL, FRAME_MOVED, buffer_bytes(&payload));
     }
     transport_flush(membership->transport);

@@ -15,15 +15,13 @@ static bool has_lost(const struct raft *r, struct raft_log_id acknowledged)
 
 bool raft_check_losses(struct raft *r, const struct raft_message *heartbeat)
 {
-    /* A leader of version 0.2.0 or older sends only the commit index. */
-    const bool is_old = heartbeat->hint.index == 0;
-    const uint64_t last = is_old ? heartbeat->commit : heartbeat->hint.index;
+    const uint64_t last = heartbeat->hint.index;
     /* A newer leader has all committed entries, and its log may never grow to the end of an older leader's. */
-    if (!is_old && r->suspect_until > last && r->term > r->suspect_term) {
+    if (r->suspect_until > last && r->term > r->suspect_term) {
         r->suspect_until = last;
         r->suspect_term = r->term;
     }
-    if (!has_lost(r, is_old ? (struct raft_log_id){last, 0} : heartbeat->log))
+    if (!has_lost(r, heartbeat->log))
         return false;
     if (r->suspect_until < last)
         r->suspect_until = last;

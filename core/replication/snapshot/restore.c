@@ -22,7 +22,6 @@
 #include "replication/applier/state_mark.h"
 #include "replication/snapshot/loading.h"
 #include "replication/snapshot/rebuild.h"
-#include "state/level.h"
 #include "state/snapshot/snapshot.h"
 
 /* --- existing data --- */
@@ -187,10 +186,8 @@ static enum status forget_the_past(const struct restore_config *config, struct s
     struct state_changes changes;
     struct buffer command;
     int64_t now_ms = clock_read_wall_ms(config->store.clock), stamp_ms = state_last_stamp(state);
-    if (feature_level_known() >= LEVEL_ROUNDS) {
-        restore.snapshot_ms = info->created_ms;
-        restore.restored_ms = now_ms;
-    }
+    restore.snapshot_ms = info->created_ms;
+    restore.restored_ms = now_ms;
     memcpy(restore.digest, summary->digest, sizeof restore.digest);
     state_changes_init(&changes);
     buffer_init(&command, ENTRY_SIZE_MAX);

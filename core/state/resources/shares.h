@@ -19,7 +19,6 @@ enum share_flags {
     SHARE_OF_DISK = 4,  /* the limit is at most the free space, so it falls as the disk fills */
     SHARE_OF_LOG = 8,   /* new items replace old ones, so the default share binds only when half of the limit is used */
     SHARE_IS_URGENT = 16, /* triggers use it, so a request waits for a count only if its share may be used up */
-    SHARE_IS_OLD = 32,    /* it also holds below feature level 4, as all of SHARE_OF_NODE do */
 };
 #define SHARE_DISK_BYTES (SHARE_OF_DISK | SHARE_IN_BYTES)
 #define SHARE_AUDIT (SHARE_DISK_BYTES | SHARE_OF_LOG | SHARE_IS_URGENT)
@@ -36,10 +35,10 @@ enum share_flags {
     X(BACKFILLS,       "backfills",        "backfills",                   BACKFILLS_MAX,        0) \
     X(OPEN_RUNS,       "open_runs",        "open runs",                   OPEN_RUNS_SHARED_MAX, SHARE_IS_URGENT) \
     X(KEYS,            "idempotency_keys", "idempotency keys",            IDEMPOTENCY_ROWS_MAX, SHARE_IS_URGENT) \
-    X(CALENDARS,       "calendars",        "calendars",                   CALENDARS_MAX,        SHARE_IS_OLD) \
-    X(LOCKS,           "locks",            "locks",                       LOCKS_MAX,            SHARE_IS_OLD) \
-    X(NOTIFIERS,       "notifiers",        "notifiers",                   NOTIFIERS_MAX,        SHARE_IS_OLD) \
-    X(VARIABLES,       "variables",        "variables",                   VARIABLES_MAX,        SHARE_IS_OLD) \
+    X(CALENDARS,       "calendars",        "calendars",                   CALENDARS_MAX,        0) \
+    X(LOCKS,           "locks",            "locks",                       LOCKS_MAX,            0) \
+    X(NOTIFIERS,       "notifiers",        "notifiers",                   NOTIFIERS_MAX,        0) \
+    X(VARIABLES,       "variables",        "variables",                   VARIABLES_MAX,        0) \
     X(MUTES,           "mutes",            "mutes",                       MUTES_MAX,            0) \
     X(DOCUMENT_BYTES,  "document_bytes",   "of jobs and other documents", SHARE_MOST,           SHARE_DISK_BYTES) \
     X(CALL_BYTES,      "call_bytes",       "of calls",                    SHARE_MOST,           SHARE_DISK_BYTES) \

@@ -93,20 +93,14 @@ static void warn_of_probe(struct run_report *report, uint32_t probe)
     report->warning.lines_hash = probe;
 }
 
-void report_fit_warning(struct run_report *report, uint32_t feature_level)
+void report_fit_warning(struct run_report *report)
 {
     struct reported_warning *warning = &report->warning;
-    if (feature_level < LEVEL_OWNERS) {
-        *warning = (struct reported_warning){.kind = WARNING_NONE};
-        return;
-    }
 
     /* No machine of this version sends such a kind. A newer agent may. */
     if (warning->kind >= WARNING_ERROR_WORD)
         warning->kind = WARNING_EXECUTOR;
-    if (feature_level < LEVEL_ALERTS)
-        warning->error_lines = (struct error_lines){0, 0};
-    else if (warning->declined_probe != 0)
+    if (warning->declined_probe != 0)
         warn_of_probe(report, warning->declined_probe);
     warning->declined_probe = 0;
 

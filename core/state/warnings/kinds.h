@@ -66,6 +66,6 @@ uint32_t warning_hash_add(uint32_t hash, struct bytes text);
 bool report_has_warning(const struct run_report *report);
 /* Prepares `warning` of a report for the log. It removes what the feature level does not have, turns `declined_probe`
  * into a warning with static texts, and adds the kind that agents and supervisors of 0.7.0 do not send. */
-void report_fit_warning(struct run_report *report, uint32_t feature_level);
+void report_fit_warning(struct run_report *report);
 
 #endif

@@ -58,7 +58,6 @@ class Guides(TestCase):
             "sql": {}, "mqtt": {}, "container": {"socket": f"{node.work}/no-engine"},
             "kubernetes": {"kubeconfig": kubeconfig, "namespaces": ["batch"], "service_accounts": ["default"]}}) + "\n"
         self.enterContext(node)
-        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 5, "feature level 5")
         node.put("/api/v1/teams/billing", {})
         self.other, self.secrets, self.unexpected = OtherTeam(node), [SECRET, OUTPUT], []
 

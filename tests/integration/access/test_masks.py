@@ -26,7 +26,6 @@ class Masks(TestCase):
         cls.echo = cls.enterClassContext(Receiver(lambda path, nth: (404, {}, repr(cls.echo.received[-1][1:]).encode())))
         cls.node = cls.enterClassContext(Node(f"secrets: {{key_file: {cls.folder}/key}}\nexecutors: {{shell: {{syslog_socket: {cls.folder}/log}}}}\n",
                                               environment={"TOKEN": SECRET, "SHORT": "12345"}))
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level to rise")
         for name, value, secret in (("LINES", LINES, True), ("LONG", "/Xq7L" + "/deep" * 100, True), ("PLAIN", "plain text", False)):
             assert cls.node.put(f"/api/v1/variables/{name}", {"value": value, "secret": secret}).status == 201
 

@@ -29,7 +29,6 @@ class Owners(CtlCase):
     def setUpClass(cls):
         cls.node = guarded().start()
         cls.server = f"127.0.0.1:{cls.node.port}"
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
         cls.tokens = {"root": ROOT_TOKEN}
         for name, scope in (("a", {"tags": A}), ("b", {"tags": B}), ("a-prod", {"tags": {**A, **PROD}}), ("all", {}),
                             ("prefix", {"name_prefix": "a-"}), ("viewer", {"tags": A, "role": "viewer"})):
@@ -352,17 +351,6 @@ class Owners(CtlCase):
         self.by("a", "job", "diff", "-f", path)
         self.assertEqual(self.by("a", "job", "apply", "-f", path)[0].count("unchanged"), 9)
         self.assertEqual(self.by("viewer", "notifier", "get", "shared")[1], "")
-
-
-class Level2(TestCase):
-    def test_tags_need_level_3(self):
-        with guarded(environment={"CHRONOS_TEST_FEATURE_LEVEL": "2"}) as node:
-            token = node.post("/api/v1/tokens", {"name": "a", "role": "editor", "tags": A}).json["token"]
-            for kind, (document, _, _) in KINDS.items():
-                path = f"/api/v1/{kind}/it"
-                self.problem(node.put(path, document, headers={"Authorization": f"Bearer {token}"}), 403, "FORBIDDEN", "feature level 3")
-                self.assertEqual(node.put(path, {**document, "tags": A}).status, 201 if kind == "notifiers" else 422)
-                self.assertLess(node.put(path, {**document, "tags": {}}).status, 300)
 
 
 if __name__ == "__main__":

@@ -65,7 +65,6 @@ executors:
         for option in ("ca_file", "client_cert", "client_key"):
             self.assertIn(f"tls.{option}: it {OWN}", self.use(**{"client_cert": other, option: f"{secrets}/soft"}))
         self.assertEqual(self.use(ca_file=other, client_cert=other, client_key=other), "")
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
         with Receiver() as receiver:
             mail = {"host": "127.0.0.1", "port": urlsplit(receiver.url).port, "from": "a@example.com", "to": ["b@example.com"], "ca_file": f"{secrets}/soft"}
             self.assertEqual(self.node.put("/api/v1/notifiers/mail", {"executor": "smtp", "config": mail}).status, 201)

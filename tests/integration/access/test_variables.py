@@ -123,7 +123,6 @@ class Commands(CtlCase):
         cls.node.environment["CHRONOS_SECRETS_KEY_FILE"] = str(keys)
         cls.node.start()
         cls.server = f"127.0.0.1:{cls.node.port}"
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
 
     def tearDown(self):
         super().tearDown()

@@ -94,7 +94,6 @@ class Servers(CtlCase):
         self.home = Path(subprocess.check_output(["sh", Path(__file__).with_suffix(".sh")], text=True).strip())
         self.work = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.port = free_port("127.0.0.1")
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 5, "the feature level to rise")
 
     def serve(self, *words):
         process = self.enterContext(subprocess.Popen(words))

@@ -16,7 +16,6 @@ def first_result(run):
 class Postfix(PostfixCase):
     def send(self, node, name, service, **more):
         """The error of the first attempt of a test message, or "success"."""
-        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
         config = {"host": "127.0.0.1", "port": self.ports[service], "ca_file": str(self.work / "cert.pem"), "user": "ops@example.com",
                   "password": "secret", "from": "cron@example.com", "to": ["ops@example.org"], **more}
         self.assertEqual(node.put(f"/api/v1/notifiers/{name}", {"executor": "smtp", "config": config}).status, 201)

@@ -33,7 +33,6 @@ class MessageTest(TestCase):
     def setUp(self):
         self.clock = self.enterContext(Clock())
         self.node = self.enterContext(Node(clock=self.clock))
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 8, "the feature level to rise")
         self.notifiers = 0
 
     def mail_server(self, hangs_at=None):

@@ -18,7 +18,6 @@ class NotificationTest(TestCase):
         self.node = Node(clock=self.clock)
         self.addCleanup(self.node.close)
         self.node.start()
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
 
     def notifier(self, name, **fields):
         answer = self.node.put(f"/api/v1/notifiers/{name}", fields)

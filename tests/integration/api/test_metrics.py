@@ -87,7 +87,6 @@ class MetricsTest(TestCase):
     def test_every_node_has_the_same_values(self):
         with QuickCluster(now=instant("2035-01-01T09:05:00Z")) as cluster:
             leader = cluster.leader()
-            wait_for(lambda: leader.status()["feature_level"] >= 2, "feature level 2")
             write(leader, name="good", schedule="@hourly", command="sleep 0.01")
             write(leader, name="bad", schedule="@daily", command="exit 1", retry_policy={"max_attempts": 1})
             for job in ("good", "bad", "bad"):

@@ -201,14 +201,6 @@ class ClusterTest(TestCase):
             for query in ("", "&follow=true"):
                 self.assertIn(b"NEEDLE", asked.get(f"{oldest}/output?host=web-1{query}").body)
 
-    def test_older_members_are_not_asked(self):
-        cluster = QuickCluster(2)
-        cluster.nodes[0].environment["CHRONOS_TEST_FEATURE_LEVEL"] = "2"
-        with cluster:
-            self.start(cluster)
-            self.assertEqual(found(cluster.nodes[1], "row 20000.", "node"), [("chronos-2",)])
-            self.assertEqual(gaps(cluster.nodes[1], "first"), [("upgrade", "chronos-1", 1)])
-
 
 class DeletedTest(TestCase):
     def test_the_record_remains(self):

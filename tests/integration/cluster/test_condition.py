@@ -238,11 +238,6 @@ class Condition(TestCase):
         self.assertEqual((statuses, len(self.third.get("/api/v1/jobs/shared").json["tags"])), ([200] * 10, 10))
 
     if os.environ.get("CHRONOS_TEST_SCALE") == "full":
-        def test_an_upgrade_that_keeps_the_old_level(self):
-            self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "4"
-            self.start()
-            self.step_until(self.titles, "a message")
-            self.assertEqual(set(self.titles()), {"the cluster has an unfinished upgrade"})
 
         def test_an_upgrade_within_one_level(self):
             version = subprocess.check_output([self.third.program, "--version"]).split()[1]

@@ -49,12 +49,6 @@ class OneNode(TestCase):
             self.assertEqual([int(json.loads(body)["n"]) for *_, body in receiver.received], numbers)
             self.assertEqual((len(numbers), run["fencing_number"]), (3, numbers[-1]))
 
-    def test_none_below_feature_level_3(self):
-        with Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "2"}) as node:
-            wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] == 2, "the feature level")
-            node.create(name="a", schedule="@manually", command=PRINT, locks=["db"])
-            self.assertEqual(node.ended(node.trigger("a")["id"])["output"], "none\n")
-
 
 class FrozenNode(TestCase):
     def test_the_successor_has_the_greater_number(self):

@@ -145,21 +145,6 @@ class DifferenceTest(ClusterCase):
         await_setting(self.nodes, "scheduler.catchup_limit", "8", "file", "chronos-4")
         self.assertEqual(setting(self.first, "storage.executions_per_job"), usual)
 
-    def test_an_upgrade_changes_no_default(self):
-        self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "5"
-        self.start("", "scheduler: {timezone: Asia/Tokyo}\nstorage: {executions_per_job: 5}\nserver: {public_url: 'https://cron.example.org'}\n")
-        self.first.create(name="old", schedule="@yearly", command="true")
-        self.lead(self.third)
-        self.first.stop()
-        del self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.first.start()
-
-        await_setting(self.nodes, "server.public_url", "https://cron.example.org", "file", "chronos-2")
-        await_setting(self.nodes, "storage.executions_per_job", "100", "default", None)
-        self.assertEqual([setting(node, "scheduler.timezone")[0] for node in self.nodes], ["UTC", "Asia/Tokyo", "UTC"])
-        reload(self.second, self.plain[1] + "scheduler: {timezone: Europe/Oslo}\n")
-        await_setting(self.nodes, "scheduler.timezone", "Europe/Oslo", "file", "chronos-2")
-
 
 class RestoreTest(TestCase):
     def test_a_value_survives_its_machine(self):

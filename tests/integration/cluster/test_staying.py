@@ -19,7 +19,6 @@ from support.cases.jobs_user import JOBS, ServiceCase
 
 HOME, WAIT_S = "chronos-3", 300
 NEVER = {"failover_after": "never"}
-AS_CONVERTED = {"timeout": "365d", "concurrency": "allow", "missed_run_policy": "ignore", "on_node_loss": "fail"}
 
 
 def commands_in(text):
@@ -263,16 +262,13 @@ class NeverTest(Steps, TestCase):
 class DefaultTest(Steps, ServiceCase):
     """Each node allows root."""
 
-    def start(self, level=None):
+    def start(self):
         self.new_cluster()
         for node in self.cluster.nodes:
             self.service(node=node)
             node.consent = ConsentList(node, JOBS.pw_name)
             self.enterContext(listening(node.consent.socket, Machine(node.consent.path.parent).start_guardian))
             node.consent.write("root")
-        if level:
-            self.second.environment["CHRONOS_TEST_FEATURE_LEVEL"] = str(level)
-            self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"] = str(level)
         self.enterContext(self.cluster)
         wait_for(lambda: all(node["hostname"] for node in self.first.get("/api/v1/cluster/nodes").json["nodes"]), "each node to take runs")
 
@@ -307,51 +303,6 @@ class DefaultTest(Steps, ServiceCase):
         create(self.home, "backup", user="root", schedule="@daily")
         self.assertEqual(self.stays_on("backup"), HOME)
         self.assertNotRegex(self.ctl("job", "check", "backup"), "cannot|allow-user")
-
-    def test_a_job_from_before_level_8_fails_over_until_its_owner_chooses(self):
-        self.start(level=7)
-        self.problem(self.first.post("/api/v1/jobs", {"name": "early", "schedule": "@manually", "command": "true", **NEVER}), 422, "INVALID", "feature level 8")
-        for name in "typed", "accepted":
-            create(self.home, name, user="root")
-        create(self.home, "line", user="root", tags={"crontab": "srv"}, **AS_CONVERTED)
-        create_at(self.first, "plain", HOME)
-        self.first.get("/api/v1/jobs?consistent=true")
-        self.second.stop()
-        del self.second.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.second.start()
-        self.cluster.settle()
-        self.assertLess(self.first.post("/api/v1/cluster/transfer-leadership", {"node_id": self.second.name}).status, 300)
-        wait_for(lambda: not self.first.status()["is_leader"], "the election")
-        self.first.stop()
-        del self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.first.start()
-        self.cluster.settle()
-        wait_for(lambda: self.cluster.step(1) or self.first.status()["feature_level"] == LEVEL, "the next level")
-        export = self.first.work / "jobs.yaml"
-        self.ctl("job", "export", "--name-prefix", "typed", "-f", export)
-
-        advice = self.ctl("job", "update", "typed", "--description", "an edit chooses nothing")
-        self.assertNotIn("outside the sandbox", self.ctl("job", "update", "accepted", "--failover-after", "0s"))
-        self.assertIn("to keep it at home", self.summary("typed"))
-        self.drain()
-        self.assertEqual([self.end_of(run(self.first, name)) for name in ("typed", "line")], [("success", False)] * 2)
-        self.drain(False)
-
-        advised = commands_in(self.ctl("cluster", "status"))
-        self.assertEqual(advised, [["job", "update", "typed", "--failover-after", "never"],
-                                   ["job", "update", "line", "--failover-after", "never", "--catchup-window", "1m"]])
-        self.assertEqual(commands_in(advice), advised[:1])
-        for words in advised:
-            self.ctl(*words)
-        self.ctl("job", "update", "plain", "--user", "root")
-        self.assertEqual([self.stays_on(name) for name in ("typed", "line", "plain", "accepted")], [HOME, HOME, HOME, None])
-        self.assertEqual(commands_in(self.ctl("cluster", "status")), [])
-
-        self.ctl("job", "delete", "typed")
-        said = self.ctl("job", "import", "-f", export)
-        self.assertRegex(said, "typed.*does not fail over")
-        self.ctl(*commands_in(said)[0])
-        self.assertIn("moves to another node", self.summary("typed"))
 
 
 class NewMachineTest(JoinCase):

@@ -6,7 +6,7 @@ from support.agents import PROGRAM, Agent, token
 from support.harness import Node, TestCase, wait_for
 from support.laws.stage import await_feature_level
 from support.members import free_port
-from support.releases import NEWEST_RELEASE, programs_of
+from support.releases import RELEASE_0_8, programs_of
 
 JOBS = {"moved": {"schedule": "0 7 1 * *", "exclude": ["closed"], "on_excluded": "next"},
         "local": {"schedule": "R/2027-03-15T18:00/P2W"},
@@ -17,7 +17,7 @@ class OldAgent(TestCase):
     def test_before_and_after_its_upgrade(self):
         node = self.enterContext(Node(f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n'))
         await_feature_level(node)
-        agent = self.enterContext(Agent("old", program=programs_of(NEWEST_RELEASE)[1]).join(token(node)))
+        agent = self.enterContext(Agent("old", program=programs_of(RELEASE_0_8)[1]).join(token(node)))
         node.put("/api/v1/calendars/closed", {"days": ["01-01"]})
         for name, fields in JOBS.items():
             answer = node.post("/api/v1/jobs", {"name": name, "command": "true", "autonomous": True, "placement": {"hosts": ["old"]}, **fields})

@@ -123,18 +123,6 @@ class Guards(TestCase):
         self.assertEqual(self.result(self.create("a", "flock -n @/taken false", observe_guards=True, strict=True, streams="separate")), NOTHING)
         self.assertEqual(self.node.ended(self.node.trigger(self.create("b", "false | grep b", observe_guards=True, strict=True)["name"])["id"])["status"], "failed")
 
-    def test_a_line_keeps_its_job_when_the_level_rises(self):
-        self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "6"
-        self.start(["flock -n @/free false"])
-        old, = self.node.jobs()
-        self.assertTrue(old["guarded"])
-        self.node.stop()
-
-        del self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        new, = self.node.start().jobs()
-        self.assertEqual([new[key] for key in ("id", "name", "config")], [old[key] for key in ("id", "name", "config")])
-        self.assertEqual(self.result(new), FAILED)
-
     def test_job_check_finds_a_stored_guess(self):
         self.start(["true"])
         jobs = [self.create(lock, f"flock -n @/{lock} false", guarded=True) for lock in ("free", "taken")]

@@ -250,14 +250,6 @@ class LimitsTest(RunAsCase):
         self.assertNotEqual(node.wait_exit(), 0)
         self.assertIn('executors.shell.defaults.user: "alice" is not in executors.shell.allowed_users', node.log())
 
-    def test_until_all_nodes_know_them(self):
-        node = self.node()
-        node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "1"
-        node.start()
-        for options in ({"user": "alice"}, {"group": "root"}, {"nice": 1}, {"limits": {"cpu": "1s"}}):
-            self.refused(node, "needs feature level 2", **options)
-        self.assertEqual(self.said(node, "echo x", umask="022"), ["x"])
-
 
 if __name__ == "__main__":
     unittest.main()

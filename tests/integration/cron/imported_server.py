@@ -178,7 +178,7 @@ class Server(InstalledCase):
 
     def install_release(self):
         """Puts the programs of 0.8.0 in place of the installed ones, with new data."""
-        built = Path(os.environ.get("RELEASE_BUILD") or releases.build(releases.NEWEST_RELEASE.commit, "chronosctl"))
+        built = Path(os.environ.get("RELEASE_BUILD") or releases.build(releases.RELEASE_0_8.commit, "chronosctl"))
         self.shell("systemctl stop chronos; find /var/lib/chronos /var/lib/chronos-member -mindepth 1 -delete; rm /usr/lib/chronos/plugins/*.so")
         for name in ("bin/chronos", "bin/chronosctl", "lib/chronos/chronos-supervisor", *(f"lib/chronos/plugins/{one}.so" for one in releases.PLUGINS)):
             shutil.copy(built / name, self.server.path(f"/usr/{name}"))

@@ -33,7 +33,6 @@ class Week(TestCase):
         self.node = Node(config=f"agents: {{socket: {self.folder}/agents.sock}}\nstorage: {{executions_per_job: 1000}}\n", clock=self.clock)
         self.addCleanup(self.node.close)
         self.node.start()
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level to rise")
         self.agent = Agent("web-1", {"LD_PRELOAD": str(self.folder / "shim.so"), "CHRONOS_TEST_BOOT_ID": str(self.folder / "boot_id")}, clock=self.clock)
         self.addCleanup(self.agent.close)
         self.agent.join("--local", "--socket", str(self.folder / "agents.sock")).start()

@@ -211,12 +211,6 @@ class HostsTest(TestCase):
 
 
 class LifeTest(TestCase):
-    def test_hosts_need_feature_level_3(self):
-        with Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "2"}) as node:
-            self.problem(node.post("/api/v1/jobs", job("early")), 422, "INVALID", "feature level 3", "/placement/hosts")
-            self.problem(node.post("/api/v1/host-tokens", {"name": "early"}), 409, "CONFLICT", "feature level 3")
-            self.assertEqual(node.get("/api/v1/hosts").json["hosts"], [])
-
     def test_hosts_outlive_a_rotation_and_a_restore(self):
         config = f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n'
         with Node(config=config) as node, Fleet(node) as fleet:

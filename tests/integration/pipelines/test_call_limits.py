@@ -13,7 +13,6 @@ class Calls(TestCase):
     def setUpClass(cls):
         cls.node = Node("executors: {http: {max_connections_per_host: 4}}\n").start()
         cls.addClassCleanup(cls.node.close)
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "the feature level")
 
     def setUp(self):
         self.go, self.status = threading.Event(), 200

@@ -18,7 +18,6 @@ class Journey(TestCase):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         cluster = self.enterContext(Cluster(extra=key_file(folder)))
         leader, (first, second) = cluster.leader(), cluster.followers()
-        wait_for(lambda: leader.status()["feature_level"] >= 4, "feature level 4")
         url, secret = follow_guide("hooks", "Start a job from another service", leader, folder)
 
         def deliver(node, delivery, ref="refs/tags/v1", key=secret):
@@ -41,7 +40,6 @@ class Journey(TestCase):
     def test_an_event_waits_for_a_leader_or_becomes_a_problem(self):
         cluster = self.enterContext(QuickCluster().with_elections())
         leader, (node, other) = cluster.leader(), cluster.followers()
-        wait_for(lambda: node.status()["feature_level"] >= 5, "feature level 5")
         url = node.create(name="j", command="true", hook=True, concurrency="forbid", enabled=False)["hook_url"]
 
         def deliver(delivery):

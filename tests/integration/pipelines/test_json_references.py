@@ -16,7 +16,6 @@ class JsonReferencesTest(TestCase):
         cls.receiver = cls.enterClassContext(Receiver())
         cls.node = cls.enterClassContext(Node(environment={"TEXT": VALUE, "OBJECT": '{"a": "b"}', "EMPTY": "", "PART": "a/b?c=d"}))
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
 
     def run_job(self, executor, overrides=None, **config):
         job = self.node.create(name=f"job-{len(self.node.executions())}", schedule="@manually", executor=executor, config=config, retry_policy={"max_attempts": 1})

@@ -19,7 +19,6 @@ class Pipelines(CtlCase):
     def setUpClass(cls):
         cls.node = guarded().start()
         cls.server = f"127.0.0.1:{cls.node.port}"
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
 
     def setUp(self):
         self.jobs, self.folder = [], self.node.work / self._testMethodName

@@ -141,14 +141,6 @@ class BrokenPlugins(TestCase):
         (self.folder / "nightly").unlink()
         self.clock.step_until(lambda: "No such file" in str(self.node.get("/api/v1/attention").json.get("early_warnings")), "the warning", 120)
 
-    def test_during_an_upgrade(self):
-        self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "8"
-        self.start_with_notifier()
-        self.configure([], "gone: {}")
-        self.restart()
-        self.pass_time_until(lambda: "plugin executor_gone.so on node node-1" in self.messages(), "the message")
-        self.assertEqual(self.problems(), [])
-
     def test_a_pinned_file_is_not_loaded_by_its_name(self):
         shutil.copytree(self.node.program.parents[1] / "lib/chronos/plugins", self.folder, dirs_exist_ok=True)
         self.write("executor_noop.so", NOOP.read_bytes())

@@ -38,13 +38,6 @@ class Options(TestCase):
         for config, option in NEW:
             self.problem(save(node, config), 403, "FORBIDDEN", contains=option)
 
-    def test_feature_level_8_has_only_the_released_forms(self):
-        node = self.enterContext(Node(CONFIG, environment={"CHRONOS_TEST_FEATURE_LEVEL": "8"}))
-        for config, option in NEW:
-            self.problem(save(node, config), 422, "INVALID", contains="feature level 9", field=f"/config/{option}")
-        for config in ({"exec": "db", "args": ["true"]}, {"image": "alpine", "volumes": ["/srv:/srv", "${env:VOLUME}"]}):
-            self.assertLess(save(node, config).status, 300, config)
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -125,13 +125,6 @@ class OneNode(DetachCase):
         self.check_expectations(node)
         self.assertEqual(node.stop(), 0)
 
-    def test_it_is_refused_below_feature_level_3(self):
-        node = self.start("in_process", CHRONOS_TEST_FEATURE_LEVEL="2")
-        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] == 2, "the feature level")
-        answer = node.post("/api/v1/jobs", {"name": "early", "schedule": "@manually", "executor": "detached"})
-        self.assertEqual((answer.status, [error["field"] for error in answer.json["errors"]]), (422, ["/executor"]), answer)
-        self.assertIn("feature level 3", answer.body.decode())
-
     def test_a_cancelled_attempt_ends_only_with_its_work(self):
         """Another executor's attempt is abandoned 5 s after the grace period; the timeout of `later` comes after that."""
         node = self.start("in_process")

@@ -136,11 +136,6 @@ class WithoutProcessesOfTheirOwn(FaultyCase):
         self.plugin = self.compile("once.so", f'-DONLY_ONE_PROCESS="{self.directory}/port"')
         self.crash_beside_a_healthy_run(self.start(self.new_node()), 1)
 
-    def test_during_an_upgrade(self):
-        node = self.new_node()
-        node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "8"
-        self.crash_beside_a_healthy_run(self.start(node, 8), 2)
-
 
 class DeferredRuns(FaultyCase):
     def test_a_run_that_waits_for_the_connection_moves(self):
@@ -161,7 +156,6 @@ class DeferredRuns(FaultyCase):
 class ThreeNodes(FaultyCase):
     def cluster(self, lease=""):
         cluster = self.enterContext(QuickCluster(3, extra=lease + self.settings()))
-        wait_for(lambda: cluster.leader().status()["feature_level"] >= 9, "feature level 9")
         return cluster
 
     def test_a_hanging_run_ends_with_the_lease(self):

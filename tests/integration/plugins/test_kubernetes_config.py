@@ -30,7 +30,6 @@ class Config(TestCase):
     @classmethod
     def setUpClass(cls):
         cls.node = cls.enterClassContext(Node(SETTINGS))
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
 
     def test_the_start_warns(self):
         self.assertIn("cannot read /nonexistent/kubeconfig", self.node.log())

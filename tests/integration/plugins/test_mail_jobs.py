@@ -116,8 +116,6 @@ class Values(MailCase):
         refused(self.job("a", "a@example.com", placement={"hosts": ["web-*"]}), contains="does not run on hosts")
         notifier = {"executor": "smtp", "config": self.config("a@example.com", body="text")}
         self.problem(self.node.put("/api/v1/notifiers/mail", notifier), 422, "INVALID", contains="is only for jobs")
-        with Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "8"}) as old:
-            self.problem(old.post("/api/v1/jobs", self.job("a", "a@example.com")), 422, "INVALID", contains="feature level 9")
 
 
 class Retries(MailCase):

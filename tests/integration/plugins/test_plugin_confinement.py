@@ -229,22 +229,16 @@ class WithoutLandlock(ConfinementCase):
         self.assertEqual(done.returncode, 0)
         self.assertIn("node node-1 has no Landlock, so these unconfined plugins can read its keys and data: faulty;", done.stdout)
 
-    def test_the_status_names_a_host_from_level_9_on(self):
+    def test_the_status_names_a_host(self):
         node = self.node = self.new_node(entry=", confine: false")
-        node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "8"
         node.config = node.config.replace("127.0.0.1:0", f"127.0.0.1:{free_port('127.0.0.1')}")
-        self.start(node, level=8)
+        self.start(node)
         agent = self.agent(node, "web-1", wrapper=[self.wrapper])
         self.agent(node, "decided", ", confine: false", wrapper=[self.wrapper])
         if HAS_LANDLOCK:
             self.agent(node, "confined")
         if os.geteuid() == 0:
             self.agent(node, "other-user", wrapper=[self.wrapper], user="nobody")
-        self.assertEqual(self.notes(), [])
-
-        self.assertEqual(node.stop(), 0)
-        del node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-        self.start(node)
         wait_for(lambda: all(host["node_id"] for host in node.get("/api/v1/hosts").json["hosts"]) and self.notes(), "the note")
         self.assertEqual(len(self.notes()), 1, self.notes())
         self.assertIn("host web-1 has no Landlock, so its unconfined plugins can read the agent's key and data;",

@@ -63,7 +63,6 @@ class ProgramCase(TestCase):
         self.node = Node(config, environment={"SERVICE_RESTART_SIGNAL": "SIGINT"})
         self.addCleanup(self.node.close)
         self.node.start()
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 9, "the feature level")
 
     def output(self, run):
         return self.node.get(f"/api/v1/executions/{run}/output").body.decode(errors="replace")
@@ -269,7 +268,6 @@ class Rules(ProgramCase):
         node.config = node.config.partition("executors:")[0] + (
             f"plugins: {{load: [{{path: {self.folder}/show.yaml}}]}}\nexecutors: {{show: {{}}, shell: {{allowed_users: [{USER}]}}}}\n")
         self.enterContext(node)
-        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 9, "the feature level")
         editor = {"Authorization": "Bearer " + node.post("/api/v1/tokens", {"name": "editor", "role": "editor"}).json["token"]}
         job = {"name": "own", "schedule": "@manually", "executor": "show"}
         self.assertEqual(node.post("/api/v1/jobs", job | {"config": {"user": "root"}}, headers=editor).status, 201)

@@ -42,9 +42,6 @@ class Programs:
     def describe(self, name, more=""):
         self.write(f"{name}.yaml", f"id: {name}\nsummary: An example\nprogram: where\n{OPTIONS}{more}")
 
-    def await_level(self, level=9):
-        wait_for(lambda: all(node.status()["feature_level"] == level for node in self.cluster.nodes), "the feature level")
-
     def restart(self, node):
         self.assertEqual(node.stop(), 0)
         node.start()
@@ -70,7 +67,6 @@ class Homes(Programs, TestCase):
     def test_a_step_follows_its_parent(self):
         self.prepare()
         self.enterContext(self.cluster)
-        self.await_level()
         for node in self.cluster.nodes:
             for parent, child in (({"command": "true"}, {"executor": "upload"}), ({"executor": "upload"}, {"command": "true"})):
                 name = f"{next(iter(parent))}-{node.name}"
@@ -80,27 +76,16 @@ class Homes(Programs, TestCase):
                 run, = wait_for(lambda step=f"after-{name}": self.first.executions(step, status="success"), "the step")
                 self.assertEqual(run["node_id"], node.name)
 
-    def test_stored_jobs_get_their_home_at_level_9(self):
+    def test_a_drain_and_a_new_description(self):
         self.prepare(2)
-        self.third.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "8"
-        self.first.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "8"
         self.enterContext(self.cluster.with_elections())
-        self.await_level(8)
-        job = {"name": "named", "schedule": "@manually", "executor": "upload", "config": {"run-as": "root"}}
-        self.problem(self.second.post("/api/v1/jobs", job), 422, "INVALID", "feature level 9", field="/config/run-as")
         for name in ("upload", "call"):
             self.second.create(name=name, schedule="@manually", executor=name, placement={"node": "chronos-3"})
             self.first.get("/api/v1/jobs?consistent=true")
             self.run_job(name)
             self.assertEqual(self.second.patch(f"/api/v1/jobs/{name}", {"placement": "any"}).status, 200)
-            self.assertIn("any node", self.summary(name))
-
-        for node in (self.first, self.third):
-            del node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
-            self.restart(node)
         wait_for(lambda: "runs on chronos-3" in self.summary("upload"), "the home")
         self.assertIn("any node", self.summary("call"))
-        self.assertEqual(self.first.get("/api/v1/jobs/upload").json["version"], 2)
         self.assertEqual({self.run_job("upload")["node_id"] for _ in range(4)}, {"chronos-3"})
 
         self.assertEqual(self.first.patch("/api/v1/cluster/nodes/chronos-3", {"drained": True}).status, 204)
@@ -121,7 +106,6 @@ class Homes(Programs, TestCase):
     def test_a_node_without_the_executor(self):
         self.prepare(1)
         self.enterContext(self.cluster)
-        self.await_level()
         wait_for(lambda: "upload" in str(self.first.get("/api/v1/executors?cluster=true").json), "the description")
         jobs = [{"name": "order", "schedule": "@manually", "executor": "upload", "outputs": ["id"]},
                 {"name": "collect", "depends_on": ["order"], "executor": "call", "config": {"item": "${output:order.id}", "key": "a-secret"}},
@@ -154,7 +138,6 @@ class Consent(Programs, ServiceCase):
             self.enterContext(listening(node.consent.socket, Machine(node.consent.path.parent).start_guardian))
             node.consent.write()
         self.enterContext(self.cluster)
-        self.await_level()
 
     def place_of(self, name):
         run = self.run_job(name)

@@ -32,7 +32,6 @@ class ClusterTest(TestCase):
         cluster = QuickCluster(3, extra=LEASE + config(place.work / "plugins")).with_elections()
         self.addCleanup(cluster.__exit__)
         cluster.__enter__()
-        wait_for(lambda: cluster.leader().status()["feature_level"] >= 3, "feature level 3")
         return cluster
 
     def begin(self, cluster, **job):
@@ -119,14 +118,13 @@ class ClusterTest(TestCase):
 
 class NodeTest(TestCase):
     def setUp(self):
-        self.begin(2)
+        self.begin()
 
-    def begin(self, level):
-        self.node = Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": str(level)})
+    def begin(self):
+        self.node = Node()
         self.addCleanup(self.node.close)
         self.node.config = "executors:\n  shell: {}\n" + config(self.node.work / "plugins")
         self.node.start()
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] == level, f"feature level {level}")
 
     def crash(self, job, code=-11):
         """Triggers the job unless its lost run starts again; returns the log of the process that ended."""
@@ -166,17 +164,6 @@ class NodeTest(TestCase):
                 self.assertIn("a plugin crashed this node before this start", self.node.log())
                 self.assertFalse(self.is_quarantined(how))
 
-    def test_feature_level_1(self):
-        """Older nodes cannot count crashes: the log tells of them, and the node goes on."""
-        self.begin(1)
-        self.node.create(**fatal(), on_node_loss="fail")
-        for _ in range(3):
-            self.crash("fatal")
-            wait_for(lambda: "a run crashed its executor" in self.node.log(), "the line")
-            wait_for(lambda: self.node.get("/api/v1/jobs/fatal").json["running"] == 0, "the end of the run")
-        self.assertFalse(self.is_quarantined("fatal"))
-        self.assertFalse((self.node.data_dir / "plugin-crash").exists())
-
     def test_a_thread_of_the_plugin(self):
         """Every job with a run of that executor gets a strike."""
         self.node.create(**fatal("long", how="", duration="1m"), on_node_loss="fail")
@@ -192,7 +179,7 @@ class NodeTest(TestCase):
         def causes():
             return [problem["cause"] for problem in self.node.get("/api/v1/problems?job=sound").json["problems"]]
         self.node.close()
-        self.begin(4)
+        self.begin()
         self.node.create(**fatal("sound", how=""))
         for name in ("one", "two", "three"):
             self.quarantine(name)

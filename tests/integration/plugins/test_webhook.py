@@ -69,7 +69,6 @@ class WebhookTest(TestCase):
         node = Node(config)
         self.addCleanup(node.close)
         node.start()
-        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
         return node
 
     def test_a_post_arrives_once_when_its_connection_closes(self):

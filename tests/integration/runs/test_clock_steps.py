@@ -17,7 +17,6 @@ class ClockSteps(TestCase):
         self.node = Node(clock=self.clock)
         self.addCleanup(self.node.close)
         self.node.start()
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
 
     def set_clock(self, ahead_s):
         self.clock.set(self.clock.now() - self.ahead_s + ahead_s)

@@ -142,14 +142,6 @@ class FairTurns(TestCase):
         node.start()
         self.assertEqual([node.ended(run["id"])["status"] for run in runs], ["lost", "lost", "success", "success"])
 
-    def test_before_feature_level_3_a_waiting_request_counts_as_running(self):
-        node = self.start("executors: {http: {max_connections_per_host: 1}}\n", environment={"CHRONOS_TEST_FEATURE_LEVEL": "2"})
-        self.hook("slow", self.slow_receiver().url + "/slow")
-        runs = [node.trigger("slow") for _ in range(2)]
-        wait_for(lambda: node.execution(runs[1]["id"])["status"] == "running", "the report of its start")
-        self.release.set()
-        self.assertEqual({node.ended(run["id"])["status"] for run in runs}, {"success"})
-
     def test_each_team_has_its_own_breaker(self):
         node, receiver = self.start("executors: {http: {breaker: {failures: 1, pause: 10m}}}\n"), self.slow_receiver()
         self.team("a")

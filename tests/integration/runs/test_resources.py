@@ -121,16 +121,6 @@ class Resources(TestCase):
             self.assertEqual(job["next_run"], "2094-12-26T00:00:00.000Z")
             self.assertIn("2094-12-26T00:00:00.000Z", str(node.get("/api/v1/jobs/far/upcoming").json))
 
-    def test_a_yearly_range_needs_level_3(self):
-        with Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "2"}) as node:
-            self.assertEqual(node.put("/api/v1/calendars/c", {"days": ["12-24"]}).status, 201)
-            self.problem(node.put("/api/v1/calendars/c", {"days": ["12-24/01-02"]}), 422, "INVALID", contains="needs feature level 3")
-
-    def test_level_1(self):
-        with Node(environment={"CHRONOS_TEST_FEATURE_LEVEL": "1"}) as node:
-            self.problem(node.put("/api/v1/locks/disk", {}), 422, "INVALID", contains="needs feature level 2; upgrade all nodes")
-            self.assertEqual(node.get("/api/v1/locks").json["locks"], [])
-
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

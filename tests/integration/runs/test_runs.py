@@ -21,7 +21,6 @@ MINUTE_S, HOUR_S = 60, 3600
 def start(node):
     """Starts a node with the feature level that new job options need."""
     node.start()
-    wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
 
 
 class RunCase(TestCase):
@@ -614,7 +613,6 @@ class WebhookTest(RunCase):
     def test_no_connection_is_retried(self):
         with Receiver() as receiver:
             url = receiver.url
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "the feature level to rise")
         self.job("refused", webhook={"url": url}, retry_policy={"max_attempts": 2, "initial_interval": "100ms"})
         run = self.run_job("refused")
         self.assertEqual((run["status"], len(run["attempts"]), run["status_code"]), ("failed", 2, None))

@@ -108,24 +108,6 @@ class DueTimes(RestoreCase):
         self.assertCountEqual([notice.job.partition(" of ")[0] for notice in self.inbox.accepted], ["the restore", "b"])
 
 
-class OlderSnapshots(RestoreCase):
-    def test_levels_1_and_2(self):
-        for level in (1, 2):
-            with self.subTest(level), Node(environment={**self.stage.environment, "CHRONOS_TEST_FEATURE_LEVEL": str(level)}, clock=self.stage.clock) as old:
-                wait_for(lambda: old.get("/api/v1/cluster/status").json["feature_level"] == level, "the level")
-                old.create(name="a", schedule=HOURLY, command="true")
-                old.create(name="busy", schedule="@manually", command="sleep 100")
-                run = old.trigger("busy")["id"]
-                snapshot = old.post("/api/v1/cluster/snapshots").json["file"]
-                old.kill9()
-                self.stage.kill_all()
-                self.stage.clock.move_to(self.stage.clock.now() + 2 * HOUR_S)
-                self.start_from(snapshot)
-                self.assertEqual(wait_for(lambda: self.missed("a"), "a decision")[0][1:], (2, "restored"))
-                self.assertEqual((self.health("a"), self.health("busy")), ("missed", "failing"))
-                self.assertEqual(self.stage.get(f"/executions/{run}")["reason"], "restored")
-
-
 class Rounds(RestoreCase):
     def test_dependents_of_a_lost_run_are_skipped_until_a_repair(self):
         self.job("top")

@@ -142,7 +142,6 @@ class Settings(PageCase):
             self.assertEqual(node.stop(), 0)
             node.environment["CHRONOS_SECRETS_KEY_FILE"] = str(keys)
             node.start()
-            wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 2, "feature level 2")
             old = node.put("/api/v1/variables/PW", {"value": "s3cret", "secret": True}).json["key"]
             keys.write_text("fedcba9876543210" * 4 + "\n" + "0123456789abcdef" * 4)
             os.kill(node.process.pid, signal.SIGHUP)

@@ -285,11 +285,6 @@ class OldFleet(Fleet):
         return Agent(name, program=self.program)
 
 
-def replaced_status(level):
-    """Of a run that is replaced while it waits for a retry."""
-    return "failed" if level >= 4 else "cancelled"
-
-
 class WithAgents(FromRelease):
     """The agents are of the release until the end."""
 
@@ -316,7 +311,7 @@ class WithAgents(FromRelease):
         run = self.fleet.run("everywhere")
         self.assertEqual(self.fleet.results(run["id"]), dict.fromkeys(self.fleet.agents, ("success", None)), what)
         self.assertCountEqual(self.fleet.started(run["id"]), self.fleet.agents, what)
-        self.assertEqual(self.replaced_between_retries(), replaced_status(level), what)
+        self.assertEqual(self.replaced_between_retries(), "failed", what)
         count = len(self.runs("own", status="success"))
         wait_for(lambda: len(self.runs("own", status="success")) > count, f"a result of the autonomous job: {what}")
 
@@ -344,7 +339,7 @@ class WithAgents(FromRelease):
             self.become(third, NEW)
             self.lead(third)
             self.fleet.run("everywhere")
-            self.assertEqual(self.replaced_between_retries(), replaced_status(self.release.level))
+            self.assertEqual(self.replaced_between_retries(), "failed")
             self.states_agree("old and new nodes")
             self.fleet.job("own", hosts="web-1", all=False, autonomous=True, schedule="* * * * * *", concurrency="allow", missed_run_policy="execute_all")
             self.lead(second)
@@ -354,13 +349,6 @@ class WithAgents(FromRelease):
             self.works(self.release.level, "a new node leads")
             self.become(second, NEW)
             self.works(LEVEL, "old agents")
-            is_old = third.get("/api/v1/hosts/web-2?consistent=true").json["version"].startswith("0.3.")
-            answer = third.patch("/api/v1/jobs/everywhere?dry_run=true", {"guarded": True}).json
-            self.assertEqual(["upgrade that agent" in one for one in answer.get("warnings", []) if "[guard_hides_failure]" not in one], [True] * is_old)
-            if self.release.level < 5:
-                strict = self.fleet.job("strict", hosts="web-2", all=False, strict=True)
-                self.assertIn("agent_too_old", [warning["code"] for warning in strict["warning_details"]])
-                self.assertIn('unknown key "strict"', self.fleet.run("strict")["error"])
             for agent in self.fleet.agents.values():
                 self.assertEqual(agent.stop(), 0)
                 agent.program = PROGRAM

@@ -28,7 +28,6 @@ bool __wrap_cluster_awaits_admission(const struct cluster *cluster);
 bool __wrap_cluster_twin(const struct cluster *cluster, void *ret);
 int64_t __wrap_cluster_tls_expires_s(const struct cluster *cluster);
 uint32_t __wrap_cluster_feature_level(const struct cluster *cluster);
-uint32_t __wrap_cluster_feature_level_agreed(const struct cluster *cluster);
 void __wrap_cluster_status_get(const struct cluster *cluster, struct cluster_status *ret);
 enum status __wrap_cluster_propose(struct cluster *cluster, enum proposal_class class, struct bytes command,
                                    struct waiter waiter, struct error *err);
@@ -97,12 +96,7 @@ int64_t __wrap_cluster_wall_ms(const struct cluster *cluster)
 uint32_t __wrap_cluster_feature_level(const struct cluster *cluster)
 {
     (void)cluster;
-    return world.is_old ? COMMAND_FORMAT : FEATURE_LEVEL;
-}
-
-uint32_t __wrap_cluster_feature_level_agreed(const struct cluster *cluster)
-{
-    return __wrap_cluster_feature_level(cluster);
+    return FEATURE_LEVEL;
 }
 
 void __wrap_cluster_status_get(const struct cluster *cluster, struct cluster_status *ret)

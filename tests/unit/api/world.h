@@ -39,7 +39,6 @@ struct world {
     bool is_late;                /* as in struct http_request */
     uint64_t now_ns;             /* time of the test's own clock */
     int64_t wall_ms;             /* time of the leader; 0: that of this machine */
-    bool is_old;                 /* the cluster has feature level 1 */
     struct answer answer;
 };
 extern struct world world;

@@ -7,7 +7,6 @@ static uint32_t looks;
 
 const struct state *__wrap_cluster_state(const struct cluster *cluster);
 const char *__wrap_cluster_node_id(const struct cluster *cluster);
-uint32_t __wrap_cluster_feature_level(const struct cluster *cluster);
 
 const struct state *__wrap_cluster_state(const struct cluster *cluster)
 {
@@ -20,12 +19,6 @@ const char *__wrap_cluster_node_id(const struct cluster *cluster)
 {
     (void)cluster;
     return "n1";
-}
-
-uint32_t __wrap_cluster_feature_level(const struct cluster *cluster)
-{
-    (void)cluster;
-    return 2;
 }
 
 static void without_backups_nothing_is_read_again(void **state)

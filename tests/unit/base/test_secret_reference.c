@@ -64,18 +64,6 @@ static void only_the_exact_form_is_a_reference(void **state)
     assert_false(secret_text_has_reference("$${env:A}"));
 }
 
-static void older_nodes_refuse_some_texts(void **state)
-{
-    (void)state;
-    static const char *const newer[] = {"${env:-x}",  "a ${file:=x}", "${env}",  "${file}",
-                                        "${vault:x}", "${x:0:3}",     "${env:A", "${var:A}"};
-    static const char *const older[] = {"${env:A}", "$${env:-x}", "${HOME}", "${envx}", "${X:-y}", "${:x}", "$", "${"};
-    for (size_t i = 0; i < COUNT_OF(newer); i++)
-        assert_true(secret_text_needs_level_2(newer[i]));
-    for (size_t i = 0; i < COUNT_OF(older); i++)
-        assert_false(secret_text_needs_level_2(older[i]));
-}
-
 static void variables_have_names(void **state)
 {
     char name[JOB_NAME_MAX + 2];
@@ -153,7 +141,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_exact_form_is_a_reference),
-        cmocka_unit_test(older_nodes_refuse_some_texts),
+
         cmocka_unit_test(variables_have_names),
         cmocka_unit_test(any_text_can_be_written),
         cmocka_unit_test(the_time_is_linear),

@@ -87,8 +87,6 @@ struct node *node_new(const char *backend, char *folder)
 {
     struct node *node = calloc(1, sizeof *node);
     assert_non_null(node);
-    /* the tests count entries, so none may raise the feature level */
-    assert_int_equal(setenv("CHRONOS_TEST_FEATURE_LEVEL", "1", 1), 0);
     node->folder = folder != NULL ? folder : folder_new();
     node->owns_folder = folder == NULL;
     node->outcome_count = 40000;

@@ -54,13 +54,13 @@ static void test_thousands_in_order(void **state)
         assert_int_equal(node->outcomes[n].calls, 1);
         assert_int_equal(node->outcomes[n].status, STATUS_OK);
         assert_int_equal(node->outcomes[n].result.status, STATUS_OK);
-        assert_int_equal(node->outcomes[n].result.index, n + 3); /* after the founding entry and the term's no-op */
+        assert_int_equal(node->outcomes[n].result.index, n + 4); /* after the founding, the no-op and the level */
     }
     struct cluster_status status = node_status(node);
     assert_true(status.is_leader && status.is_ready);
     assert_int_equal(status.term, 2); /* the cluster was founded in term 1 */
-    assert_int_equal(status.last_index, COUNT + 2);
-    assert_int_equal(status.applied_index, COUNT + 2);
+    assert_int_equal(status.last_index, COUNT + 3);
+    assert_int_equal(status.applied_index, COUNT + 3);
     assert_int_equal(status.log_entries, COUNT + 1);
     assert_true(status.log_commits < COUNT / 10); /* many entries per commit */
     assert_int_equal(status.proposals_waiting, 0);
@@ -73,22 +73,6 @@ static void test_thousands_in_order(void **state)
     for (uint64_t n = 0; n < COUNT; n += 7)
         assert_true(node_has_job(node, n));
     assert_false(node_has_job(node, COUNT));
-}
-
-/* Older nodes would stop at it. The clusters of these tests have feature level 1. */
-static void test_no_entry_above_the_feature_level(void **state)
-{
-    struct node *node = *state;
-    struct buffer command;
-    struct error err;
-    node_start(node);
-    buffer_init(&command, ENTRY_SIZE_MAX);
-    noop_encode(&command);
-    command_raise(&command, NULL);
-    struct waiter nobody = {count_read, node, 0};
-    assert_int_equal(cluster_propose(node->cluster, PROPOSE_CLIENT, buffer_bytes(&command), nobody, &err),
-                     STATUS_INVALID);
-    buffer_deinit(&command);
 }
 
 static void test_refusals_of_apply_reach_the_proposer(void **state)
@@ -158,11 +142,11 @@ static void test_the_ring_of_proposals_is_full(void **state)
     for (uint64_t i = 1; i <= taken; i++) /* one deadline for all would assert a rate */
         WAIT_UNTIL(node, node->done >= i);
     assert_int_equal(node->done, taken);
-    assert_int_equal(node_status(node).last_index, taken + 2); /* the refused proposal is not in the log */
+    assert_int_equal(node_status(node).last_index, taken + 3); /* the refused proposal is not in the log */
     node->outcomes[taken].calls = 0;
     OK(node_propose(node, PROPOSE_REPORT, taken, &failure));
     WAIT_UNTIL(node, node->done == taken + 1);
-    assert_int_equal(node->outcomes[taken].result.index, taken + 3);
+    assert_int_equal(node->outcomes[taken].result.index, taken + 4);
 }
 
 static void test_a_command_that_is_too_large(void **state)
@@ -336,7 +320,7 @@ static void test_a_state_ahead_of_the_log(void **state)
     run_and_stop(other, 5);
     swap(node->folder, "log", node->folder, "log-kept");
     swap(other->folder, "log", node->folder, "log");
-    expect_refusal(node, "is ahead of the log (entry 32, the log ends at 7)");
+    expect_refusal(node, "is ahead of the log (entry 33, the log ends at 8)");
     swap(node->folder, "log", other->folder, "log");
     swap(node->folder, "log-kept", node->folder, "log"); /* with the right log, the node opens */
     node_start(node);
@@ -393,13 +377,13 @@ static void test_a_lost_state_and_half_a_log(void **state)
 static void test_terms_disagree(void **state)
 {
     struct node *node = *state, *other = node_new(backend, NULL);
-    run_and_stop(node, 10); /* entry 12 has term 2 */
+    run_and_stop(node, 10); /* entry 13 has term 2 */
     run_and_stop(other, 0);
     for (int i = 0; i < 12; i++)
         run_and_stop(other, 0); /* here it has term 12 */
     swap(node->folder, "log", node->folder, "log-kept");
     swap(other->folder, "log", node->folder, "log");
-    expect_refusal(node, "entry 12 has term 2 in the state and 12 in the log");
+    expect_refusal(node, "entry 13 has term 2 in the state and 12 in the log");
     node_free(other);
 }
 
@@ -532,7 +516,6 @@ int main(void)
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_thousands_in_order),
-        TEST(test_no_entry_above_the_feature_level),
         TEST(test_refusals_of_apply_reach_the_proposer),
         TEST(test_before_it_leads_and_after_it_stops),
         TEST(test_stop_waits_for_thousands),

@@ -471,18 +471,6 @@ static void test_nearly_references(void **state)
         }
 }
 
-/* A run may go to a node that was not upgraded yet. */
-static void test_texts_that_older_nodes_refuse(void **state)
-{
-    static const char text[] =
-        "{\"name\":\"n\",\"schedule\":\"@daily\",\"command\":\"true\",\"env\":{\"A\":\"${env:-x}\"}}";
-    struct support old = *(struct support *)*state;
-    struct job_document job = take(*state, text);
-    job_document_deinit(&job);
-    old.defaults.feature_level = 1;
-    refuse_over(&old, text, NULL, STATUS_INVALID, "/env", "which older nodes refuse");
-}
-
 static void test_secrets(void **state)
 {
     static const char masked[] =
@@ -929,7 +917,6 @@ int main(void)
         cmocka_unit_test_teardown(test_shorthands_of_absent_executors, free_inputs),
         cmocka_unit_test_teardown(test_shorthands, free_inputs),
         cmocka_unit_test_teardown(test_nearly_references, free_inputs),
-        cmocka_unit_test_teardown(test_texts_that_older_nodes_refuse, free_inputs),
         cmocka_unit_test_teardown(test_secrets, free_inputs),
         cmocka_unit_test_teardown(test_policies, free_inputs),
         cmocka_unit_test_teardown(test_retry_intervals_alone, free_inputs),

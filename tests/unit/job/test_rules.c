@@ -1,4 +1,4 @@
-/* The fields of a job that need feature level 2: accepted values, refused values, and the pointer of each error. */
+/* The rules of a job: accepted values, refused values, and the pointer of each error. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -231,28 +231,6 @@ static void test_schedules_are_stored_as_older_nodes_read_them(void **state)
     job_document_deinit(&job);
 }
 
-static void test_level_1(void **state)
-{
-    static const struct {
-        const char *members, *field;
-    } rows[] = {{"\"jitter\":\"1s\"", "/jitter"},
-                {"\"locks\":[\"db\"]", "/locks"},
-                {"\"max_runs\":1", "/max_runs"},
-                {"\"concurrency\":\"queue\"", "/concurrency"}};
-    struct support old = *(struct support *)*state;
-    char text[512];
-    old.defaults.feature_level = 1;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        (void)snprintf(text, sizeof text, "{" PLAIN ",%s}", rows[i].members);
-        refuse_whole(&old, text, NULL, rows[i].field, "needs feature level 2; upgrade all nodes");
-    }
-    refuse_whole(&old, "{\"name\":\"n\",\"schedule\":\"H 2 * * *\",\"command\":\"true\"}", NULL, "/schedule",
-                 "level 2");
-    refuse_whole(&old,
-                 "{\"name\":\"n\",\"schedule\":[\"@daily\",\"R/2027-01-01T00:00:00Z/PT1H\"],\"command\":\"true\"}",
-                 NULL, "/schedule/1", "level 2");
-}
-
 static void test_a_first_time_that_is_far_away(void **state)
 {
 #define FAR "{\"name\":\"n\",\"command\":\"true\",\"schedule\":\"R5/2094-12-25T00:00:00Z/P1D\","
@@ -327,7 +305,6 @@ int main(void)
         cmocka_unit_test(test_bounds_are_stored_as_instants),
         cmocka_unit_test(test_values_as_people_type_them),
         cmocka_unit_test(test_schedules_are_stored_as_older_nodes_read_them),
-        cmocka_unit_test(test_level_1),
         cmocka_unit_test(test_a_first_time_that_is_far_away),
         cmocka_unit_test(test_calendars_of_a_job_that_is_over),
     };

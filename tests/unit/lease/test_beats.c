@@ -282,17 +282,11 @@ static void cut_short(void **state)
     struct pair *pair = *state;
     uint32_t frame = beat(pair);
     for (size_t size = 0; size < world.frames[frame].size; size++)
-        if (size + FAULT_SIZE != world.frames[frame].size &&
-            size + INODES_SIZE + FAULT_SIZE != world.frames[frame].size &&
-            size + BEHIND_DISK != world.frames[frame].size && size + BEHIND_TIME != world.frames[frame].size &&
-            size + BEHIND_TIME + TIME_SIZE != world.frames[frame].size)
-            assert_false(heard(pair, world.frames[frame].data, size));
+        assert_false(heard(pair, world.frames[frame].data, size));
     assert_int_equal(world.read_count, 0);
     uint32_t back = answer(pair);
     for (size_t size = 0; size < world.frames[back].size; size++)
-        if (size + COMMIT_SIZE != world.frames[back].size && size + INDEXES_SIZE != world.frames[back].size &&
-            size + INDEXES_SIZE + TIME_SIZE != world.frames[back].size)
-            assert_false(told(pair, LEADER, world.frames[back].data, size));
+        assert_false(told(pair, LEADER, world.frames[back].data, size));
     assert_int_equal(world.leases, 0);
     deliver(pair, back);
     assert_int_equal(world.leases, 1);
@@ -382,11 +376,6 @@ static void clocks_are_told(void **state)
     assert_false(clocks_offset(&pair->leader.clocks, FOLLOWER, wall_ms(&leader_ahead_ms), world.now_ms, &ahead_ms));
     deliver(pair, answer(pair));
     assert_int_equal(lease_wall_ms(&pair->follower), wall_ms(&follower_ahead_ms));
-    world.now_ms += CLOCK_FRESH_MS + 1;
-    frame = beat(pair);
-    assert_true(heard(pair, world.frames[frame].data, world.frames[frame].size - BEHIND_TIME - TIME_SIZE));
-    assert_false(clocks_offset(&pair->leader.clocks, FOLLOWER, wall_ms(&leader_ahead_ms), world.now_ms, &ahead_ms));
-    assert_true(lease_clock_agrees(&pair->leader)); /* the node is heard, but its clock is unknown */
 }
 
 static int64_t jumping_wall_ms(void *arg)
@@ -513,13 +502,8 @@ static void a_node_that_lags(void **state)
     NOW(&pair->follower.config)->is_led = true;
     (void)beat(pair);
     assert_true(lease_is_behind(&pair->follower));
-    back = answer(pair);
-    /* a leader of an older version */
-    assert_true(told(pair, LEADER, world.frames[back].data, world.frames[back].size - INDEXES_SIZE));
-    assert_false(lease_is_behind(&pair->follower));
 }
 
-/* Beats of older nodes have fewer fields. */
 static void what_a_beat_tells(void **state)
 {
     struct pair *pair = *state;
@@ -537,12 +521,9 @@ static void what_a_beat_tells(void **state)
     assert_true(world.is_announced && !world.is_behind);
     assert_int_equal(disks_find(disks, FOLLOWER, world.now_ms)->state, DISK_LOW);
     NOW(&pair->follower.config)->disk = DISK_CRITICAL;
-    uint32_t frame = beat(pair);
-    assert_true(heard(pair, world.frames[frame].data, world.frames[frame].size - BEHIND_TIME));
-    confirm(world.read_count - 1, STATUS_OK);
-    assert_true(!world.is_announced && world.is_behind);
-    assert_true(world.is_full);
-    assert_int_equal(lease_disk_fault(&pair->leader, FOLLOWER), DISK_FAULT_NONE);
+    (void)beat(pair);
+    (void)answer(pair);
+    assert_true(world.is_behind && world.is_full);
     assert_int_equal(disks_find(disks, FOLLOWER, world.now_ms)->state, DISK_CRITICAL);
 }
 

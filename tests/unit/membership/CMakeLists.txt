@@ -4,7 +4,7 @@ chronos_unit_test(membership_peers tier=main SOURCES test_peers.c USES chronos_m
 target_link_options(test_membership_peers PRIVATE ${fake} -Wl,--wrap=transport_set_peers)
 chronos_unit_test(membership_levels tier=main SOURCES test_levels.c USES chronos_membership)
 target_link_options(test_membership_levels PRIVATE ${fake} -Wl,--wrap=applier_state -Wl,--wrap=state_view_begin -Wl,--wrap=state_view_end
-  -Wl,--wrap=state_get_feature_level -Wl,--wrap=forward_propose)
+  -Wl,--wrap=state_get_feature_level -Wl,--wrap=consensus_propose)
 chronos_unit_test(membership_removal tier=main SOURCES test_removal.c USES chronos_membership)
 target_link_options(test_membership_removal PRIVATE ${fake} -Wl,--wrap=consensus_change -Wl,--wrap=consensus_transfer
   -Wl,--wrap=forward_propose -Wl,--wrap=forward_ask -Wl,--wrap=consensus_deadline_ns -Wl,--wrap=state_view_begin

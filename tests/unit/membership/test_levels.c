@@ -9,8 +9,9 @@
 #include "../consensus/fake.h"
 #include "lib/base/codec.h"
 #include "replication/membership/membership_internal.h"
+#include "state/level.h"
 
-enum { SELF = 1 };
+enum { SELF = 1, OLD = LEVEL_FLOOR, NEW = OLD + 1 };
 
 static struct {
     struct raft_conf conf;
@@ -25,8 +26,8 @@ enum status __wrap_state_view_begin(const struct state *state, struct state_view
 void __wrap_state_view_end(struct state_view *view);
 const struct state *__wrap_applier_state(const struct applier *applier);
 enum status __wrap_state_get_feature_level(struct state_view *view, uint32_t *ret, struct error *err);
-enum status __wrap_forward_propose(struct forward *forward, enum proposal_class class, struct bytes command,
-                                   struct waiter waiter, struct error *err);
+enum status __wrap_consensus_propose(struct consensus *consensus, enum proposal_class class, struct bytes command,
+                                     struct waiter waiter, struct error *err);
 
 static void fill(struct raft_status *ret)
 {
@@ -59,12 +60,12 @@ enum status __wrap_state_get_feature_level(struct state_view *view, uint32_t *re
     return STATUS_OK;
 }
 
-enum status __wrap_forward_propose(struct forward *forward, enum proposal_class class, struct bytes command,
-                                   struct waiter waiter, struct error *err)
+enum status __wrap_consensus_propose(struct consensus *consensus, enum proposal_class class, struct bytes command,
+                                     struct waiter waiter, struct error *err)
 {
     assert_int_equal(class, PROPOSE_REPORT);
     assert_int_equal(command_type_of(command), COMMAND_FEATURE_LEVEL);
-    (void)forward;
+    (void)consensus;
     (void)err;
     world.proposals++;
     world.proposed = load_le32((const uint8_t *)command.data + COMMAND_HEADER_SIZE);
@@ -80,12 +81,12 @@ static int begin(void **state)
         return -1;
     membership->config.consensus = fake_consensus(0);
     memset(&world, 0, sizeof world);
-    world.in_force = 1;
+    world.in_force = OLD;
     world.conf.count = 3;
     for (uint8_t i = 0; i < 3; i++)
         world.conf.members[i] = (struct raft_member){.id = i + 1u, .role = i < 2 ? RAFT_VOTER : RAFT_LEARNER};
-    membership->self = (struct hello){.node = SELF, .feature_level = 2};
-    NOW(&membership->config)->is_leader = true;
+    membership->self = (struct hello){.node = SELF, .feature_level = NEW};
+    NOW(&membership->config)->is_elected = true;
     *state = membership;
     return 0;
 }
@@ -109,74 +110,88 @@ static void decide(struct membership *membership, enum status status)
 static void it_rises_when_all_know_it(void **state)
 {
     struct membership *membership = *state;
-    levels_look(membership);
-    hear(membership, 2, 3);
-    levels_look(membership);
+    membership_raise_level(membership);
+    hear(membership, 2, NEW + 1);
+    membership_raise_level(membership);
     assert_int_equal(world.proposals, 0); /* the level of node 3, a learner, is unknown */
-    hear(membership, 3, 1);
-    levels_look(membership);
+    hear(membership, 3, OLD);
+    membership_raise_level(membership);
     assert_int_equal(world.proposals, 0);
-    hear(membership, 3, 2);
-    levels_look(membership);
+    hear(membership, 3, NEW);
+    membership_raise_level(membership);
     assert_int_equal(world.proposals, 1);
-    assert_int_equal(world.proposed, 2); /* the lowest level that the members support */
-    levels_look(membership);
+    assert_int_equal(world.proposed, NEW); /* the lowest level that the members support */
+    membership_raise_level(membership);
     assert_int_equal(world.proposals, 1); /* already proposed */
-    world.in_force = 2;
+    world.in_force = NEW;
     decide(membership, STATUS_OK);
-    levels_look(membership);
+    membership_raise_level(membership);
     assert_int_equal(world.proposals, 1);
+}
+
+static void the_floor_waits_for_no_member(void **state)
+{
+    struct membership *membership = *state;
+    world.in_force = LEVEL_FLOOR - 1;
+    membership_raise_level(membership);
+    assert_int_equal(world.proposed, LEVEL_FLOOR);
+
+    decide(membership, STATUS_NO_LEADER);
+    hear(membership, 2, NEW);
+    hear(membership, 3, NEW);
+    membership_raise_level(membership);
+    assert_int_equal(world.proposed, NEW); /* in one step */
 }
 
 static void what_was_lost_is_proposed_again(void **state)
 {
     struct membership *membership = *state;
-    hear(membership, 2, 2);
-    hear(membership, 3, 2);
+    hear(membership, 2, NEW);
+    hear(membership, 3, NEW);
     world.verdict = STATUS_OVERLOADED;
-    levels_look(membership);
+    membership_raise_level(membership);
     world.verdict = STATUS_OK;
-    levels_look(membership);
+    membership_raise_level(membership);
     assert_int_equal(world.proposals, 2);
     decide(membership, STATUS_NO_LEADER);
-    levels_look(membership);
+    membership_raise_level(membership);
     assert_int_equal(world.proposals, 3);
 }
 
 static void only_a_leader_proposes(void **state)
 {
     struct membership *membership = *state;
-    hear(membership, 2, 2);
-    hear(membership, 3, 2);
-    NOW(&membership->config)->is_leader = false;
-    levels_look(membership);
-    NOW(&membership->config)->is_leader = true;
+    hear(membership, 2, NEW);
+    hear(membership, 3, NEW);
+    NOW(&membership->config)->is_elected = false;
+    membership_raise_level(membership);
+    NOW(&membership->config)->is_elected = true;
     NOW(&membership->config)->is_stopping = true;
-    levels_look(membership);
+    membership_raise_level(membership);
     assert_int_equal(world.proposals, 0);
 }
 
 static void who_left_counts_no_more(void **state)
 {
     struct membership *membership = *state;
-    hear(membership, 2, 2);
+    hear(membership, 2, NEW);
     world.conf.count = 2;
-    levels_look(membership);
-    assert_int_equal(world.proposed, 2);
+    membership_raise_level(membership);
+    assert_int_equal(world.proposed, NEW);
 }
 
 static void strangers_do_not_push_members_out(void **state)
 {
     struct membership *membership = *state;
-    hear(membership, 2, 2);
+    hear(membership, 2, NEW);
     hear(membership, 3, 7);
     for (uint64_t stranger = 100; stranger < 100 + 3 * LEVELS_MAX; stranger++) {
         hear(membership, stranger, 9);
         assert_int_equal(membership_level_of(membership, stranger), 9);
-        assert_int_equal(membership_level_of(membership, 2), 2);
+        assert_int_equal(membership_level_of(membership, 2), NEW);
         assert_int_equal(membership_level_of(membership, 3), 7);
     }
-    assert_int_equal(membership_level_of(membership, SELF), 2);
+    assert_int_equal(membership_level_of(membership, SELF), NEW);
     assert_int_equal(membership_level_of(membership, 99), 0);
 }
 
@@ -184,15 +199,15 @@ static void who_is_too_old_is_not_admitted(void **state)
 {
     struct membership *membership = *state;
     struct error err;
-    world.in_force = 2;
+    world.in_force = NEW;
     assert_int_equal(levels_admit(membership, 9, "chronos-9", &err), STATUS_OK); /* its level is unknown */
-    hear(membership, 9, 2);
+    hear(membership, 9, NEW);
     assert_int_equal(levels_admit(membership, 9, "chronos-9", &err), STATUS_OK);
-    hear(membership, 9, 1);
+    hear(membership, 9, OLD);
     assert_int_equal(levels_admit(membership, 9, "chronos-9", &err), STATUS_CONFLICT);
     assert_string_equal(
         err.message,
-        "node \"chronos-9\" knows feature levels up to 1 and the cluster is at level 2: install the version "
+        "node \"chronos-9\" knows feature levels up to 9 and the cluster is at level 10: install the version "
         "of the other nodes on it");
 }
 
@@ -200,8 +215,10 @@ int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, begin, end)
     const struct CMUnitTest tests[] = {
-        TEST(it_rises_when_all_know_it), TEST(what_was_lost_is_proposed_again),   TEST(only_a_leader_proposes),
-        TEST(who_left_counts_no_more),   TEST(strangers_do_not_push_members_out), TEST(who_is_too_old_is_not_admitted),
+        TEST(it_rises_when_all_know_it),       TEST(the_floor_waits_for_no_member),
+        TEST(what_was_lost_is_proposed_again), TEST(only_a_leader_proposes),
+        TEST(who_left_counts_no_more),         TEST(strangers_do_not_push_members_out),
+        TEST(who_is_too_old_is_not_admitted),
     };
     return cmocka_run_group_tests_name("levels", tests, NULL, NULL);
 }

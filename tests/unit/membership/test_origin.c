@@ -86,30 +86,12 @@ static void exactly_one_yields_at_equal_times(void **state)
                          yields_to(start(COPY), node_of(PRODUCTION, START_MS)));
 }
 
-static bool yields_to_an_old_version(uint8_t own, uint8_t other)
-{
-    struct membership *membership = start(own);
-    struct hello remote = node_of(other, 0);
-    remote.features = 0;
-    for (; now_ms < START_MS + 30000; now_ms += 2000)
-        assert_false(yields_to(membership, remote));
-    return yields_to(membership, remote);
-}
-
-static void a_copy_of_an_old_version_stops_nothing(void **state)
-{
-    (void)state;
-    assert_false(yields_to_an_old_version(PRODUCTION, COPY));
-    assert_true(yields_to_an_old_version(COPY, PRODUCTION));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_election_is_no_break),
         cmocka_unit_test(a_rolling_restart_is_no_break),
         cmocka_unit_test(exactly_one_yields_at_equal_times),
-        cmocka_unit_test(a_copy_of_an_old_version_stops_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

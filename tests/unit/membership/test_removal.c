@@ -259,9 +259,9 @@ static void an_idle_node_goes_at_once(void **state)
 {
     struct membership *membership = *state;
     assert_int_equal(remove_node(membership, "n2"), STATUS_OK);
+    answer(&world.proposals, STATUS_OK);
     assert_int_equal(world.removed, 2);
     assert_int_equal(world.held, 1u << 2);
-    assert_int_equal(world.proposals.count, 0);
     answer(&world.changes, STATUS_OK);
     assert_int_equal(world.told.count, 1);
     assert_int_equal(world.told.result, STATUS_OK);
@@ -271,10 +271,6 @@ static void an_idle_node_goes_at_once(void **state)
 static void what_comes_to_nothing_holds_nobody(void **state)
 {
     struct membership *membership = *state;
-    world.changes.status = STATUS_NO_QUORUM;
-    assert_int_equal(remove_node(membership, "n2"), STATUS_NO_QUORUM);
-    assert_false(removal_look(membership));
-    assert_int_equal(world.held, 0);
     world.busy = 1u << 3;
     assert_int_equal(remove_node(membership, "n3"), STATUS_OK);
     assert_false(removal_look(membership)); /* the state's entry is proposed */
@@ -379,7 +375,6 @@ static void it_is_taken_back(void **state)
 static void the_state_knows_the_name_first(void **state)
 {
     struct membership *membership = *state;
-    NOW(&membership->config)->feature_level = 2;
     assert_int_equal(remove_node(membership, "n2"), STATUS_OK);
     assert_int_equal(world.changes.count, 0);
     assert_true(world.drain.node == 0 && world.drain.is_leaving);
@@ -400,7 +395,6 @@ static void the_state_knows_the_name_first(void **state)
 static void a_removal_that_fails_is_forgotten(void **state)
 {
     struct membership *membership = *state;
-    NOW(&membership->config)->feature_level = 2;
     assert_int_equal(remove_node(membership, "n2"), STATUS_OK);
     answer(&world.proposals, STATUS_OUTCOME_UNKNOWN);
     assert_int_equal(world.told.status, STATUS_OUTCOME_UNKNOWN);
@@ -421,8 +415,6 @@ static void who_was_removed_needs_an_invitation(void **state)
     struct error err;
     bool was_out = true;
     memcpy(world.out, "n4", 3);
-    assert_int_equal(removal_admits(membership, "n4", "h:1", &err), STATUS_OK); /* feature level 1 has no names */
-    NOW(&membership->config)->feature_level = 2;
     assert_int_equal(removal_admits(membership, "n5", "h:1", &err), STATUS_OK);
     assert_int_equal(removal_admits(membership, "n4", "h:1", &err), STATUS_CONFLICT);
     assert_non_null(strstr(err.message, "chronosctl cluster join n4 h:1"));

@@ -353,44 +353,6 @@ static void test_huge_key(void **state)
     free(key);
 }
 
-static void test_level(void **state)
-{
-    const struct chronos_option options[] = {
-        {"a", CHRONOS_OPTION_INT, JOB, NULL, NULL, NULL},
-        {"b.c", CHRONOS_OPTION_INT, JOB | CHRONOS_OPTION_LEVEL_2, NULL, NULL, NULL}};
-    struct plugin_schema *schema = schema_of(options, 2);
-    cJSON *config = json_of("{\"a\":1,\"b\":{\"c\":2}}");
-    struct problems problems = {.text = ""};
-    (void)state;
-    plugin_schema_check_level(schema, config, 2, collect, &problems);
-    assert_string_equal(problems.text, "");
-    plugin_schema_check_level(schema, config, 1, collect, &problems);
-    assert_string_equal(
-        problems.text,
-        "/b/c needs feature level 2, which the cluster has once every node runs this version or a later one\n");
-    cJSON_Delete(config);
-    plugin_schema_free(schema);
-}
-
-static void test_level_5(void **state)
-{
-    const struct chronos_option options[] = {
-        {"strict", CHRONOS_OPTION_BOOL, JOB | CHRONOS_OPTION_LEVEL_2, NULL, NULL, NULL},
-        {"env_file_secrets", CHRONOS_OPTION_STRING, JOB | CHRONOS_OPTION_LEVEL_2, NULL, NULL, NULL}};
-    struct plugin_schema *shell = schema_of(options, 2), *other = schema_of(options, 1);
-    cJSON *config = json_of("{\"strict\":true}");
-    struct problems problems = {.text = ""};
-    (void)state;
-    plugin_schema_check_level(shell, config, 5, collect, &problems);
-    plugin_schema_check_level(other, config, 4, collect, &problems);
-    assert_string_equal(problems.text, "");
-    plugin_schema_check_level(shell, config, 4, collect, &problems);
-    assert_non_null(strstr(problems.text, "/strict needs feature level 5"));
-    cJSON_Delete(config);
-    plugin_schema_free(shell);
-    plugin_schema_free(other);
-}
-
 static void test_deprecated(void **state)
 {
     struct problems problems = {.text = ""};
@@ -816,8 +778,6 @@ int main(void)
         CASE(test_limits),
         CASE(test_huge_key),
         CASE(test_deprecated),
-        CASE(test_level),
-        CASE(test_level_5),
         CASE(test_params),
         CASE(test_reference_limit),
         cmocka_unit_test(test_params_limit),

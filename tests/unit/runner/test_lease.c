@@ -260,7 +260,6 @@ static struct id start_deferred(struct node *node, const char *on_lease_loss)
     char members[200];
     (void)snprintf(members, sizeof members,
                    "\"executor\":\"probe\",\"on_lease_loss\":\"%s\",\"config\":{\"act\":\"defer\"}", on_lease_loss);
-    node_wait(node, cluster_feature_level(node->cluster) >= 3);
     struct id job = node_job(node, on_lease_loss, members), run = node_trigger(node, &job, NULL);
     node_wait(node, run_open(node, &run).reason == REASON_CONNECTION);
     return run;

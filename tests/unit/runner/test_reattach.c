@@ -37,7 +37,6 @@ static void live(int to_parent, bool is_cancelled)
     struct node node;
     char gate[300], members[500];
     node_open(&node, directory, &node_defaults);
-    node_wait(&node, cluster_feature_level(node.cluster) >= 2);
     gate_path(&node, "end", gate);
     (void)snprintf(members, sizeof members,
                    "\"executor\":\"probe\",\"config\":{\"act\":\"detached\",\"gate\":\"%s\","

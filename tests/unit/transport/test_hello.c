@@ -22,19 +22,6 @@ static struct hello sample(void)
                           .running_since_ms = 13};
 }
 
-enum { TIMES_SIZE = 16 }; /* bytes that version 0.2.0 does not send */
-
-/* Bytes that versions without the HTTP address do not send. */
-static size_t http_size(const struct hello *hello)
-{
-    struct buffer text;
-    buffer_init(&text, 4096);
-    put_string(&text, hello->http_address);
-    size_t size = text.size;
-    buffer_deinit(&text);
-    return size + TIMES_SIZE;
-}
-
 static struct buffer encoded(const struct hello *hello)
 {
     struct buffer out;
@@ -64,8 +51,6 @@ static void there_and_back(void **state)
     assert_string_equal(got.http_address, "https://:8443");
     assert_int_equal(got.restored_ms, 12);
     assert_int_equal(got.running_since_ms, 13);
-    assert_int_equal(hello_decode((struct bytes){out.data, out.size - TIMES_SIZE}, &got, &err), STATUS_OK);
-    assert_int_equal(got.running_since_ms, 0);
     buffer_deinit(&out);
 }
 
@@ -80,23 +65,6 @@ static void what_a_newer_node_appends_is_skipped(void **state)
     buffer_deinit(&out);
 }
 
-/* The introduction of version 0.1.0 ends before `founders`. */
-static void that_of_the_released_version_is_read(void **state)
-{
-    struct hello hello = sample(), got;
-    struct error err;
-    (void)state;
-    struct buffer out = encoded(&hello);
-    const size_t later = http_size(&hello) + sizeof hello.founders;
-    assert_int_equal(hello_decode((struct bytes){out.data, out.size - later}, &got, &err), STATUS_OK);
-    assert_int_equal(got.founders, 0);
-    assert_string_equal(got.name, "chronos-1");
-    assert_int_equal(hello_decode((struct bytes){out.data, out.size - http_size(&hello)}, &got, &err), STATUS_OK);
-    assert_int_equal(got.founders, 11);
-    assert_string_equal(got.http_address, "");
-    buffer_deinit(&out);
-}
-
 static void every_beginning_is_refused(void **state)
 {
     struct hello hello = sample(), got = {.node = 1};
@@ -104,9 +72,7 @@ static void every_beginning_is_refused(void **state)
     (void)state;
     struct buffer out = encoded(&hello);
     for (size_t cut = 0; cut < out.size; cut++)
-        if (cut != out.size - TIMES_SIZE && cut != out.size - http_size(&hello) &&
-            cut != out.size - http_size(&hello) - sizeof hello.founders)
-            assert_int_equal(hello_decode((struct bytes){out.data, cut}, &got, &err), STATUS_MALFORMED);
+        assert_int_equal(hello_decode((struct bytes){out.data, cut}, &got, &err), STATUS_MALFORMED);
     assert_int_equal(got.node, 1); /* unchanged */
     buffer_deinit(&out);
 }
@@ -204,7 +170,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(there_and_back),
         cmocka_unit_test(what_a_newer_node_appends_is_skipped),
-        cmocka_unit_test(that_of_the_released_version_is_read),
         cmocka_unit_test(every_beginning_is_refused),
         cmocka_unit_test(odd_http_addresses_are_ignored),
         cmocka_unit_test(what_no_node_would_say),

@@ -6,7 +6,6 @@
 #include "lib/base/logging.h"
 #include "node/api/access/access_internal.h"
 #include "node/api/request/users.h"
-#include "state/level.h"
 #include "state/resources/rows.h"
 
 #define NS_PER_MINUTE UINT64_C(60000000000)
@@ -83,7 +82,7 @@ void api_offer_first_sign_in(struct api *api, const char *page_url)
     struct first_sign_in *first = &api->access->first;
     char token[TOKEN_TEXT_SIZE];
     struct error ignored; /* the next start tries again */
-    if (first->is_decided || cluster_feature_level(api->config.cluster) < LEVEL_POLICY)
+    if (first->is_decided)
         return;
     first->is_decided = true;
     if (!is_wanted(api) || page_url[0] == '\0')

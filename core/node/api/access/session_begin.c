@@ -144,11 +144,6 @@ void session_begin(struct operation *operation)
     const struct session *excess = session_table_excess(&api->indexes.sessions, sign_in->session.name);
     struct buffer document, command;
     struct error err;
-    if (cluster_feature_level(api->config.cluster) < COMMAND_FORMAT_TAGGED) {
-        (void)error_set(&err, STATUS_INVALID, "a session needs feature level 2; upgrade all nodes"); /* sent below */
-        operation_refuse(operation, &err);
-        return;
-    }
     if (excess != NULL)
         session_propose(api, excess, (struct bytes){NULL, 0});
     buffer_init(&document, ENTRY_SIZE_MAX);

@@ -140,10 +140,6 @@ static struct provider_call *call_new(struct api *api, const struct http_request
         (void)error_set(err, STATUS_NOT_FOUND, "this node has no identity provider: auth.oidc.issuer is not set");
         return NULL; /* the caller sends the error */
     }
-    if (cluster_feature_level(api->config.cluster) < COMMAND_FORMAT_TAGGED) { /* older nodes could not apply the key */
-        (void)error_set(err, STATUS_INVALID, "a session needs feature level 2; upgrade all nodes"); /* as above */
-        return NULL;
-    }
     struct provider_call *call = calloc(1, sizeof *call);
     if (call == NULL) {
         (void)error_no_memory(err); /* as above */

@@ -6,7 +6,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "node/index/token_expiry.h"
-#include "state/level.h"
 
 #define OVERLAP_MAX_MS (INT64_C(86400000) * 365)
 
@@ -34,7 +33,7 @@ static enum status check_renewable(const struct resource_edit *edit, const struc
     if (token->file.pin != 0)
         return error_set(err, STATUS_CONFLICT, "the token \"%s\" comes from auth.tokens_file; replace its line there",
                          edit->name);
-    if (!token_is_kept(token, LEVEL_OWNERS, edit->change.now_ms))
+    if (!token_is_kept(token, edit->change.now_ms))
         return resource_missing(edit->type, edit->name, err);
     return STATUS_OK;
 }

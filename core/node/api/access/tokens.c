@@ -19,7 +19,6 @@
 #include "lib/base/messages/field_errors.h"
 #include "model/resource_document.h"
 #include "model/tags.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 
 #define HOUR_MS INT64_C(3600000)
@@ -455,7 +454,7 @@ void api_forget_tokens(struct api *api)
         return;
     api->access->tokens_forgotten_ms = clock_ms;
     while (count < FORGOTTEN_AT_ONCE && (token = map_next(&api->indexes.issued.by_name, &cursor)) != NULL) {
-        if (token_is_kept(token, cluster_feature_level(api->config.cluster), now_ms) || token_has_line(api, token))
+        if (token_is_kept(token, now_ms) || token_has_line(api, token))
             continue;
         token_propose(api, token->caller.name, token->version, (struct bytes){NULL, 0});
         count++;
@@ -464,7 +463,7 @@ void api_forget_tokens(struct api *api)
 
 static const struct change_type creation = {RESOURCE_POST(&tokens, "token")};
 static const struct change_type renewal = {
-    RESOURCE_STEPS_AT(LEVEL_OWNERS, &tokens, "token", RESOURCE_REPLACE),
+    RESOURCE_STEPS(&tokens, "token", RESOURCE_REPLACE),
     .action = "token.renew",
     .fields = CHANGE_NAMES("overlap"),
     .answer = resource_answer,

@@ -8,7 +8,6 @@
 #include "node/api/request/route.h"
 #include "node/api/request/share_use.h"
 #include "model/effects/unused.h"
-#include "state/level.h"
 #include "state/values/params.h"
 
 enum { LONG_AGO_MS = 10 * 60 * 1000 };                   /* more than clock skew and slow requests explain */
@@ -121,8 +120,7 @@ static enum status add_call(struct adding *adding, const cJSON *object, struct e
         return status;
     if (adding->params.size > CALL_PARAMS_MAX)
         return error_set_field(err, STATUS_INVALID, "/params", "a call has at most %d bytes of them", CALL_PARAMS_MAX);
-    if (cluster_feature_level(adding->change.api->config.cluster) >= LEVEL_POLICY)
-        params_mark_distinct(adding->declared, &adding->params);
+    params_mark_distinct(adding->declared, &adding->params);
     call.params = buffer_bytes(&adding->params);
     calls_add(adding->change.command, &call);
     note_time(adding, call.at_ms != 0 ? call.at_ms : adding->change.now_ms);
@@ -234,8 +232,7 @@ static enum status read_calls(struct change *change, const struct http_request *
 {
     struct adding *adding = (struct adding *)change;
     (void)request;
-    if (cluster_feature_level(change->api->config.cluster) < LEVEL_ROUNDS)
-        return error_set(err, STATUS_INVALID, "calls need feature level 3; upgrade all nodes");
+    (void)err;
     adding->body = change_take_body(change);
     buffer_init(&adding->params, ENTRY_SIZE_MAX);
     warnings_init(&adding->warnings);
@@ -355,7 +352,6 @@ static const struct change_type addition = {
     .answer = answer_keys,
     .size = sizeof(struct adding),
     .deinit = deinit,
-    .has_old_key = true,
 };
 
 const struct route call_add_routes[] = {

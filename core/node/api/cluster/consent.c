@@ -16,7 +16,6 @@
 #include "state/consent/consent.h"
 #include "state/homes/staying.h"
 #include "state/jobs/selection.h"
-#include "state/level.h"
 #include "state/nodes/match.h"
 
 /* --- validation --- */
@@ -232,7 +231,7 @@ static enum status validate_command(const struct api *api, const struct validate
         return status;
 
     struct error why;
-    if (runner_check_consent_works(api->config.runner, &user, &why) == STATUS_OK)
+    if (runner_check_consent_works(api->config.runner, &why) == STATUS_OK)
         return status;
     TRY(validate_outside(api, job, &user, err)); /* the config may have a fault of its own */
     return error_set_field(err, STATUS_INVALID, "user", "%s", why.message);
@@ -299,7 +298,7 @@ void consent_note_node(const struct api *api, struct bytes document, struct job_
 enum status consent_follow_saved(const struct api *api, const struct job_spec *saved, struct bytes document,
                                  struct job_spec *spec, struct buffer *kept, struct error *err)
 {
-    if (saved == NULL || cluster_feature_level(api->config.cluster) < LEVEL_MACHINES)
+    if (saved == NULL)
         return STATUS_OK;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};

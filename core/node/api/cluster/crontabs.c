@@ -9,7 +9,6 @@
 #include "node/api/request/change.h"
 #include "node/api/request/route.h"
 #include "replication/cluster/members.h"
-#include "state/level.h"
 #include "state/problems/crontab.h"
 #include "state/problems/system.h"
 
@@ -110,7 +109,6 @@ static const struct change_type crontab_report = {
     .noun = "node",
     .fields = CHANGE_NAMES("crontab", "cause", "command", "job", "has_grown"),
     .http_status = 200,
-    .level = LEVEL_ALERTS,
     .build = build_report,
     .refusal = "there is no node of this name; chronosctl node list shows them",
     .answer = answer_report,

@@ -11,7 +11,6 @@
 #include "node/api/request/planned_stop.h"
 #include "node/api/request/route.h"
 #include "replication/cluster/members.h"
-#include "state/level.h"
 #include "state/nodes/maintenance.h"
 #include "state/tables.h"
 
@@ -113,7 +112,6 @@ static const struct change_type drain = {
     .noun = "node",
     .fields = CHANGE_NAMES("drained"),
     .http_status = 204,
-    .level = LEVEL_EVERYDAY,
     .build = build_drain,
     .refusal = "there is no node of this name; chronosctl node list shows them",
     .needs_body = true,

@@ -221,7 +221,7 @@ static enum status read_job(struct api *api, const cJSON *body, const char *exec
                                           .registry = api->config.registry,
                                           .runner = api->config.runner,
                                           .scheduler = api->config.scheduler,
-                                          .feature_level = cluster_feature_level_agreed(api->config.cluster),
+                                          .feature_level = cluster_feature_level(api->config.cluster),
                                           .now_ms = cluster_wall_ms(api->config.cluster),
                                           .job = &id,
                                           .scope = &api->caller.scope,

@@ -7,7 +7,6 @@
 #include "node/api/request/change_trust.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
-#include "state/level.h"
 
 /* --- the list --- */
 
@@ -120,7 +119,6 @@ static enum status build_secrets_key(struct change *change, struct state_view *v
 static const struct change_type node_key = {
     .action = "node.rotate_key",
     .http_status = 204,
-    .level = LEVEL_EVERYDAY,
     .build = build_node_key,
     .refusal = "the rotation has not begun",
     .applied = change_roster_applied,
@@ -128,7 +126,6 @@ static const struct change_type node_key = {
 static const struct change_type secrets_key = {
     .action = "secrets_key.rotate",
     .http_status = 204,
-    .level = LEVEL_EVERYDAY,
     .build = build_secrets_key,
     .refusal = "the rotation is missing in the audit log",
 };

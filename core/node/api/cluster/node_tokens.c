@@ -11,7 +11,6 @@
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "state/hosts/local.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -95,7 +94,7 @@ static enum status read_replaced(const struct change *change, struct state_view 
                                  struct error *err)
 {
     const char *name = field_string(&change->body, "replaces", NULL);
-    if (name == NULL || cluster_feature_level(change->api->config.cluster) < LEVEL_REPAIRS)
+    if (name == NULL)
         return STATUS_OK;
 
     struct cluster_status status;
@@ -246,7 +245,6 @@ static const struct change_type creation = {
     .noun = "node token",
     .fields = CHANGE_NAMES("uses", "expires_in", "address", "replaces"),
     .http_status = 201,
-    .level = LEVEL_EVERYDAY,
     .build = build_token,
     .refusal = "the token was not created",
     .applied = change_roster_applied,
@@ -256,7 +254,6 @@ static const struct change_type creation = {
 static const struct change_type deletion = {
     .action = "node_token.delete",
     .http_status = 204,
-    .level = LEVEL_EVERYDAY,
     .build = build_deletion,
     .refusal = "the token was not deleted",
     .applied = change_roster_applied,

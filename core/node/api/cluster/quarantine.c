@@ -16,7 +16,6 @@ static enum status build_release(struct change *change, struct state_view *view,
 static const struct change_type release = {
     .action = "executor.release",
     .http_status = 204,
-    .level = COMMAND_FORMAT_TAGGED,
     .build = build_release,
     .refusal = "no executor of this name is quarantined; chronosctl plugin list shows them",
 };

@@ -6,7 +6,6 @@
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/config/sharing.h"
-#include "state/level.h"
 
 static enum status write_settings(const struct api *api, const struct http_request *request, struct buffer *out,
                                   struct error *err)
@@ -53,7 +52,6 @@ static enum status build_forget(struct change *change, struct state_view *view, 
 static const struct change_type forget = {
     .action = "node.forget_settings",
     .http_status = 204,
-    .level = LEVEL_REPAIRS,
     .build = build_forget,
     .refusal = "the cluster has no settings of a node with this name",
 };

@@ -27,8 +27,7 @@ static void warn_of_twin(const struct cluster *cluster, const struct cluster_sta
         w, "twin_cluster", "", SUBJECT("node", twin.node),
         "another cluster of the same origin is running (node %s at %s); %s; discard one of them (docs/operation/troubleshooting.md)",
         twin.node, twin.address,
-        !yields && twin.running_since_ms == TWIN_SINCE_UNKNOWN ? "both run the jobs"
-        : !yields                    ? "this cluster runs the jobs, and the other one holds them"
+        !yields                      ? "this cluster runs the jobs, and the other one holds them"
         : twin.running_since_ms != 0 ? "the other one runs the jobs, and this cluster holds them"
                                      : "both hold the jobs");
 }

@@ -10,7 +10,6 @@
 #include "lib/base/encoding.h"
 #include "lib/crontab/job.h"
 #include "state/hosts/read.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 
 struct plan {
@@ -42,12 +41,7 @@ static enum status check_room(struct cron_request *r, struct line *line)
 
 static bool is_guarded(const struct cron_request *r)
 {
-    return r->level >= LEVEL_POLICY && cron_command_is_guarded(r->entry.command);
-}
-
-static const char *guard_field(const struct cron_request *r)
-{
-    return r->level >= LEVEL_MACHINES ? "observe_guards" : "guarded";
+    return cron_command_is_guarded(r->entry.command);
 }
 
 static void refuse_watched(struct line *line)
@@ -107,7 +101,7 @@ static uint32_t keep_document(struct cron_request *r, const char *name)
 {
     cJSON *document = cron_job_document(&r->entry, &r->entry_id, name);
     const uint32_t offset = (uint32_t)r->order_texts.size;
-    if (document != NULL && (!is_guarded(r) || cJSON_AddTrueToObject(document, guard_field(r)) != NULL) &&
+    if (document != NULL && (!is_guarded(r) || cJSON_AddTrueToObject(document, "observe_guards") != NULL) &&
         (!r->is_once || cron_job_make_once(document)))
         json_print(&r->order_texts, document);
     else
@@ -124,8 +118,8 @@ static void write_new_job(struct cron_request *r, const char *name)
     json_member_null(&r->w, "id");
     json_member_string(&r->w, "name", name);
     if (is_guarded(r))
-        json_member_bool(&r->w, guard_field(r), true);
-    if (r->level >= LEVEL_POLICY && cron_command_hides_errors(r->entry.command))
+        json_member_bool(&r->w, "observe_guards", true);
+    if (cron_command_hides_errors(r->entry.command))
         json_member_bool(&r->w, "hides_errors", true);
     if (r->is_once)
         json_member_bool(&r->w, "once", true);

@@ -82,7 +82,6 @@ struct cron_request {
     const struct cron_route *route;
     struct zone_loader loader;
     int64_t now_ms;
-    uint32_t level; /* the feature level */
     /* What the client asks for: */
     struct buffer patterns, names; /* texts: hosts; entries or jobs. Empty: all */
     char user[CRON_USER_MAX + 2], kind[16], search[CRON_SEARCH_SIZE], digest[2 * CRON_PLAN_DIGEST_SIZE + 2];

@@ -7,7 +7,6 @@
 #include "lib/base/json_get.h"
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/route.h"
-#include "state/level.h"
 
 struct ordering {
     struct change change;
@@ -201,9 +200,9 @@ static enum status answer_plan(struct change *change, struct state_view *view, s
 }
 
 #define ORDERING                                                                                                       \
-    .noun = "selection", .query = CHANGE_NAMES("dry_run"), .http_status = 200, .level = LEVEL_ROUNDS,                  \
-    .read = read_ordering, .build = build_order, .applied = judge_order, .answer = answer_plan,                        \
-    .size = sizeof(struct ordering), .deinit = deinit, .needs_body = true, .has_own_views = true
+    .noun = "selection", .query = CHANGE_NAMES("dry_run"), .http_status = 200, .read = read_ordering,                  \
+    .build = build_order, .applied = judge_order, .answer = answer_plan, .size = sizeof(struct ordering),              \
+    .deinit = deinit, .needs_body = true, .has_own_views = true
 
 static const struct change_type adoption = {
     ORDERING,

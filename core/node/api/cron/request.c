@@ -10,7 +10,6 @@
 #include "model/document.h"
 #include "model/read_member.h"
 #include "state/hosts/match.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "lib/base/messages/cause.h"
 
@@ -100,8 +99,6 @@ void cron_read_body(struct cron_request *r, const struct fields *body)
     r->is_once = field_bool(body, "once", false);
     if (r->is_once && field_get(body, r->route->list) == NULL)
         field_refuse(body, "once", "needs named entries: most lines must run on each host");
-    else if (r->is_once && r->level < LEVEL_POLICY)
-        field_refuse(body, "once", JOB_NEEDS_LEVEL_4);
     if (r->route->adopts && !r->is_dry && r->digest[0] == '\0')
         field_refuse(body, "digest", "is required; the same request with ?dry_run=true gives it");
 }

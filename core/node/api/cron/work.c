@@ -19,8 +19,7 @@ void cron_work_init(struct cron_request *r, struct api *api, const struct cron_r
 {
     *r = (struct cron_request){.route = route,
                                .loader = scheduler_zone_loader(api->config.scheduler),
-                               .now_ms = cluster_wall_ms(api->config.cluster),
-                               .level = cluster_feature_level(api->config.cluster)};
+                               .now_ms = cluster_wall_ms(api->config.cluster)};
     for (size_t i = 0; i < BUFFER_COUNT; i++)
         buffer_init(buffer_at(r, i), CRON_WORK_BYTES_MAX);
     r->out.limit = API_ANSWER_MAX;

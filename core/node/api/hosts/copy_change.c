@@ -14,7 +14,6 @@
 #include "model/document.h"
 #include "state/copies/read.h"
 #include "state/hosts/read.h"
-#include "state/level.h"
 
 enum { DOCUMENT_WAIT_MS = 10000, NS_PER_MS = 1000000 };
 
@@ -402,7 +401,6 @@ static const struct change_type handover = {
     .action = "job.handover",
     .fields = CHANGE_NAMES("force"),
     .http_status = 200,
-    .level = LEVEL_ROUNDS,
     .build = build_handover,
     .refusal = "the job was deleted meanwhile",
     .applied = judge_handover,
@@ -414,7 +412,6 @@ static const struct change_type drop = {
     .is_removal = true,
     .fields = CHANGE_NAMES("job", "host", "keep_cron_line"),
     .http_status = 200,
-    .level = LEVEL_ROUNDS,
     .read = keep_job,
     .build = build_drop,
     .refusal = "the copy has changed meanwhile; try again",

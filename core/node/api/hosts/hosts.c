@@ -19,7 +19,6 @@
 #include "state/copies/read.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -363,7 +362,6 @@ static const struct change_type patch = {
     .query = CHANGE_NAMES("dry_run"),
     .fields = CHANGE_NAMES("tags", "for", "draining"),
     .http_status = 200,
-    .level = LEVEL_ROUNDS,
     .build = build_patch,
     .refusal = "the host has changed meanwhile; try again",
     .answer = answer_host,
@@ -373,7 +371,6 @@ static const struct change_type removal = {
     .action = "host.delete",
     .noun = "host",
     .http_status = 204,
-    .level = LEVEL_ROUNDS,
     .build = build_removal,
     .refusal = "the host has changed meanwhile, or is removed already",
     .may_list_dropped = true,

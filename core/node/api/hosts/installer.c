@@ -13,7 +13,6 @@
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
-#include "state/level.h"
 
 enum { TEXT_MAX = 64 * 1024 };
 
@@ -160,7 +159,7 @@ static void append_reason(const struct survey *survey, struct buffer *out)
         buffer_append_string(out, AGENTS_ARE_OFF);
     for (const struct offer *offer = survey->offers; offer < end; offer++)
         if (!offer->is_known)
-            buffer_appendf(out, ". node %s: no answer, or a version before 0.4.0", offer->node);
+            buffer_appendf(out, ". node %s: no answer", offer->node);
 }
 
 static void answer(struct operation *operation)
@@ -201,7 +200,7 @@ static void ask_next(struct operation *operation)
     struct cluster *cluster = operation->api->config.cluster;
     const struct waiter waiter = {operation_outcome, operation->api, operation_token(operation)};
     struct error ignored; /* the offer stays unknown */
-    while (cluster_feature_level_agreed(cluster) >= LEVEL_POLICY && ++survey->asked < survey->count)
+    while (++survey->asked < survey->count)
         if (cluster_pass(cluster, survey->offers[survey->asked].node, (struct bytes){&mark, sizeof mark}, waiter,
                          &ignored) == STATUS_OK)
             return;

@@ -15,7 +15,6 @@
 #include "node/views/run_json.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 
 /* --- all hosts of a run --- */
@@ -407,7 +406,7 @@ static const struct host_query_type history = {(const char *const[]){"status", "
 static const struct host_query_type grid = {.known = (const char *const[]){"names", NULL}, .read = read_grid};
 static const struct host_query_type groups = {.known = (const char *const[]){"hosts", NULL}, .read = read_groups};
 
-#define CONTROL .http_status = 200, .level = LEVEL_ROUNDS, .build = build_control, .answer = run_answer_of_path
+#define CONTROL .http_status = 200, .build = build_control, .answer = run_answer_of_path
 
 static const struct change_type pausing = {
     CONTROL,

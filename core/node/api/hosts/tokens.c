@@ -20,7 +20,6 @@
 #include "state/copies/read.h"
 #include "state/hosts/old_agent.h"
 #include "state/hosts/read.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 #include "lib/base/messages/cause.h"
@@ -491,7 +490,6 @@ static const struct change_type creation = {
     .query = CHANGE_NAMES("dry_run"),
     .fields = CHANGE_NAMES("name", "names", "tags", "for", "uses", "expires_in", "ephemeral"),
     .http_status = 201,
-    .level = LEVEL_ROUNDS,
     .read = keep_name,
     .build = build_token,
     .refusal = "the name is taken, or there are too many valid host tokens",
@@ -502,7 +500,6 @@ static const struct change_type replacement = {
     .action = "host.replace",
     .fields = CHANGE_NAMES("expires_in"),
     .http_status = 201,
-    .level = LEVEL_ROUNDS,
     .build = build_replacement,
     .refusal = "the host is removed, or there are too many valid host tokens",
     .answer = answer_replacement,
@@ -512,7 +509,6 @@ static const struct change_type revocation = {
     .action = "host_token.delete",
     .query = CHANGE_NAMES("remove_hosts", "dry_run"),
     .http_status = 200,
-    .level = LEVEL_ROUNDS,
     .build = build_revocation,
     .refusal = "the host token is revoked already",
     .answer = answer_revocation,
@@ -522,7 +518,6 @@ static const struct change_type rotation = {
     .action = "host_key.rotate",
     .fields = CHANGE_NAMES("seal"),
     .http_status = 200,
-    .level = LEVEL_ROUNDS,
     .build = build_rotation,
     .refusal = "the key has changed meanwhile",
     .answer = answer_key,

@@ -24,7 +24,6 @@
 #include "node/views/dropped_work.h"
 #include "node/views/private_params.h"
 #include "node/views/retry/warnings.h"
-#include "state/level.h"
 #include "state/rounds/joined.h"
 #include "state/tables.h"
 #include "node/views/retry/forgotten.h"
@@ -549,14 +548,6 @@ static enum status find_joined_times(struct filling *filling, const struct timet
     return status;
 }
 
-static enum status find_is_join(struct filling *filling, const struct timetable *timetable, struct error *err)
-{
-    uint32_t level = 0;
-    enum status status = state_get_feature_level(timetable->view, &level, err);
-    filling->is_join = status == STATUS_OK && level >= LEVEL_POLICY && spec_is_backfilled_as_join(&timetable->spec);
-    return status;
-}
-
 /* Warns if the job lets fewer runs overlap than `parallel` asks for, as in room_for (state/scheduler/backfills.c). */
 static void warn_of_parallel(struct filling *filling, const struct job_spec *spec)
 {
@@ -595,8 +586,7 @@ static enum status find_due_times(struct filling *filling, struct state_view *vi
                            "the schedule @after has no fixed times to fill; trigger the job, or replay a run");
     if (status == STATUS_OK)
         status = era_calendars_open(&timetable, newest, &calendars, err);
-    if (status == STATUS_OK)
-        status = find_is_join(filling, &timetable, err);
+    filling->is_join = status == STATUS_OK && spec_is_backfilled_as_join(&timetable.spec);
     if (status == STATUS_OK)
         status = filling->is_join ? find_joined_times(filling, &timetable, &calendars, list, err)
                                   : find_own_times(filling, &timetable, newest, &calendars, list, err);
@@ -932,7 +922,6 @@ static const struct change_type beginning = {
     .query = CHANGE_NAMES("dry_run"),
     .fields = CHANGE_NAMES("from", "to", "parallel", "include_done", "dependents", "params"),
     .http_status = 202,
-    .level = COMMAND_FORMAT_TAGGED,
     .read = read_range,
     .build = build_begin,
     .refusal = "the job was deleted",
@@ -941,12 +930,10 @@ static const struct change_type beginning = {
     .size = sizeof(struct filling),
     .deinit = filling_deinit,
     .needs_body = true,
-    .has_old_key = true,
 };
 static const struct change_type ending = {
     .action = "backfill.delete",
     .http_status = 204,
-    .level = COMMAND_FORMAT_TAGGED,
     .build = build_end,
     .refusal = no_backfill,
     .may_list_dropped = true,

@@ -12,7 +12,6 @@
 #include "node/api/request/operation.h"
 #include "node/api/search/search.h"
 #include "node/runner/runner.h"
-#include "state/level.h"
 
 enum {
     REQUEST_MAX = 1 << 20, /* a longer one is not passed */
@@ -46,10 +45,8 @@ static void encode_request(const struct api *api, const struct http_request *req
         put_blob(out, value.data, value.size);
     }
     put_blob(out, request->body.data, request->body.size);
-    if (cluster_feature_level(api->config.cluster) >= LEVEL_ROUNDS)
-        buffer_append(out, caller->digest, sizeof caller->digest);
-    if (cluster_feature_level(api->config.cluster) >= LEVEL_MACHINES)
-        put_string(out, caller->machine);
+    buffer_append(out, caller->digest, sizeof caller->digest);
+    put_string(out, caller->machine);
 }
 
 struct passed_request {
@@ -85,10 +82,8 @@ static bool decode_request(struct bytes message, struct passed_request *ret)
             ret->headers[request->header_count++] = (struct http_header){{kept[i], strlen(kept[i])}, value};
     }
     request->body = take_blob(&r);
-    if (r.at < r.end)
-        take_raw(&r, caller->digest, sizeof caller->digest);
-    if (r.at < r.end)
-        take_string(&r, caller->machine, sizeof caller->machine);
+    take_raw(&r, caller->digest, sizeof caller->digest);
+    take_string(&r, caller->machine, sizeof caller->machine);
     if (!reader_done(&r) || method >= METHOD_COUNT || role >= ROLE_COUNT || tags.size > sizeof caller->scope.tags ||
         request->path.size == 0)
         return false;
@@ -231,8 +226,7 @@ bool delegate_is_described(const struct api *api, const char *executor)
 bool delegate_to_member(struct api *api, const struct http_request *request, const char *executor)
 {
     char node[NODE_TEXT_SIZE];
-    if (request->body.size > REQUEST_MAX / 2 || cluster_feature_level_agreed(api->config.cluster) < 2 ||
-        !find_member(api, executor, node))
+    if (request->body.size > REQUEST_MAX / 2 || !find_member(api, executor, node))
         return false;
     struct pass *pass = calloc(1, sizeof *pass);
     if (pass == NULL)
@@ -255,7 +249,7 @@ void delegate_keep(const struct api *api, const struct http_request *request, st
 {
     const bool is_of_client = !api->is_passed && !subrequest_has(request->token);
     const bool may_pass = is_of_client && api->config.runner != NULL && request->body.size <= REQUEST_MAX / 2;
-    if (!may_pass || cluster_feature_level(api->config.cluster) < LEVEL_EVERYDAY)
+    if (!may_pass)
         return;
 
     struct cluster_status cluster;

@@ -53,7 +53,7 @@ struct job_defaults edit_defaults(const struct edit *edit)
                                  .registry = config->registry,
                                  .runner = config->runner,
                                  .scheduler = config->scheduler,
-                                 .feature_level = cluster_feature_level_agreed(config->cluster),
+                                 .feature_level = cluster_feature_level(config->cluster),
                                  .now_ms = edit->change.now_ms,
                                  .job = &edit->job,
                                  .scope = &edit->change.caller->scope,

@@ -40,7 +40,6 @@
 #include "state/homes/homes.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/scheduler/calls.h"
 #include "lib/base/messages/cause.h"
@@ -370,8 +369,7 @@ static enum status check_name_free(const struct edit *edit, const struct job_cur
 static void find_ping_key(struct edit *edit, const struct job_current *present, const struct job_document *job)
 {
     edit->has_hook = job->spec.rules.has_hook != 0;
-    ping_key_find(edit_state(edit), cluster_feature_level_agreed(edit->change.api->config.cluster),
-                  present != NULL ? &present->spec : NULL, job, edit->ping_key, &edit->warnings);
+    ping_key_find(edit_state(edit), present != NULL ? &present->spec : NULL, job, edit->ping_key, &edit->warnings);
 }
 
 static enum status preview(struct edit *edit, const struct job_current *present, const struct job_document *job,
@@ -392,19 +390,6 @@ static enum status preview(struct edit *edit, const struct job_current *present,
         plan_part_keep(part, buffer_bytes(&job->text), &job->spec, buffer_bytes(&edit->depends));
     }
     return edit_preview(edit, present, err);
-}
-
-/* All members know the level, but it is not in force yet: at a lower one, apply would not see the rules. */
-static bool is_too_early(const struct edit *edit, const struct job_spec *spec)
-{
-    bool needs_level = job_rules_are_used(&spec->rules) || spec->concurrency >= CONCURRENCY_QUEUE;
-    uint32_t level = cluster_feature_level(edit->change.api->config.cluster);
-    bool needs_level_3 =
-        spec->rules.hosts.size > 0 || spec->rules.ping_grace_ms > 0 || spec->rules.deadline != 0 ||
-        spec->rules.param_names.size + spec->rules.outputs.size + spec->rules.skip_exit_codes.size > 0 ||
-        spec->rules.approval_role != 0 || spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
-    return (needs_level && level < 2) || (spec->rules.has_hook && level < LEVEL_POLICY) ||
-           (needs_level_3 && level < 3 && cluster_feature_level_agreed(edit->change.api->config.cluster) >= 3);
 }
 
 /* True if the new version has other due times than the old one, or drops others. */
@@ -439,9 +424,8 @@ static void encode_put(struct edit *edit, struct job_put *put, const struct job_
     const struct job_change audited = edit_audited(edit, put->spec.name);
     const struct job_after after = {put->document, put->spec.enabled, buffer_bytes(&edit->depends)};
     const struct bytes empty = {"", 0};
-    const uint32_t level = cluster_feature_level(change->api->config.cluster);
     /* Apply refuses a plain document that is too large; a packed one would stop it. */
-    put->is_packed = level >= LEVEL_POLICY && put->document.size <= JOB_DOCUMENT_MAX;
+    put->is_packed = put->document.size <= JOB_DOCUMENT_MAX;
     job_put_encode(put, change->command);
     if (present != NULL ? edit_depends_differ(edit, present) : edit->depends.size > 0)
         command_add_field(change->command, COMMAND_FIELD_DEPENDS, edit->depends.size > 0 ? after.depends : empty);
@@ -449,12 +433,11 @@ static void encode_put(struct edit *edit, struct job_put *put, const struct job_
         change->audit = job_audit_document(&audited, present, &after);
     } else {
         change->audit = job_audit_shown(&audited);
-        if (level >= COMMAND_FORMAT_TAGGED) /* otherwise there is no audit log */
-            command_add_field(change->command, COMMAND_FIELD_SHOWN, empty);
+        command_add_field(change->command, COMMAND_FIELD_SHOWN, empty);
     }
     if (put->is_packed)
         command_add_field(change->command, COMMAND_FIELD_PACKED, empty);
-    if (present != NULL && put->spec.rules.hosts.size > 0 && level >= LEVEL_EVERYDAY)
+    if (present != NULL && put->spec.rules.hosts.size > 0)
         job_rights_add_restricted(change->api, change->command);
 }
 
@@ -517,8 +500,6 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
     }
     if (status)
         return status;
-    if (is_too_early(edit, &put.spec))
-        return change_wait(&edit->change, err);
     encode_put(edit, &put, present);
     return STATUS_OK;
 }
@@ -568,7 +549,7 @@ static enum status check_fan_outs(struct edit *edit, const struct job_current *p
                                   struct error *err)
 {
     const struct job_defaults defaults = edit_defaults(edit);
-    if (edit->change.part != NULL || defaults.feature_level < LEVEL_ALERTS || !may_change_fan_outs(edit, present, job))
+    if (edit->change.part != NULL || !may_change_fan_outs(edit, present, job))
         return STATUS_OK;
     return fan_out_check_edit(&defaults, job, err);
 }
@@ -1047,7 +1028,7 @@ static const struct change_type create = {
     EDIT_TYPE(EDIT_CREATE),   WITH_DOCUMENT,
     .action = "job.create",   .query = CHANGE_NAMES("dry_run", "allow_past", "copy"),
     .http_status = 201,       .build = build_create,
-    .answer = answer_created, .has_old_key = true,
+    .answer = answer_created,
 };
 static const struct change_type replacement = {
     EDIT_TYPE(EDIT_PUT),
@@ -1065,9 +1046,8 @@ static const struct change_type patch = {
     .http_status = 200,    .build = build_update, .answer = edit_answer_job, .takes_if_match = true,
 };
 static const struct change_type rollback = {
-    EDIT_TYPE(EDIT_ROLLBACK),  .action = "job.rollback", .query = CHANGE_NAMES("dry_run"),
-    .http_status = 200,        .read = read_request,     .build = build_rollback,
-    .answer = edit_answer_job, .takes_if_match = true,   .has_old_key = true,
+    EDIT_TYPE(EDIT_ROLLBACK), .action = "job.rollback", .query = CHANGE_NAMES("dry_run"), .http_status = 200,
+    .read = read_request,     .build = build_rollback,  .answer = edit_answer_job,        .takes_if_match = true,
 };
 
 const struct route edit_document_routes[] = {

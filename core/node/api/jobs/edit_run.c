@@ -28,7 +28,6 @@
 #include "node/views/private_params.h"
 #include "node/views/retry/words.h"
 #include "node/views/run_json.h"
-#include "state/level.h"
 #include "state/scheduler/calls.h"
 #include "state/rounds/conditions.h"
 #include "state/sets/sets.h"
@@ -60,15 +59,13 @@ static void encode_cause(const struct edit *edit, struct trigger_cause *cause, s
 {
     cause->no_dependents |= edit->no_dependents;
     cause->link = (struct bytes){edit->link, edit->has_link ? sizeof edit->link : 0};
-    if (cluster_feature_level(edit->change.api->config.cluster) >= 2)
-        trigger_cause_encode(cause, command);
+    trigger_cause_encode(cause, command);
 }
 
 static void encode_masked(const struct edit *edit, const char *executor)
 {
     const struct api_config *config = &edit->change.api->config;
-    if (cluster_feature_level(config->cluster) >= LEVEL_POLICY)
-        job_overrides_add_masked(config->registry, executor, buffer_bytes(&edit->overrides), edit->change.command);
+    job_overrides_add_masked(config->registry, executor, buffer_bytes(&edit->overrides), edit->change.command);
 }
 
 static struct audit_entry describe_run(const struct edit *edit, const char *job_name, const char *executor)
@@ -299,11 +296,10 @@ static enum status check_overrides(struct edit *edit, const struct job_current *
     status = bind_overrides(edit, present, executor, overrides, err);
     if (status)
         return status;
-    status = job_overrides_check(executor, cluster_feature_level_agreed(config->cluster), present_config, overrides,
-                                 &params, change->body.errors);
+    status = job_overrides_check(executor, present_config, overrides, &params, change->body.errors);
     if (status)
         return edit_reject_fields(edit, false, status, err);
-    if (present->spec.rules.approval_role != 0 && cluster_feature_level(config->cluster) >= LEVEL_POLICY)
+    if (present->spec.rules.approval_role != 0)
         status = job_overrides_check_visible(executor, overrides, change->body.errors);
     status = status ? edit_reject_fields(edit, false, status, err)
                     : check_merged(edit, present, executor, overrides, &params, err);
@@ -426,8 +422,6 @@ static enum status check_inputs(struct edit *edit, const struct job_current *pre
                             (edit->overrides.size > 0 && present->spec.rules.outputs.size > 0);
     if (edit->only_hosts.size + present->spec.rules.param_names.size + present->depends.size == 0 && !has_values)
         return STATUS_OK;
-    if (edit->only_hosts.size > 0 && cluster_feature_level(change->api->config.cluster) < LEVEL_POLICY)
-        return error_set_field(err, STATUS_INVALID, "/hosts", JOB_NEEDS_LEVEL_4);
     edit->serial = present->row.serial;
     return change_compute(change, read_inputs, present->row.serial << 32 ^ present->row.version, err);
 }
@@ -503,8 +497,7 @@ static void encode_replay(struct edit *edit, const struct job_replay *old)
     struct buffer *command = edit->change.command;
     trigger_run_encode(&trigger, command);
     struct trigger_cause cause = old->cause;
-    if (cluster_feature_level(edit->change.api->config.cluster) >= LEVEL_ROUNDS)
-        cause.replayed = old->round;
+    cause.replayed = old->round;
     encode_cause(edit, &cause, command);
     if (!id_is_zero(&old->call))
         command_add_field(command, COMMAND_FIELD_CALL, (struct bytes){old->call.bytes, sizeof old->call.bytes});
@@ -555,16 +548,14 @@ static enum status read_old_run(struct edit *edit, struct state_view *view, stru
 {
     if (!scope_has_run(view, &edit->old_run, &edit->change.caller->scope))
         return execution_missing(&edit->old_run, err);
-    const bool is_retry =
-        edit->only_failed_hosts && cluster_feature_level(edit->change.api->config.cluster) >= LEVEL_POLICY;
-    enum status status = job_replay_read(view, &edit->old_run, is_retry, &edit->overrides, ret, err);
+    enum status status = job_replay_read(view, &edit->old_run, edit->only_failed_hosts, &edit->overrides, ret, err);
     if (status)
         return status;
     if (edit->only_failed_hosts)
         status = job_replay_keep_failed(view, &edit->old_run, ret, err);
     if (status == STATUS_OK)
         status = check_repair(edit, view, ret, err);
-    if (status == STATUS_OK && is_retry)
+    if (status == STATUS_OK && edit->only_failed_hosts)
         status = plan_missing_hosts(edit, view, ret, err);
     else if (status == STATUS_OK)
         status = warn_of_old_version(&edit->warnings, view, ret->serial, ret->old_version,
@@ -662,7 +653,6 @@ static const struct change_type triggering = {
     .build = build_trigger,
     .answer = answer_run,
     .takes_if_match = true,
-    .has_old_key = true,
 };
 static const struct change_type replaying = {
     EDIT_TYPE(EDIT_REPLAY),
@@ -670,11 +660,9 @@ static const struct change_type replaying = {
     .query = CHANGE_NAMES("dry_run"),
     .fields = CHANGE_NAMES("hosts", "force", "dependents"),
     .http_status = 202,
-    .level = COMMAND_FORMAT_TAGGED,
     .read = read_replay,
     .build = build_replay,
     .answer = answer_run,
-    .has_old_key = true,
 };
 
 const struct route edit_run_routes[] = {

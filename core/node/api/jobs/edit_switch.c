@@ -12,7 +12,6 @@
 #include "node/views/dropped_work.h"
 #include "state/consent/consent.h"
 #include "state/copies/commands.h"
-#include "state/level.h"
 
 /* --- delete --- */
 
@@ -105,15 +104,10 @@ static enum status write_switch(struct edit *edit, const struct job_current *pre
 static enum status write_renewal(struct edit *edit, const struct job_current *present, struct error *err)
 {
     struct change *change = &edit->change;
-    const struct cluster *cluster = change->api->config.cluster;
     struct ping_key renewal = {.serial = present->row.serial, .expected_version = present->row.version};
     const char *field = change->type->data;
     if (json_get(present->document, field) == NULL)
         return error_set(err, STATUS_CONFLICT, "the job has no %s_url, because it has no \"%s\"", field, field);
-    if (cluster_feature_level_agreed(cluster) < LEVEL_ROUNDS)
-        return change_final(change, error_set(err, STATUS_INVALID, "renewing a ping_url " JOB_NEEDS_LEVEL_3));
-    if (cluster_feature_level(cluster) < LEVEL_ROUNDS)
-        return change_wait(change, err);
     ping_key_make(renewal.key);
     ping_key_encode(&renewal, change->command);
     edit->written.enabled = present->row.enabled;
@@ -165,9 +159,7 @@ static enum status build(struct change *change, struct state_view *view, struct 
     return status;
 }
 
-#define SWITCH                                                                                                         \
-    .http_status = 200, .read = edit_read, .build = build, .answer = edit_answer_job, .takes_if_match = true,          \
-    .has_old_key = true
+#define SWITCH .http_status = 200, .read = edit_read, .build = build, .answer = edit_answer_job, .takes_if_match = true
 
 static const struct change_type enabling = {EDIT_TYPE(EDIT_ENABLE), SWITCH, .action = "job.enable"};
 static const struct change_type disabling = {EDIT_TYPE(EDIT_DISABLE), SWITCH, .action = "job.disable",
@@ -184,7 +176,6 @@ static const struct change_type deletion = {
 static const struct change_type allowance = {
     .action = "job.allow_sandbox",
     .http_status = 204,
-    .level = LEVEL_MACHINES,
     .build = build_allowance,
     .refusal = "the job was deleted",
 };

@@ -17,7 +17,6 @@
 #include "state/consent/consent.h"
 #include "state/homes/staying.h"
 #include "state/jobs/selection.h"
-#include "state/level.h"
 #include "state/nodes/match.h"
 #include "state/nodes/replacement.h"
 #include "state/rows/members.h"
@@ -247,7 +246,7 @@ enum status edit_choose_home(struct edit *edit, const struct job_current *presen
     consent_note_node(api, buffer_bytes(&job->text), &job->spec);
 
     const bool has_choice = job_keeps_home(&job->spec) && spec_named_node(&job->spec) == NULL;
-    if (!has_choice || cluster_feature_level(api->config.cluster) < LEVEL_MACHINES)
+    if (!has_choice)
         return STATUS_OK;
 
     /* An import compares this node with the homes of equal jobs. The stored job keeps its home. */
@@ -258,8 +257,7 @@ enum status edit_choose_home(struct edit *edit, const struct job_current *presen
         edit->first_home[0] = '\0';
     }
 
-    if (cluster_feature_level(api->config.cluster) >= LEVEL_OWNERS)
-        TRY(review_staying(edit, present, job, err));
+    TRY(review_staying(edit, present, job, err));
     if (edit->first_home[0] != '\0') {
         job->spec.rules.first_home = texts_one(edit->first_home);
         return STATUS_OK;

@@ -2,7 +2,6 @@
 #include "node/api/jobs/full_disk.h"
 
 #include "lib/base/messages/cause.h"
-#include "state/level.h"
 #include "state/scheduler/nodes/full_disk.h"
 
 enum { RECORD_BYTES = 256 << 10 }; /* for the log entries and rows of one run */
@@ -55,8 +54,6 @@ enum status full_disk_check_trigger(const struct change *change, const struct jo
                                     struct error *err)
 {
     const struct api_config *config = &change->api->config;
-    if (cluster_feature_level(config->cluster) < LEVEL_OWNERS)
-        return error_set_field(err, STATUS_INVALID, "/on_full_disk", "needs feature level 8; upgrade all nodes");
     if (job->rules.ping_grace_ms > 0 || job->rules.ping_every_ms > 0)
         return error_set_field(err, STATUS_INVALID, "/on_full_disk", "has no effect on a job that runs elsewhere");
     if (job->rules.approval_role != 0 && change->has_met_full_disk)

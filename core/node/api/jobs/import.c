@@ -413,7 +413,6 @@ static struct bytes body_of(struct running *running, struct buffer *out)
     if (json == NULL)
         return text_of(running);
     job_file_drop_enabled(json);
-    cJSON_DeleteItemFromObjectCaseSensitive(json, "previous_name"); /* an older node may get the request */
     const bool uses_values = may_cut && has_text(text_of(running), "${");
     if (!import_order_name_changing(&running->import->order, buffer_bytes(&running->import->text), json, uses_values,
                                     running->names_users))
@@ -429,8 +428,7 @@ static const char *query_of(const struct running *running)
 {
     const struct import *import = running->import;
     const bool dry_run = import->dry_run || running->step == STEP_COMPARE;
-    if (!import->allows_past ||
-        cluster_feature_level_agreed(import->all->api->config.cluster) < 3) /* an older node may get the request */
+    if (!import->allows_past)
         return dry_run ? "dry_run=true" : "";
     return dry_run ? "allow_past=true&dry_run=true" : "allow_past=true";
 }

@@ -13,7 +13,6 @@
 #include "node/api/request/operation.h"
 #include "node/api/request/route.h"
 #include "state/jobs/selection.h"
-#include "state/level.h"
 
 enum { EXIT_CODE_MAX = 255, BODY_MAX = 256, RID_SIZE = 256, HEADERS_SIZE = 96 };
 
@@ -123,8 +122,7 @@ static enum status find_job(const struct api *api, struct bytes key, int64_t now
     else if (status == STATUS_NOT_FOUND)
         (void)error_set(err, status, "no job has this ping_url");
 
-    const bool is_judged = ret->kind == PING_SUCCESS && cluster_feature_level(api->config.cluster) >= LEVEL_ALERTS;
-    if (status == STATUS_OK && is_judged)
+    if (status == STATUS_OK && ret->kind == PING_SUCCESS)
         status = read_expectation(&view, &spec.id, rules, err);
     state_view_end(&view);
     return status;
@@ -173,10 +171,8 @@ static void propose(struct api *api, const struct http_request *request, struct 
     ping->output =
         (struct bytes){request->body.data, utf8_cut(request->body.data, request->body.size, PING_OUTPUT_MAX)};
     ping->output_bytes = request->body.size + request->body_left_out;
-    if (cluster_feature_level(api->config.cluster) >= 3) {
-        ping->tail = tail_of(request->body, ping->output.size);
-        ping->rid = rid_of(request);
-    }
+    ping->tail = tail_of(request->body, ping->output.size);
+    ping->rid = rid_of(request);
     ping_encode(ping, command);
     struct operation *operation = operation_begin(api, request, on_outcome, NULL, NULL);
     if (operation != NULL && operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(command), &err) != STATUS_OK)

@@ -94,7 +94,7 @@ static void handle_schedule_validate(void *arg, const struct http_request *reque
     struct warnings warnings;
     struct job_defaults defaults = {.settings = &config_in_force(api->config.config)->scheduler,
                                     .scheduler = api->config.scheduler,
-                                    .feature_level = cluster_feature_level_agreed(api->config.cluster),
+                                    .feature_level = cluster_feature_level(api->config.cluster),
                                     .now_ms = cluster_wall_ms(api->config.cluster)};
     struct id job;
     bool has_job;

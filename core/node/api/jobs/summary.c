@@ -105,7 +105,7 @@ static void describe_limits(const struct job_spec *spec, struct buffer *out)
         buffer_append_string(out, " if a parent starts it, and is skipped otherwise");
 }
 
-/* This node knows its own sandbox and list, even below the level at which nodes announce their users. */
+/* This node knows its own sandbox and list, even before it has announced its users. */
 static bool is_sandboxed_here(const struct runner *runner, const char *own_user, const struct team *team)
 {
     if (runner_sandbox(runner) == NULL)

@@ -3,6 +3,7 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/route.h"
 #include "replication/cluster/disk_faults.h"
+#include "state/level.h"
 
 enum { HEALTH_MAX = 4096 };
 
@@ -60,6 +61,12 @@ static void handle_ready(void *arg, const struct http_request *request, const st
     if (!api->draining && own_disk_fault(api) == DISK_FAULT_STALLED) {
         answer_problem(api, request->token, request->request_id, STATUS_NOT_READY,
                        "a write has waited for the disk of this node for more than a minute", NULL);
+        return;
+    }
+    struct error err;
+    const bool is_current = !api->draining && status.is_ready && !status.is_behind;
+    if (is_current && feature_level_check_floor(cluster_feature_level(api->config.cluster), &err) != STATUS_OK) {
+        answer_error(api, request->token, request->request_id, &err);
         return;
     }
     if (api->draining || !status.is_ready || api->is_loading_jobs || status.is_behind ||

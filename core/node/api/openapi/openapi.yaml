@@ -2503,7 +2503,7 @@ types:
     name: text
     error?: text - why it was not created
     guarded?: boolean - true if the new job counts exit code 1 without output as a success
-    observe_guards?: boolean - true if the new job does so only when a guard causes that code; from feature level 7
+    observe_guards?: boolean - true if the new job does so only when a guard causes that code
     hides_errors?: boolean - true if the new job has neither setting because its line redirects standard error
     once?: boolean - it runs on one of its hosts, and needs the cluster
     deleted?: boolean - the release deletes it
@@ -3451,7 +3451,7 @@ types:
     complete_since?: time - the search is complete only from this time on, because retention has deleted earlier runs
     complete: boolean
   SearchGap:
-    reason: limit|per_output|retention|deleted|cut|on_host|error|node_away|upgrade
+    reason: limit|per_output|retention|deleted|cut|on_host|error|node_away
     node: text or null
     outputs: integer 0..
     message: text

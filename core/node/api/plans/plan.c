@@ -7,7 +7,6 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
-#include "state/level.h"
 
 static const char plans_path[] = "/api/v1/plans";
 
@@ -163,12 +162,8 @@ static void on_locked(struct plan *plan)
 static void on_read(struct operation *operation, enum status status, const struct error *err)
 {
     struct plan *plan = operation->data;
-    plan->has_record =
-        plan->source.source[0] != '\0' && cluster_feature_level(plan->api->config.cluster) >= LEVEL_EVERYDAY;
+    plan->has_record = plan->source.source[0] != '\0';
     plan->source.writer = plan->has_record ? source_writer(&plan_caller(plan)->scope) : 0;
-    if (!status && (plan->source.source[0] != '\0' || plan->disowns) &&
-        cluster_feature_level(plan->api->config.cluster) < LEVEL_POLICY)
-        plan_stop(plan, STATUS_CONFLICT, "a source " JOB_NEEDS_LEVEL_4);
     if (goes_on(plan, status, err))
         plan_lock(plan, on_locked);
 }

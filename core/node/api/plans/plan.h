@@ -154,7 +154,7 @@ struct plan {
     bool has_stamps;
 
     /* The record of the source: */
-    bool has_record; /* the plan has a source, and the cluster has feature level 5 */
+    bool has_record; /* the plan has a source */
     bool has_lock, has_pruned, is_deployed_by_editor;
     bool is_older; /* a later revision has replaced this one */
     struct deployment deployment;

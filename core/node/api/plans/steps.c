@@ -9,7 +9,6 @@
 #include "lib/base/json_get.h"
 #include "node/api/plans/plan.h"
 #include "node/api/request/consistent_read.h"
-#include "state/level.h"
 
 enum {
     RUNNING_BYTES_MAX = 64 * 1024, /* then no further request begins: one turn may have to finish all of them */
@@ -40,14 +39,12 @@ static bool cut_coming(const struct plan *plan, cJSON *job)
            job_file_cut(job, "notify", is_coming, &(struct cutting){plan, PLAN_NOTIFIER}, &is_cut);
 }
 
-/* A node of an older version may get the request, and knows no previous_name. */
 static void rewrite_job(const struct plan_step *step, struct buffer *out)
 {
     const struct plan_item *item = step->item;
     struct error ignored; /* it was parsed before, so only memory can be short */
     cJSON *job = NULL;
     bool done = json_parse(item->text.data, item->text.size, &job, &ignored) == STATUS_OK;
-    cJSON_DeleteItemFromObjectCaseSensitive(job, "previous_name");
     job_file_drop_enabled(job);
     if (item->stays_disabled && json_get_given(job, "enabled") == NULL) {
         cJSON_DeleteItemFromObjectCaseSensitive(job, "enabled");
@@ -66,8 +63,7 @@ static const char *query_of(const struct plan_step *step)
     const bool is_dry_run = step->part.draft != NULL;
     /* A repository keeps jobs whose time has passed, and must still suit an empty cluster. */
     const bool may_have_ended = plan->has_record && step->item->stored.version == 0;
-    if (step->item->kind == PLAN_JOB && (plan->allows_past || may_have_ended || step->item->disables) &&
-        cluster_feature_level_agreed(plan->api->config.cluster) >= LEVEL_ROUNDS)
+    if (step->item->kind == PLAN_JOB && (plan->allows_past || may_have_ended || step->item->disables))
         return is_dry_run ? "allow_past=true&dry_run=true" : "allow_past=true";
     return is_dry_run ? "dry_run=true" : "";
 }

@@ -77,7 +77,7 @@ void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, con
                                           .registry = config->registry,
                                           .runner = config->runner,
                                           .scheduler = config->scheduler,
-                                          .feature_level = cluster_feature_level_agreed(config->cluster),
+                                          .feature_level = cluster_feature_level(config->cluster),
                                           .now_ms = cluster_wall_ms(config->cluster),
                                           .job = &item->job,
                                           .scope = &plan_caller(plan)->scope,

@@ -5,7 +5,6 @@
 #include "lib/base/cleanup.h"
 #include "model/lineage.h"
 #include "state/homes/staying.h"
-#include "state/level.h"
 
 enum { ANCESTORS_MAX = 64 };
 
@@ -91,7 +90,7 @@ static enum status find_fault_in_pipeline(const struct api *api, struct state_vi
 {
     bool has_steps = false;
     TRY(rows_exist(view, KEY(&children_table, job), &has_steps, err));
-    if ((!has_steps && missing == NULL) || cluster_feature_level(api->config.cluster) < LEVEL_MACHINES)
+    if (!has_steps && missing == NULL)
         return STATUS_OK;
 
     struct job_spec spec;
@@ -166,7 +165,7 @@ enum status fitness_find_other_node(const struct api *api, struct state_view *vi
     struct job_home home;
     TRY(state_get_used_home(view, spec, &home, err));
     const bool waits_for_home = home.node[0] != '\0' && job_uses_node_files(spec);
-    if (waits_for_home && cluster_feature_level(api->config.cluster) >= LEVEL_MACHINES) {
+    if (waits_for_home) {
         *ret = strcmp(home.node, cluster_node_id(api->config.cluster)) != 0;
         return STATUS_OK;
     }

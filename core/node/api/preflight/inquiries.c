@@ -17,7 +17,6 @@
 #include "node/api/request/route.h"
 #include "state/consent/consent.h"
 #include "state/homes/staying.h"
-#include "state/level.h"
 #include "state/nodes/match.h"
 
 enum {
@@ -201,8 +200,6 @@ static enum status mark_other_nodes(const struct inquiry *inquiry, struct job_ho
                                     struct error *err)
 {
     struct cluster *cluster = inquiry->owner->api->config.cluster;
-    if (cluster_feature_level(cluster) < LEVEL_OWNERS)
-        return STATUS_OK;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
     TRY(state_view_begin(cluster_state(cluster), &view, err));
@@ -335,10 +332,7 @@ static void ask_node(struct inquiry *inquiry, const char node[NODE_TEXT_SIZE])
     question->inquiry = inquiry;
     memcpy(question->place.name, node, NODE_TEXT_SIZE);
     inquiry->open_count++;
-    if (cluster_feature_level(inquiry->owner->api->config.cluster) < LEVEL_EVERYDAY)
-        give_up(question, "a check on another node needs feature level 5; upgrade all nodes");
-    else
-        pass(question);
+    pass(question);
 }
 
 static void check_here(struct inquiry *inquiry, const struct job_place *place)

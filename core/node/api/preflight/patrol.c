@@ -248,10 +248,8 @@ static void follow_members(struct patrol *patrol)
 {
     struct cluster_status cluster;
     cluster_status_get(patrol->api->config.cluster, &cluster);
-    const bool has_homes = cluster_feature_level(patrol->api->config.cluster) >= LEVEL_REPAIRS;
-    const uint32_t count = has_homes ? cluster.member_count : 0;
-    patrol->wants_fitness_pass |= patrol->member_count <= 1 && count > 1;
-    patrol->member_count = count;
+    patrol->wants_fitness_pass |= patrol->member_count <= 1 && cluster.member_count > 1;
+    patrol->member_count = cluster.member_count;
 }
 
 static void follow_users(struct patrol *patrol, const char *users)
@@ -813,7 +811,7 @@ static bool may_check(const struct api *api)
     struct cluster_status cluster;
     cluster_status_get(api->config.cluster, &cluster);
     const bool runs_jobs = api->config.runner != NULL && !api->draining && !api->config.is_drill && !cluster.is_held;
-    return runs_jobs && cluster_feature_level(api->config.cluster) >= LEVEL_EVERYDAY;
+    return runs_jobs && cluster_feature_level(api->config.cluster) >= LEVEL_FLOOR;
 }
 
 static void on_timer(uv_timer_t *timer)

@@ -400,7 +400,6 @@ static const struct change_type trial_type = {
     .action = "job.try",
     .query = CHANGE_NAMES("dry_run", "job", "on", "all", TRIAL_PARAM_PREFIX, TRIAL_OUTPUT_PREFIX),
     .http_status = 202,
-    .level = LEVEL_EVERYDAY,
     .read = read_trial,
     .deinit = deinit_trial,
     .applied = judge_trial,

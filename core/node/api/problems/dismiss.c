@@ -5,7 +5,6 @@
 #include "node/api/request/change.h"
 #include "node/api/request/route.h"
 #include "node/index/problem_list.h"
-#include "state/level.h"
 #include "state/sources/record.h"
 #include "node/views/retry/due_times.h"
 #include "lib/base/clock.h"
@@ -34,8 +33,6 @@ static int64_t read_due_time(struct change *change)
     const enum status status = time_parse(text, strlen(text), &due_ms, &ignored);
     if (status || due_ms <= 0)
         field_refuse(&change->body, "scheduled_time", "must be a time such as \"2027-01-01T00:00:00Z\"");
-    else if (cluster_feature_level(change->api->config.cluster) < LEVEL_EVERYDAY)
-        field_refuse(&change->body, "scheduled_time", "needs feature level 5; upgrade all nodes first");
     return due_ms;
 }
 
@@ -146,7 +143,6 @@ static const struct change_type dismissal = {
     .action = "problem.dismiss",
     .fields = CHANGE_NAMES("comment", "scheduled_time"),
     .http_status = 200,
-    .level = LEVEL_POLICY,
     .build = build_dismissal,
     .refusal = "the problem was solved or dismissed meanwhile",
     .answer = answer_dismissal,

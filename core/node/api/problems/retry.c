@@ -13,7 +13,6 @@
 #include "node/api/rounds/rounds.h"
 #include "node/job/overrides.h"
 #include "node/views/retry/plan.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 
 struct retrying {
@@ -58,7 +57,6 @@ static enum status read_retry(struct change *change, const struct http_request *
                                         .job = operand,
                                         .reader = &r->reader,
                                         .zones = scheduler_zone_loader(change->api->config.scheduler)};
-    r->request.starts_attempts = cluster_feature_level(change->api->config.cluster) >= LEVEL_EVERYDAY;
     read_correction(&change->body, &r->request);
     r->body = change_take_body(change);
     if (r->request.target == RETRY_OF_PROBLEM &&
@@ -311,9 +309,9 @@ static enum status judge_action(struct change *change, struct state_view *view, 
 
 #define RETRY                                                                                                          \
     .query = CHANGE_NAMES("dry_run"), .fields = CHANGE_NAMES("force", "include_lost", "all", "params", "comment"),     \
-    .http_status = 200, .level = LEVEL_POLICY, .read = read_retry, .build = build_retry, .applied = judge_action,      \
-    .answer = answer_retry, .refusal = "the job or its round has changed meanwhile; retry again",                      \
-    .size = sizeof(struct retrying), .deinit = deinit, .has_own_views = true
+    .http_status = 200, .read = read_retry, .build = build_retry, .applied = judge_action, .answer = answer_retry,     \
+    .refusal = "the job or its round has changed meanwhile; retry again", .size = sizeof(struct retrying),             \
+    .deinit = deinit, .has_own_views = true
 
 static const struct change_type of_problem = {RETRY, .action = "problem.retry", .variant = RETRY_OF_PROBLEM};
 static const struct change_type of_job = {RETRY, .action = "job.retry", .variant = RETRY_OF_JOB};

@@ -355,10 +355,8 @@ static void propose_note(struct operation *operation)
 void audit_note(struct operation *operation, const struct audit_entry *row, const struct outcome *outcome,
                 operation_step done)
 {
-    struct api *api = operation->api;
-    struct written_note *note =
-        cluster_feature_level(api->config.cluster) >= COMMAND_FORMAT_TAGGED ? calloc(1, sizeof *note) : NULL;
-    if (note == NULL) { /* there is no log yet, or no memory for a row */
+    struct written_note *note = calloc(1, sizeof *note);
+    if (note == NULL) {
         done(operation, outcome);
         return;
     }

@@ -372,13 +372,19 @@ void change_audit_new(struct change *change, const struct audit_target *target, 
 
 /* --- an attempt --- */
 
-/* A level that all members know is in force a moment later. */
-static bool awaits_level(const struct change *change)
+/* Returns OK if the feature level that the change needs is in force on this node. Otherwise the change waits until the
+ * node has caught up, and is refused if the level is still too low. */
+static enum status await_level(struct change *change, struct error *err)
 {
-    uint32_t level = change->type->level;
-    if (change->has_key && !change->type->has_old_key && level < LEVEL_POLICY)
-        level = LEVEL_POLICY;
-    return level > 0 && cluster_feature_level(change->api->config.cluster) < level;
+    const struct cluster *cluster = change->api->config.cluster;
+    const uint32_t level = change->type->level > 0 ? change->type->level : LEVEL_FLOOR;
+    if (cluster_feature_level(cluster) >= level)
+        return STATUS_OK;
+
+    if (!change->is_confirmed)
+        return change_defer(change, change_confirm);
+    TRY(feature_level_check_floor(cluster_feature_level(cluster), err));
+    return error_set(err, STATUS_CONFLICT, "this request needs feature level %u; upgrade all nodes", level);
 }
 
 static void attempt_next_turn(struct change *change)
@@ -407,8 +413,7 @@ static enum status call_build(struct change *change, struct error *err)
     change->is_final = false;
     change->is_partial = false;
     change_end_uses(change, share_release);
-    if (awaits_level(change))
-        return change_wait(change, err);
+    TRY(await_level(change, err));
     enum status status = change_parse_body(change, err);
     if (status == STATUS_OK)
         status = build_within_budget(change, err);

@@ -36,7 +36,7 @@ struct change_type {
     const char *const *query;  /* parameters; "dry_run" allows a dry run. NULL: none */
     const char *const *fields; /* of the body; NULL: none */
     int http_status;           /* of a success */
-    uint32_t level;            /* the feature level that it needs; 0: any */
+    uint32_t level;            /* the feature level that it needs; 0: LEVEL_FLOOR */
 
     /* Once, before all other steps; may be NULL. Its errors must not depend on the state. If it defers, somebody else
      * answers the request. */
@@ -67,7 +67,6 @@ struct change_type {
      * waits only before it sends a refusal. */
     bool is_optimistic;
     bool has_own_views;    /* its steps get no view */
-    bool has_old_key;      /* it takes a key below LEVEL_POLICY too; other routes ignore the key there */
     bool has_no_key;       /* `build` makes no command: it defers, and goes on as `perform` does */
     bool may_list_dropped; /* it obeys `Prefer: return=representation`, which turns a 204 into a 200 */
     bool is_removal; /* as each DELETE is: it only ends or deletes something, so no share or full disk refuses it */

@@ -9,7 +9,6 @@
 #include "node/api/request/plan_part.h"
 #include "node/api/request/query.h"
 #include "state/draft.h"
-#include "state/level.h"
 
 enum { IF_MATCH_MAX = 255, PEER_SIZE = 16 };
 
@@ -234,16 +233,6 @@ static enum status read_query(struct change *change, const struct http_request *
     return status;
 }
 
-/* The codes differ because releases have sent them so. */
-static enum status check_level(const struct change *change, struct error *err)
-{
-    const uint32_t level = change->type->level;
-    if (level == 0 || cluster_feature_level_agreed(change->api->config.cluster) >= level)
-        return STATUS_OK;
-    return error_set(err, level < LEVEL_ROUNDS ? STATUS_INVALID : STATUS_CONFLICT,
-                     "this request needs feature level %u; upgrade all nodes", level);
-}
-
 static enum status read_body(struct change *change, struct error *err)
 {
     const struct change_type *type = change->type;
@@ -265,13 +254,10 @@ static enum status read_body(struct change *change, struct error *err)
     return STATUS_OK;
 }
 
-/* Below LEVEL_POLICY a repetition may reach a node that ignores the key, so all nodes ignore it. */
 static enum status read_key(struct change *change, const struct http_request *request, struct error *err)
 {
     const struct change_type *type = change->type;
     if (change->is_dry_run || type->perform != NULL || type->has_no_key)
-        return STATUS_OK;
-    if (!type->has_old_key && cluster_feature_level_agreed(change->api->config.cluster) < LEVEL_POLICY)
         return STATUS_OK;
     return idempotency_read(change->api, request, &change->key, &change->has_key, err);
 }
@@ -288,8 +274,6 @@ enum status change_read(struct change *change, const struct http_request *reques
 {
     change->lists_dropped = change->type->may_list_dropped && prefers_representation(request);
     enum status status = read_query(change, request, err);
-    if (status == STATUS_OK)
-        status = check_level(change, err);
     if (status == STATUS_OK)
         status = read_conditions(change, request, err);
     if (status == STATUS_OK)

@@ -8,7 +8,6 @@
 #include "node/api/request/plan_part.h"
 #include "node/api/request/request_internal.h"
 #include "node/api/request/share_use.h"
-#include "state/level.h"
 
 void change_use(struct change *change, enum share_kind kind, int64_t amount)
 {
@@ -86,8 +85,6 @@ static enum status take(struct change *change, struct share_hold *use, struct er
             leave_unrecorded(change);
         return STATUS_OK;
     }
-    if (!share_has(kind, SHARE_IS_OLD) && cluster_feature_level(change->api->config.cluster) < LEVEL_POLICY)
-        return STATUS_OK;
     int64_t amount = use->amount;
     if (change_is_drafted(change)) {
         change->part->uses[kind] = amount;

@@ -14,7 +14,6 @@
 #include "node/api/request/refusals.h"
 #include "node/api/request/request_internal.h"
 #include "lib/base/messages/field_errors.h"
-#include "state/level.h"
 
 enum { RETRY_MS = 1000 };
 
@@ -178,17 +177,13 @@ static void set_credential(struct command_origin *origin, const struct caller *c
     memcpy(origin->credential.digest, caller->digest, sizeof caller->digest);
 }
 
-/* The command names its client if all nodes can read that field. */
+/* The command names its client. */
 enum status operation_propose(struct operation *operation, enum proposal_class class, struct bytes command,
                               struct error *err)
 {
     struct cluster *cluster = operation->api->config.cluster;
     struct buffer *signed_command = &operation->api->pending->signed_command;
-    if (cluster_feature_level(cluster) < COMMAND_FORMAT_TAGGED)
-        return cluster_propose(cluster, class, command,
-                               (struct waiter){operation_outcome, operation->api, operation_token(operation)}, err);
-    if (cluster_feature_level(cluster) >= LEVEL_ROUNDS)
-        set_credential(&operation->origin, &operation->caller);
+    set_credential(&operation->origin, &operation->caller);
     scratch_clear(signed_command, ENTRY_SIZE_MAX);
     buffer_append(signed_command, command.data, command.size);
     if (command_format_of(command) == COMMAND_FORMAT)

@@ -9,7 +9,6 @@
 #include "node/api/request/context.h"
 #include "state/homes/failover.h"
 #include "state/hosts/match.h"
-#include "state/level.h"
 #include "state/nodes/match.h"
 #include "state/problems/counting.h"
 #include "state/rounds/conditions.h"
@@ -248,11 +247,6 @@ static enum status warn_of_paused(struct stop *stop, struct bytes document)
     return STATUS_OK;
 }
 
-static bool keeps_dropped_work(const struct change *change)
-{
-    return cluster_feature_level(change->api->config.cluster) >= LEVEL_REPAIRS;
-}
-
 static struct stop stop_of(const struct change *change, struct state_view *view, struct warnings *warnings,
                            struct error *err)
 {
@@ -268,8 +262,6 @@ static struct stop stop_of(const struct change *change, struct state_view *view,
 enum status planned_stop_warn_of_pause(const struct change *change, struct state_view *view, struct bytes document,
                                        struct warnings *warnings, struct error *err)
 {
-    if (!keeps_dropped_work(change))
-        return STATUS_OK;
 
     struct stop stop = stop_of(change, view, warnings, err);
     stop.pauses = pause_table_new();
@@ -315,8 +307,6 @@ void planned_stop_warn_of_one_off(const struct change *change, const struct job_
 enum status planned_stop_warn_of_host(struct change *change, struct state_view *view, const struct host_row *host,
                                       struct error *err)
 {
-    if (!keeps_dropped_work(change))
-        return STATUS_OK;
 
     struct stop stop = stop_of(change, view, &change->warnings, err);
     stop.host = host;
@@ -326,8 +316,6 @@ enum status planned_stop_warn_of_host(struct change *change, struct state_view *
 enum status planned_stop_warn_of_node(struct change *change, struct state_view *view, const struct node_row *node,
                                       struct error *err)
 {
-    if (!keeps_dropped_work(change))
-        return STATUS_OK;
 
     struct stop stop = stop_of(change, view, &change->warnings, err);
     stop.node = node;

@@ -7,7 +7,6 @@
 #include "lib/base/logging.h"
 #include "node/api/request/scan.h"
 #include "node/api/request/shares_internal.h"
-#include "state/level.h"
 
 enum {
     PRINCIPALS_MAX = 256, /* of one account */
@@ -206,8 +205,7 @@ bool share_takes_entry(struct api *api, const struct caller *caller, enum share_
     struct claim claim;
     struct error ignored; /* a count that fails costs no entry */
     assert(share_has(kind, SHARE_OF_LOG));
-    if (scope_is_all(&caller->scope) || cluster_feature_level(api->config.cluster) < LEVEL_POLICY ||
-        !claim_init(api, caller, kind, amount, &claim))
+    if (scope_is_all(&caller->scope) || !claim_init(api, caller, kind, amount, &claim))
         return true;
     note_principal(claim.account, caller->name);
     claim.share.most += claim.share.most / SCOPE_SHARES + ENTRY_MARGIN_BYTES;

@@ -10,7 +10,6 @@
 #include "node/job/masks.h"
 #include "model/resource_scope.h"
 #include "node/views/managed.h"
-#include "state/level.h"
 
 static struct resource_edit *edit_of(struct change *change)
 {
@@ -378,10 +377,8 @@ void resource_put_written(const struct resource_edit *edit, enum resource_kind k
 {
     const struct change *change = &edit->change;
     /* Rights and tags come from the present version, which this node may know late. */
-    const bool has_tags =
-        edit->type->has_tags && cluster_feature_level_agreed(change->api->config.cluster) >= LEVEL_ROUNDS;
     struct resource_put put = {.kind = kind, .document = buffer_bytes(&edit->written)};
-    if (has_tags || change->only_creates || change->if_match[0] != '\0')
+    if (edit->type->has_tags || change->only_creates || change->if_match[0] != '\0')
         put.expected_version = present != NULL ? present->row.version : RESOURCE_VERSION_NONE;
     memcpy(put.name, edit->name, sizeof put.name);
     resource_put_encode(&put, change->command);

@@ -11,7 +11,6 @@
 #include "node/api/resources/resource.h"
 #include "node/views/mutes.h"
 #include "state/hosts/match.h"
-#include "state/level.h"
 
 #define DURATION_MAX_MS (INT64_C(366) * 24 * 3600 * 1000)
 
@@ -220,8 +219,8 @@ static void handle_of_job(void *arg, const struct http_request *request, const s
     scan_start(api, request, read_of_job, query, free);
 }
 
-static const struct change_type creation = {RESOURCE_STEPS_AT(LEVEL_EVERYDAY, &mutes, "mute", RESOURCE_CREATE),
-                                            RESOURCE_DOCUMENT, .action = "mute.create", .http_status = 201};
+static const struct change_type creation = {RESOURCE_STEPS(&mutes, "mute", RESOURCE_CREATE), RESOURCE_DOCUMENT,
+                                            .action = "mute.create", .http_status = 201};
 
 const struct route mute_routes[] = {
     {METHOD_GET, "/api/v1/mutes", resource_list, ROLE_VIEWER, &mutes},

@@ -20,7 +20,6 @@
 #include "node/views/messages/senders.h"
 #include "node/api/request/query.h"
 #include "state/health/senders.h"
-#include "state/level.h"
 #include "state/sets/sets.h"
 #include "state/tables.h"
 #include "lib/base/cleanup.h"
@@ -132,7 +131,7 @@ static enum status find_first_home(struct resource_edit *edit, struct state_view
 {
     const char *machine = edit->change.caller->machine;
     ret[0] = '\0';
-    if (machine[0] == '\0' || cluster_feature_level(edit->change.api->config.cluster) < LEVEL_OWNERS)
+    if (machine[0] == '\0')
         return STATUS_OK;
 
     struct permitted_nodes permitted;
@@ -257,7 +256,7 @@ static enum status build_notifier(struct resource_edit *edit, struct state_view 
         .registry = config->registry,
         .runner = config->runner,
         .scheduler = config->scheduler,
-        .feature_level = cluster_feature_level_agreed(config->cluster),
+        .feature_level = cluster_feature_level(config->cluster),
         .now_ms = edit->change.now_ms,
         .scope = &edit->change.caller->scope,
         .takes_described = edit->change.part != NULL && edit->change.part->takes_described,
@@ -394,8 +393,6 @@ static enum status find_senders(const struct change *change, struct state_view *
 static enum status add_run_for_each_node(const struct change *change, struct state_view *view, uint64_t notifier,
                                          struct trigger_run *trigger, struct error *err)
 {
-    if (cluster_feature_level(change->api->config.cluster) < LEVEL_MACHINES)
-        return error_set(err, STATUS_CONFLICT, "a test on all nodes needs feature level 7; upgrade all nodes");
 
     struct permitted_nodes senders;
     TRY(find_senders(change, view, notifier, &senders, err));
@@ -509,7 +506,6 @@ static const struct change_type sample = {
     .refusal = "the notifier was changed or deleted meanwhile",
     .answer = answer_sample,
     .is_optimistic = true,
-    .has_old_key = true,
 };
 
 static const struct change_type removal = {

@@ -15,7 +15,6 @@
 #include "model/resource_scope.h"
 #include "model/watched/fields.h"
 #include "state/jobs/selection.h"
-#include "state/level.h"
 
 static enum status get_pause(struct state_view *view, const char *name, struct resource *ret, struct error *err)
 {
@@ -155,8 +154,7 @@ static enum status build_new_pause(struct resource_edit *edit, struct state_view
         status = check_team(edit, team, err);
     if (status)
         return status;
-    if (cluster_feature_level_agreed(edit->change.api->config.cluster) >= 3)
-        add_owner(edit, team);
+    add_owner(edit, team);
     if (edit->written.failed == STATUS_OK)
         copies_warn_of_pause(edit->change.api, view, &edit->change.caller->scope, buffer_bytes(&edit->written),
                              &edit->warnings);
@@ -305,8 +303,8 @@ static const struct resource_type pauses = {.noun = "pause",
 
 /* --- requests --- */
 
-static const struct change_type creation = {RESOURCE_POST(&pauses, "pause"), .has_old_key = true, .is_removal = true};
-static const struct change_type taking_out = {RESOURCE_STEPS_AT(LEVEL_REPAIRS, &pauses, "pause", RESOURCE_REMOVE),
+static const struct change_type creation = {RESOURCE_POST(&pauses, "pause"), .is_removal = true};
+static const struct change_type taking_out = {RESOURCE_STEPS(&pauses, "pause", RESOURCE_REMOVE),
                                               .action = "pause.update", .http_status = 204};
 
 /* Neither request is optimistic, because each chooses its pause from the state. */
@@ -321,7 +319,6 @@ static const struct change_type pausing = {
     .query = CHANGE_NAMES("dry_run"),
     .fields = CHANGE_NAMES("from", "until", "duration", "reason"),
     .http_status = 201,
-    .level = COMMAND_FORMAT_TAGGED,
     .build = job_pause_build,
     .applied = resource_judge,
     .answer = job_pause_answer,
@@ -331,7 +328,6 @@ static const struct change_type resuming = {
     .variant = RESOURCE_REMOVE,
     .action = "pause.update",
     .http_status = 200,
-    .level = LEVEL_REPAIRS,
     .build = job_resume_build,
     .applied = job_resume_applied,
     .answer = job_resume_answer,

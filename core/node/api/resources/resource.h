@@ -158,9 +158,8 @@ enum status resource_answer(struct change *change, struct state_view *view, stru
 void resource_deinit(struct change *change);
 
 /* Members of a change_type. `name`: the noun of the resource_type, as a literal. */
-#define RESOURCE_STEPS(type, name, what) RESOURCE_STEPS_AT(COMMAND_FORMAT_TAGGED, type, name, what)
-#define RESOURCE_STEPS_AT(first_level, type, name, what)                                                               \
-    .noun = (name), .level = (first_level), .read = resource_read, .build = resource_build, .applied = resource_judge, \
+#define RESOURCE_STEPS(type, name, what)                                                                               \
+    .noun = (name), .read = resource_read, .build = resource_build, .applied = resource_judge,                         \
     .size = sizeof(struct resource_edit), .deinit = resource_deinit, .variant = (what), .data = (type),                \
     .is_optimistic = true
 #define RESOURCE_DOCUMENT                                                                                              \

@@ -25,8 +25,7 @@ static enum status build_calendar(struct resource_edit *edit, struct state_view 
             resource_check_unused(view, RESOURCE_CALENDAR, edit->name, &edit->change.caller->scope, err);
         if (status)
             return status;
-    } else if (!calendar_document(edit->change.json, edit->name, edit->change.api->config.scheduler,
-                                  cluster_feature_level_agreed(edit->change.api->config.cluster), &edit->written,
+    } else if (!calendar_document(edit->change.json, edit->name, edit->change.api->config.scheduler, &edit->written,
                                   edit->change.body.errors)) {
         return resource_reject_body(edit);
     }

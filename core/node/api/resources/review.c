@@ -79,7 +79,7 @@ static enum status keep_lacking(struct state_view *view, struct resource_users *
         cJSON *job = NULL;
         status = read_job(view, users->serials[i], &job, err);
         const bool is_notifier = strncmp(json_get_text(job, "name"), NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
-        const bool is_exempt = is_notifier && resource_tags(job) == NULL && variable_is_for_notifiers(view, tags);
+        const bool is_exempt = is_notifier && resource_tags(job) == NULL && variable_is_for_notifiers(tags);
         if (!is_exempt && !tags_include(resource_tags(job), tags))
             users->serials[count++] = users->serials[i];
         cJSON_Delete(job);

@@ -11,17 +11,11 @@
 #include "model/notifier_scope.h"
 #include "model/resource_document.h"
 #include "model/resource_scope.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 
 static bool is_scoped(const struct resource_edit *edit)
 {
     return !scope_is_all(&edit->change.caller->scope);
-}
-
-static bool has_level_3(const struct resource_edit *edit)
-{
-    return cluster_feature_level_agreed(edit->change.api->config.cluster) >= LEVEL_ROUNDS;
 }
 
 /* A notifier without tags reports the watched jobs that only administrators see. A change of the notifier, or of
@@ -114,8 +108,7 @@ static enum status check_body(struct resource_edit *edit, const cJSON *stored, s
     if (!choose_tags(edit, stored))
         return error_no_memory(err);
     resource_check_tags(&(struct fields){.object = edit->change.json, .prefix = "", .errors = edit->change.body.errors},
-                        edit->type->scoped_as == RESOURCE_NOTIFIER,
-                        cluster_feature_level_agreed(edit->change.api->config.cluster));
+                        edit->type->scoped_as == RESOURCE_NOTIFIER);
     if (edit->change.body.errors->count > 0)
         return resource_reject_body(edit);
     const cJSON *before = resource_tags(stored), *after = resource_tags(edit->change.json);
@@ -141,9 +134,6 @@ enum status resource_check_rights(struct resource_edit *edit, struct state_view 
 {
     cJSON *stored = NULL;
     enum status status = STATUS_OK;
-    if (is_scoped(edit) && !has_level_3(edit))
-        return error_set(err, STATUS_FORBIDDEN, "a change of a %s by a token for some jobs " JOB_NEEDS_LEVEL_3,
-                         edit->type->noun);
     if (present != NULL)
         status = json_parse(present->row.document.data, present->row.document.size, &stored, err);
     if (status)

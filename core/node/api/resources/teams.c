@@ -15,7 +15,6 @@
 #include "model/resource_document.h"
 #include "model/teams/document.h"
 #include "node/runner/consent/job_user.h"
-#include "state/level.h"
 #include "node/views/messages/senders.h"
 
 /* --- warnings --- */
@@ -117,7 +116,7 @@ static void warn_of_effects(struct resource_edit *edit, struct state_view *view)
     cJSON_Delete(document);
     if (is_read && team.user[0] != '\0')
         warn_of_user(edit, &team);
-    if (is_read && cluster_feature_level(edit->change.api->config.cluster) >= LEVEL_POLICY)
+    if (is_read)
         withheld_warn_of_team(view, change_teams(&edit->change), &team, &edit->warnings);
     if (is_read && team.node_tag_count > 0)
         senders_warn_of_single(view, &team, "http", &edit->warnings);
@@ -138,11 +137,9 @@ static enum status get_team(struct state_view *view, const char *name, struct re
 static enum status build_team(struct resource_edit *edit, struct state_view *view, const struct resource *present,
                               struct error *err)
 {
-    if (cluster_feature_level(edit->change.api->config.cluster) < LEVEL_ROUNDS)
-        return error_set(err, STATUS_INVALID, "a team " JOB_NEEDS_LEVEL_3);
+    (void)err;
     if (edit->action != RESOURCE_REMOVE)
-        team_document(edit->change.json, edit->name, change_teams(&edit->change),
-                      cluster_feature_level(edit->change.api->config.cluster), &edit->written,
+        team_document(edit->change.json, edit->name, change_teams(&edit->change), &edit->written,
                       edit->change.body.errors);
     if (edit->change.body.errors->count > 0)
         return STATUS_INVALID;

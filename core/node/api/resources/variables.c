@@ -13,7 +13,6 @@
 #include "lib/base/messages/field_errors.h"
 #include "model/resource_document.h"
 #include "model/resource_scope.h"
-#include "state/level.h"
 #include "state/runs/inputs.h"
 #include "state/table.h"
 
@@ -61,7 +60,7 @@ static void warn_of_value(struct resource_edit *edit, const char *value, bool is
 /* An approval binds the version of a secret's value, which another key or tag does not change. */
 static void keep_value_version(struct resource_edit *edit, const struct resource *present)
 {
-    if (edit->written.failed || cluster_feature_level(edit->change.api->config.cluster) < LEVEL_POLICY)
+    if (edit->written.failed)
         return;
     edit->written.size--; /* the closing brace */
     buffer_appendf(&edit->written, ",\"" VARIABLE_VALUE_VERSION "\":%lld}",
@@ -151,11 +150,8 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
     return status;
 }
 
-static enum status write_unset(struct resource_edit *edit, struct error *err)
+static enum status write_unset(struct resource_edit *edit)
 {
-    if (cluster_feature_level_agreed(edit->change.api->config.cluster) < LEVEL_EVERYDAY)
-        return error_set_field(err, STATUS_INVALID, "/value",
-                               "is required below feature level 5; set the secret first");
 
     warnings_add(&edit->warnings, "secret_not_set", "/value",
                  "is not set yet, so jobs that use it fail; set it: chronosctl variable set %s --secret", edit->name);
@@ -184,7 +180,7 @@ static enum status write_variable(struct resource_edit *edit, struct state_view 
         return STATUS_INVALID;
     wanted.keeps_value |= wanted.is_declared;
     if (wanted.keeps_value && (present == NULL || before.is_unset))
-        return write_unset(edit, err);
+        return write_unset(edit);
     const bool is_hidden = before.is_secret && !wanted.is_declared && change_is_blind(&edit->change);
     wanted.keeps_value &= !is_hidden;
     /* No new key can open the stored value. */

@@ -7,7 +7,6 @@
 #include "node/api/rounds/rounds.h"
 #include "node/api/runs/approvals.h"
 #include "node/views/retry/plan.h"
-#include "state/level.h"
 #include "state/rounds/correction.h"
 #include "state/rows/members.h"
 
@@ -108,14 +107,10 @@ static enum status check_outputs(const struct round_change *change, struct round
 }
 
 /* A person who names the round asks for its lost work too. */
-static enum status read_request(struct round_change *change, struct round_reader *r)
+static void read_request(struct round_change *change, struct round_reader *r)
 {
-    uint32_t level = 0;
     resume_body_read(&change->body, change->json, r, &change->errors);
-    const enum status status = state_get_feature_level(r->view, &level, r->err);
-    if (level >= LEVEL_POLICY)
-        change->body.request.repeat = REPEAT_MISSING_AND_LOST;
-    return status;
+    change->body.request.repeat = REPEAT_MISSING_AND_LOST;
 }
 
 static enum status prepare_resume(struct round_change *change, struct round_reader *r, struct graph *graph)
@@ -123,11 +118,11 @@ static enum status prepare_resume(struct round_change *change, struct round_read
     const struct resume_request *request = &change->body.request;
     struct json_writer w = json_writer_on(&change->answer);
     struct resume_plan plan = {.count = 0};
-    enum status status = read_request(change, r);
-    if (status || change->errors.count > 0)
-        return status; /* build_change reports them */
+    read_request(change, r);
+    if (change->errors.count > 0)
+        return STATUS_OK; /* build_change reports them */
     TRY(resume_body_mark_late_successes(&change->body, r));
-    status = retry_plan_resume(r, request, change->change.is_dry_run, graph, &plan);
+    enum status status = retry_plan_resume(r, request, change->change.is_dry_run, graph, &plan);
     if (status == STATUS_OK)
         status = check_marks(change, r);
     if (status == STATUS_OK)
@@ -292,9 +287,9 @@ static enum status answer_round(struct change *base, struct state_view *view, st
 }
 
 #define ROUND_CHANGE                                                                                                   \
-    .level = LEVEL_ROUNDS, .read = read_round, .build = build_change, .answer = answer_round,                          \
+    .read = read_round, .build = build_change, .answer = answer_round,                                                 \
     .refusal = "the round has changed meanwhile; look at it again", .size = sizeof(struct round_change),               \
-    .deinit = deinit, .has_own_views = true, .has_old_key = true
+    .deinit = deinit, .has_own_views = true
 
 static const struct change_type cancel = {
     ROUND_CHANGE,       .action = "round.cancel", .http_status = 200, .applied = judge_cancel,

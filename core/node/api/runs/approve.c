@@ -180,7 +180,7 @@ static enum status answer_approval(struct change *change, struct state_view *vie
 
 #define DECISION                                                                                                       \
     .fields = CHANGE_NAMES("comment", "revision"), .http_status = 200, .build = build_decision,                        \
-    .applied = judge_decision, .refusal = "the cluster has refused the decision", .has_old_key = true
+    .applied = judge_decision, .refusal = "the cluster has refused the decision"
 
 static const struct change_type approval = {DECISION, .action = "execution.approve", .answer = answer_approval,
                                             .variant = APPROVES};

@@ -98,7 +98,6 @@ static const struct change_type cancel = {
     .size = sizeof(struct cancelling),
     .ignores_input = true,
     .is_optimistic = true,
-    .has_old_key = true,
     .is_removal = true,
     .may_list_dropped = true,
 };

@@ -126,7 +126,7 @@ static void settle_recent(struct reading *reading)
 
     if (reading->total >= OUTPUT_RECENT_AT)
         reading->total -= OUTPUT_RECENT_AT;
-    else /* An older node or the record of the run has answered, and neither knows positions. */
+    else /* The record of the run has answered, which knows no positions. */
         reading->total = reading->is_complete ? 0 : reading->offset - OUTPUT_RECENT_AT;
 }
 

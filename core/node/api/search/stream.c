@@ -8,7 +8,6 @@
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
 #include "node/api/search/search.h"
-#include "state/level.h"
 
 enum {
     RETRY_MS = 100, /* while the pool or the requests to other nodes have no free place */
@@ -94,15 +93,13 @@ static void on_answer(void *arg, uint64_t token, const struct outcome *outcome)
     go_on(stream);
 }
 
-/* BUSY: try again later. NOT_IMPLEMENTED: a member may not know the request. */
+/* BUSY: try again later. */
 static enum status send_part(struct api *api, const char *node, const struct search_part *part, struct waiter waiter)
 {
     struct buffer request;
     struct error ignored; /* the last item names the node */
     if (strcmp(node, cluster_node_id(api->config.cluster)) == 0)
         return search_part_start(api, part, waiter) ? STATUS_OK : STATUS_BUSY;
-    if (cluster_feature_level_agreed(api->config.cluster) < LEVEL_ROUNDS)
-        return STATUS_NOT_IMPLEMENTED;
     buffer_init(&request, REQUEST_MAX);
     search_part_encode(part, &request);
     const enum status status = request.failed == STATUS_OK
@@ -120,7 +117,7 @@ static void look_at_node(struct stream *stream, uint32_t index)
         if (asked->answer.size > 0)
             search_answered(stream->search, index, buffer_bytes(&asked->answer));
         else
-            search_failed(stream->search, index, NODE_IS_AWAY);
+            search_failed(stream->search, index);
         buffer_clear(&asked->answer);
         asked->has_come = asked->is_waiting = false;
         stream->state = SEARCH_GOES_ON;
@@ -134,7 +131,7 @@ static void look_at_node(struct stream *stream, uint32_t index)
     if (status == STATUS_BUSY) {
         retry_later(stream->all);
     } else if (status != STATUS_OK) {
-        search_failed(stream->search, index, status == STATUS_NOT_IMPLEMENTED ? NODE_IS_OLD : NODE_IS_AWAY);
+        search_failed(stream->search, index);
         stream->state = SEARCH_GOES_ON;
     }
 }

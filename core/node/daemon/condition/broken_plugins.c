@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "lib/base/invariant.h"
-#include "state/level.h"
 
 static struct finding describe(const struct condition_facts *facts, const struct broken_plugin *plugin)
 {
@@ -19,36 +18,16 @@ static struct finding describe(const struct condition_facts *facts, const struct
     return finding;
 }
 
-static bool has_problems(const struct condition_facts *facts)
-{
-    return cluster_feature_level(facts->links) >= LEVEL_ALERTS;
-}
-
 void condition_check_plugins(const struct condition_facts *facts, const struct plugins *plugins,
                              struct findings *findings)
 {
-    for (uint32_t i = 0; i < plugins->broken_count && has_problems(facts); i++) {
+    for (uint32_t i = 0; i < plugins->broken_count; i++) {
         invariant(findings->count < FINDINGS_MAX);
         struct finding *finding = &findings->items[findings->count++];
         *finding = describe(facts, &plugins->broken[i]);
         _Static_assert(sizeof finding->command == sizeof plugins->validation, "the command is copied whole");
         memcpy(finding->command, plugins->validation, sizeof finding->command);
     }
-}
-
-void broken_plugins_follow_alert(struct local_alert *alert, const struct condition_facts *facts,
-                                 const struct plugins *plugins, struct runner *runner)
-{
-    /* From level 9 on, the problem has the same title, and ends the alert. A node that lags may not know the level. */
-    const bool knows_level = facts->cluster->is_ready && !facts->cluster->is_behind;
-    if (plugins->broken_count == 0 || !knows_level || has_problems(facts))
-        return;
-
-    const struct finding finding = describe(facts, &plugins->broken[0]);
-    alert->kind = system_kind_name(SYSTEM_PLUGIN);
-    system_problem_title(SYSTEM_PLUGIN, finding.subject, alert->title);
-    memcpy(alert->cause, finding.cause, sizeof alert->cause);
-    local_alert_follow(alert, facts, runner);
 }
 
 bool broken_plugin_is_judged(const struct condition_facts *facts, const char *subject)

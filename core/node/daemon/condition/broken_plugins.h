@@ -2,15 +2,12 @@
 #ifndef CHRONOS_NODE_DAEMON_CONDITION_BROKEN_PLUGINS_H
 #define CHRONOS_NODE_DAEMON_CONDITION_BROKEN_PLUGINS_H
 
-#include "node/daemon/condition/local_alert.h"
+#include "node/daemon/condition/checks.h"
 #include "node/daemon/plugins.h"
 
-/* Adds a finding for each of them, from feature level 9 on. */
+/* Adds a finding for each of them. */
 void condition_check_plugins(const struct condition_facts *facts, const struct plugins *plugins,
                              struct findings *findings);
-/* Below that level, as during an upgrade, the node reports the first of them by itself. */
-void broken_plugins_follow_alert(struct local_alert *alert, const struct condition_facts *facts,
-                                 const struct plugins *plugins, struct runner *runner);
 /* Whether this node opens and ends the problem with this subject. */
 bool broken_plugin_is_judged(const struct condition_facts *facts, const char *subject);
 

@@ -1,7 +1,6 @@
 #include "node/daemon/condition/calendars.h"
 
 #include "lib/base/cleanup.h"
-#include "state/level.h"
 #include "state/scheduler/index/calendar_warnings.h"
 
 static void on_proposed(void *arg, uint64_t token, const struct outcome *outcome)
@@ -25,7 +24,7 @@ enum status calendar_watch_look(struct calendar_watch *watch, struct cluster *cl
                                 const struct condition_facts *facts, struct error *err)
 {
     const bool leads = facts->cluster->is_leader && facts->cluster->is_ready && !facts->cluster->is_held;
-    if (!leads || watch->in_flight > 0 || cluster_feature_level(cluster) < LEVEL_ALERTS)
+    if (!leads || watch->in_flight > 0)
         return STATUS_OK;
     if (watch->pause_looks > 0) {
         watch->pause_looks--;

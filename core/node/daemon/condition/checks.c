@@ -91,7 +91,6 @@ static void check_certificates(const struct condition_facts *facts, struct findi
         time + strlen("2000-01-01T"));
 }
 
-/* Nodes of version 0.7 know this kind of problem, so it opens even while an upgrade keeps the feature level low. */
 static void report_plain_port(const struct condition_facts *facts, struct findings *findings)
 {
     struct finding *finding = add(findings, SYSTEM_CERTIFICATE, facts->node);

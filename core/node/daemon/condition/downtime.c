@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "lib/base/cleanup.h"
-#include "state/level.h"
 
 enum { SAVE_EVERY_MS = 30 * 1000, OUTAGE_MIN_MS = 2 * SAVE_EVERY_MS };
 
@@ -98,7 +97,7 @@ static void on_reported(void *arg, uint64_t token, const struct outcome *outcome
 
 void downtime_report(struct downtime *downtime, struct cluster *cluster)
 {
-    if (downtime->unreported.to_ms == 0 || cluster_feature_level(cluster) < LEVEL_MACHINES)
+    if (downtime->unreported.to_ms == 0)
         return;
 
     auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};

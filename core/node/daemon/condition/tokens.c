@@ -6,7 +6,6 @@
 
 #include "lib/base/clock.h"
 #include "node/index/token_expiry.h"
-#include "state/level.h"
 
 static void describe_token(const struct issued_token *token, int64_t now_ms, struct finding *ret)
 {
@@ -26,7 +25,7 @@ static void describe_token(const struct issued_token *token, int64_t now_ms, str
 void condition_check_tokens(const struct condition_facts *facts, const struct token_table *tokens,
                             struct findings *findings)
 {
-    if (!facts->cluster->is_leader || cluster_feature_level(facts->links) < LEVEL_OWNERS)
+    if (!facts->cluster->is_leader)
         return;
 
     const struct issued_token *expiring[SYSTEM_PROBLEMS_MAX];

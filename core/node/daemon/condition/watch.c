@@ -15,7 +15,6 @@
 #include "node/runner/running_write.h"
 #include "replication/cluster/members.h"
 #include "replication/cluster/pinning.h"
-#include "state/level.h"
 
 enum { EARLY_LOOK_MS = 200 }; /* the first look, if the start itself has caused a problem */
 
@@ -79,8 +78,6 @@ static enum status open_if_lasting(const struct look *look, const struct finding
     const bool lasts = finding->cause[0] != '\0' && finding->looks > finding->patience;
     if (!lasts || !condition_is_judged(look->facts, finding->kind, finding->subject))
         return STATUS_OK;
-    if (finding->kind >= SYSTEM_NODE_OUTPUT && cluster_feature_level(look->watch->node->cluster) < LEVEL_REPAIRS)
-        return STATUS_OK;
 
     struct problem stored;
     const enum status status =
@@ -94,16 +91,11 @@ static enum status open_if_lasting(const struct look *look, const struct finding
     return STATUS_OK;
 }
 
-static bool stores_problems(const struct condition_watch *watch)
-{
-    return cluster_feature_level(watch->node->cluster) >= LEVEL_EVERYDAY;
-}
-
 static enum status follow_problems(struct look *look, struct error *err)
 {
     const struct cluster_status *cluster = look->facts->cluster;
     const bool is_current = cluster->is_ready && !cluster->is_behind && look->watch->in_flight == 0;
-    if (!is_current || !stores_problems(look->watch))
+    if (!is_current)
         return STATUS_OK;
 
     for (uint32_t i = 0; i < look->findings->count; i++)
@@ -216,19 +208,6 @@ static void follow_full_disk(struct condition_watch *watch, const struct conditi
     local_alert_follow(alert, facts, watch->node->runner);
 }
 
-/* A member of version 0.4 keeps the feature level too low for system problems. */
-static void follow_upgrade(const struct look *look)
-{
-    struct local_alert *alert = &look->watch->upgrade;
-    const struct finding *finding = find(look->findings, SYSTEM_UPGRADE, CLUSTER_SUBJECT);
-    const bool lasts = finding != NULL && finding->looks > finding->patience;
-
-    alert->cause[0] = '\0';
-    if (lasts && !stores_problems(look->watch))
-        memcpy(alert->cause, finding->cause, sizeof alert->cause);
-    local_alert_follow(alert, look->facts, look->watch->node->runner);
-}
-
 /* --- the look --- */
 
 static enum status look_at(struct condition_watch *watch, const struct condition_facts *facts, struct error *err)
@@ -249,8 +228,6 @@ static enum status look_at(struct condition_watch *watch, const struct condition
     watch->newest = 1 - watch->newest;
 
     struct look look = {watch, facts, findings};
-    follow_upgrade(&look);
-    broken_plugins_follow_alert(&watch->plugin, facts, &watch->node->plugins, watch->node->runner);
     TRY(follow_problems(&look, err));
     return calendar_watch_look(&watch->calendars, watch->node->cluster, facts, err);
 }
@@ -321,8 +298,6 @@ void condition_watch_start(struct condition_watch *watch, struct node *node)
         (void)snprintf(alert->title, sizeof alert->title, "node %.*s %s", NODE_NAME_MAX, name,
                        disk_alerts[fault].title);
     }
-    watch->upgrade.kind = system_kind_name(SYSTEM_UPGRADE);
-    system_problem_title(SYSTEM_UPGRADE, CLUSTER_SUBJECT, watch->upgrade.title);
 
     (void)uv_timer_init(&node->loop, &watch->timer); /* cannot fail */
     watch->timer.data = watch;

@@ -21,7 +21,7 @@ struct condition_watch {
     uint32_t in_flight; /* proposals */
     uint32_t looks_without_leader, looks_with_full_disk;
     struct own_disk disk;
-    struct local_alert quorum, full_disk, upgrade, plugin;
+    struct local_alert quorum, full_disk;
     struct calendar_watch calendars;
     struct local_alert disk_faults[DISK_FAULT_COUNT]; /* DISK_FAULT_NONE is not used */
 };

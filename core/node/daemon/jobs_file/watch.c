@@ -201,7 +201,7 @@ static enum status name_lines(struct jobs_watch *watch, struct error *err)
     /* Otherwise the leader decides the due times of the old lines until the plan replaces them. */
     struct scheduler *waiting = watch->is_loading && watch->is_alone ? watch->node->scheduler : NULL;
     TRY(line_edits_find(&watch->edits, &view, &watch->content.manifest, renames, waiting, err));
-    return jobs_content_write_request(&watch->content, renames, watch->level, err);
+    return jobs_content_write_request(&watch->content, renames, err);
 }
 
 static void begin_plan(struct jobs_watch *watch, bool applies)
@@ -300,9 +300,6 @@ static enum status follow_problem(struct jobs_watch *watch, struct state_view *v
 /* Until the content is applied, it is unknown which jobs of labels a plan refuses. */
 static enum status follow_label_problems(struct jobs_watch *watch, struct state_view *view, struct error *err)
 {
-    /* An older leader does not know these subjects, and would end the problems. */
-    if (!watch->is_alone && watch->level < LEVEL_ALERTS)
-        return STATUS_OK;
 
     const struct label_facts facts = {.node = cluster_node_id(watch->node->cluster),
                                       .problems = watch->content.label_problems,
@@ -331,8 +328,7 @@ static enum status follow_problems(struct jobs_watch *watch, struct state_view *
         TRY(follow_problem(watch, view, "", cause, NULL, err));
     TRY(follow_label_problems(watch, view, err));
 
-    /* An older leader does not know this subject, and would end the problem. */
-    if (watch->reboot.waiting == NULL || watch->level < LEVEL_MACHINES)
+    if (watch->reboot.waiting == NULL)
         return STATUS_OK;
     cause = watch->is_alone ? (struct error){.code = STATUS_OK} : watch->reboot.skipped;
     return follow_problem(watch, view, REBOOT_SUBJECT_SUFFIX, cause, NULL, err);
@@ -365,18 +361,10 @@ static enum status follow_cluster(struct jobs_watch *watch, struct error *err)
     struct cluster_status cluster;
     cluster_status_get(node->cluster, &cluster);
     const bool is_current = cluster.is_ready && !cluster.is_behind && !cluster.is_removed;
-    if (is_current && cluster_feature_level_agreed(node->cluster) < LEVEL_EVERYDAY) {
-        if (watch->is_loading && now_of(watch) - watch->agreed_ms >= LINKS_MS) {
-            LOG_ERROR("the jobs file waits until all nodes have version 0.5.0 or newer");
-            set_loading(watch, false);
-        }
-        return STATUS_OK;
-    }
 
-    /* The jobs of lines depend on the level, so the file waits for a rise that is under way, and follows a later one.
-     */
+    /* The defaults of jobs depend on the level, so the file is applied again after a rise. */
     const uint32_t level = cluster_feature_level(node->cluster);
-    if (!is_current || level < cluster_feature_level_agreed(node->cluster)) {
+    if (!is_current || level < LEVEL_FLOOR) {
         watch->agreed_ms = now_of(watch);
         return STATUS_OK;
     }

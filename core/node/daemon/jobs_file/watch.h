@@ -39,7 +39,7 @@ struct jobs_watch {
     struct jobs_content next;
 
     char digest[NODE_JOBS_DIGEST_SIZE]; /* of the newest content that could be read */
-    uint32_t level;                     /* the feature level for which the content is written */
+    uint32_t level;                     /* the feature level at which the content is applied */
     bool is_wanted, is_checked;         /* this node has yet to apply the content; a plan has accepted it */
     bool applies;                       /* the present plan is no dry run */
     bool may_revert;                    /* a person has chosen this file since the start, even if it is an old one */

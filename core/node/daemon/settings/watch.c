@@ -16,7 +16,6 @@
 #include "node/trust/sign_in_entries.h"
 #include "replication/cluster/members.h"
 #include "state/homes/programs.h"
-#include "state/level.h"
 #include "state/rows/members.h"
 #include "state/scheduler/nodes/absences.h"
 #include "state/tables.h"
@@ -102,7 +101,7 @@ static enum status read_rows(struct look *look)
 static enum status find_if_established(struct look *look, bool *ret)
 {
     enum { FOUNDING_MS = 60 * 1000 };
-    if (look->cluster.member_count < 2 || cluster_feature_level(look->node->cluster) < LEVEL_MACHINES)
+    if (look->cluster.member_count < 2)
         return STATUS_OK;
 
     struct job_row oldest = {.created_ms = 0};
@@ -256,10 +255,6 @@ static enum status publish_programs(struct look *look, const char *name)
     TRY(row_get_or_zeros(&look->view, KEY(&node_programs_table, name), &stored, look->err));
     if (texts_equal(stored.list, buffer_bytes(&list)))
         return STATUS_OK;
-    if (cluster_feature_level(look->node->cluster) < LEVEL_ALERTS) {
-        look->watch->is_unsettled = true;
-        return STATUS_OK;
-    }
 
     auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
     node_programs_encode(name, buffer_bytes(&list), &command);
@@ -326,7 +321,7 @@ static enum status propose_changes(struct look *look, const cJSON *statement)
 {
     look->watch->is_unsettled = false;
     const bool is_active = !look->node->stopping && cluster_has_member(look->node->cluster, statement->string);
-    if (!is_active || cluster_feature_level(look->node->cluster) < LEVEL_REPAIRS)
+    if (!is_active)
         return STATUS_OK;
 
     TRY(find_own_session(look));

@@ -2,7 +2,6 @@
 
 #include "model/lineage.h"
 #include "model/scope.h"
-#include "state/level.h"
 #include "state/rounds/inheritance.h"
 
 #define REMEDY "to get one, declare it in params, or write ${param:NAME} into env"
@@ -48,7 +47,7 @@ void withheld_warn(const struct job_defaults *defaults, const struct teams *team
     struct job_label label;
     struct state_view view;
     struct error ignored;
-    if (job->depends.size == 0 || defaults->feature_level < LEVEL_POLICY)
+    if (job->depends.size == 0)
         return;
     job_label_of_document(buffer_bytes(&job->text), &label);
     inheritance_scope(teams, label.name, label.tags, &s.inherited);
@@ -187,8 +186,7 @@ void withheld_warn_below(const struct job_defaults *defaults, const struct teams
     struct error ignored;
     struct comparison c = {
         .view = &view, .teams = {teams, teams}, .moved = serial, .scope = defaults->scope, .warnings = warnings};
-    if (job->spec.rules.param_names.size == 0 || defaults->feature_level < LEVEL_POLICY ||
-        state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
+    if (job->spec.rules.param_names.size == 0 || state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
         return;
     job_label_of_document(buffer_bytes(&job->text), &c.label);
     lineage_init(&below, &view, &children_table);

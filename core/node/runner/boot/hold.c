@@ -4,8 +4,6 @@
 #include "lib/base/timer.h"
 #include "node/runner/jobs_file/held.h"
 #include "node/runner/runner_internal.h"
-#include "state/level.h"
-#include "state/policy/old_rules.h"
 
 enum { PUNCTUAL_WINDOW_MAX_MS = 60 * 1000 };
 
@@ -36,8 +34,7 @@ bool boot_holds(struct runner *runner, const struct open_run *run)
         return false;
 
     runner->has_held_starts = runner->has_held_for_boot = true;
-    if (cluster_feature_level(runner->cluster) >= LEVEL_MACHINES)
-        held_report(runner, run, REASON_BOOTING);
+    held_report(runner, run, REASON_BOOTING);
     return true;
 }
 
@@ -46,8 +43,6 @@ bool boot_outlasted_window(const struct runner *runner, const struct open_run *r
     const bool is_due_time = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
     const bool has_waited_unstarted = run->reason == REASON_BOOTING && run->history_count == 0;
     if (!is_due_time || !has_waited_unstarted)
-        return false;
-    if (!level_has_rule(cluster_feature_level(runner->cluster), RULE_PUNCTUAL_RUNS))
         return false;
 
     __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};

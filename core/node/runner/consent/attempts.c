@@ -7,14 +7,11 @@
 #include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "node/runner/consent/consent.h"
-#include "state/level.h"
 
-/* Below level 9, the cluster could not keep a program that has left the sandbox on its machine. */
-static bool is_command(const struct runner *runner, const struct attempt *attempt)
+static bool is_command(const struct attempt *attempt)
 {
-    if (dispatcher_find_program(attempt->dispatcher, attempt->job->executor) != NULL)
-        return cluster_feature_level(runner->cluster) >= LEVEL_ALERTS;
-    return strcmp(attempt->job->executor, "shell") == 0;
+    const char *executor = attempt->job->executor;
+    return dispatcher_find_program(attempt->dispatcher, executor) != NULL || strcmp(executor, "shell") == 0;
 }
 
 /* Only the executor knows the other names and the numbers of its allowed_users. */
@@ -38,7 +35,7 @@ static enum status refuse(const struct runner *runner, const struct attempt *att
                           bool must_leave_sandbox, struct error *err)
 {
     auto_buffer struct buffer text = {.limit = ENTRY_SIZE_MAX};
-    if (runner_check_consent_works(runner, user, err) != STATUS_OK) {
+    if (runner_check_consent_works(runner, err) != STATUS_OK) {
         buffer_appendf(&text, "user: %s", err->message);
     } else if (must_leave_sandbox || user->is_inherited) {
         char machine[NODE_HOST_NAME_SIZE] = "";
@@ -100,7 +97,7 @@ enum status attempt_choose_user(struct runner *runner, struct attempt *attempt, 
 {
     const bool has_choice = runner->consent != NULL || must_leave_sandbox;
     *ret_is_first = false;
-    if (has_choice && is_command(runner, attempt))
+    if (has_choice && is_command(attempt))
         TRY(decide(runner, attempt, team, must_leave_sandbox, ret_is_first, err));
     return attempt_join_team(runner, attempt, team, err);
 }

@@ -6,7 +6,6 @@
 #include "lib/base/codec.h"
 #include "lib/base/invariant.h"
 #include "node/runner/consent/consent.h"
-#include "state/level.h"
 
 static void go_on(struct runner *runner, struct attempt *attempt, bool is_committed)
 {
@@ -63,8 +62,6 @@ static void on_committed(void *arg, uint64_t token, const struct outcome *outcom
 
 static enum status propose(struct runner *runner, struct error *err)
 {
-    if (cluster_feature_level(runner->cluster) < LEVEL_MACHINES)
-        return error_set(err, STATUS_NO_LEADER, "the feature level is about to rise");
 
     auto_buffer struct buffer jobs = {.limit = ENTRY_SIZE_MAX};
     struct reader tokens = reader_of(runner->consent->proposed.data, runner->consent->proposed.size);

@@ -16,9 +16,8 @@ struct job_user {
 /* `own`: the `user` of the job's config. It, `team` and `runner` may be NULL. Follows the list without a restart. */
 struct job_user runner_job_user(const struct runner *runner, const char *own, const struct team *team);
 
-/* INVALID: the list is unusable, or it has the user and the feature level is too low. `allow-user` would not help. */
-must_use enum status runner_check_consent_works(const struct runner *runner, const struct job_user *user,
-                                                struct error *err);
+/* INVALID: the list is unusable, so `allow-user` would not help. */
+must_use enum status runner_check_consent_works(const struct runner *runner, struct error *err);
 bool sandbox_has_user(const struct runner *runner, const char *user); /* its jobs can run here without a consent */
 bool runner_takes_consent(const struct runner *runner); /* the node is an installed service; accepts NULL */
 bool runner_has_consent(const struct runner *runner);   /* root has allowed a user here; accepts NULL */

@@ -13,7 +13,6 @@
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
 #include "node/runner/consent/consent.h"
-#include "state/level.h"
 
 enum { POLL_MS = 1000 };
 
@@ -98,13 +97,6 @@ bool runner_has_consent(const struct runner *runner)
     return runner_takes_consent(runner) && node_users_have_consent(runner->consent->users);
 }
 
-/* Below that level, the cluster could not remember that a job has left the sandbox. A new cluster reaches it just
- * after its start, and a first start waits for that (first_starts.c). */
-static bool has_level(const struct runner *runner)
-{
-    return runner->cluster != NULL && cluster_feature_level_agreed(runner->cluster) >= LEVEL_MACHINES;
-}
-
 struct job_user runner_job_user(const struct runner *runner, const char *own, const struct team *team)
 {
     struct job_user user = {.name = own, .is_inherited = own == NULL};
@@ -123,11 +115,11 @@ struct job_user runner_job_user(const struct runner *runner, const char *own, co
 
     if (user.is_inherited && user.name[0] == '\0')
         user.name = consent->default_user;
-    user.is_outside = consent_list_allows(consent->list, user.name, user.is_inherited) && has_level(runner);
+    user.is_outside = consent_list_allows(consent->list, user.name, user.is_inherited);
     return user;
 }
 
-enum status runner_check_consent_works(const struct runner *runner, const struct job_user *user, struct error *err)
+enum status runner_check_consent_works(const struct runner *runner, struct error *err)
 {
     if (!runner_takes_consent(runner))
         return STATUS_OK;
@@ -136,11 +128,6 @@ enum status runner_check_consent_works(const struct runner *runner, const struct
     if (consent->failure != 0)
         return error_set(err, STATUS_INVALID, "the node %s cannot use its list of allowed users, %.120s: %s",
                          runner->node_id, consent->path, describe_failure(consent->failure));
-    if (!has_level(runner) && consent_list_allows(consent->list, user->name, user->is_inherited))
-        return error_set(
-            err, STATUS_INVALID,
-            "\"%.64s\" is allowed, but a command outside the sandbox needs feature level 7; upgrade all nodes",
-            user->name);
     return STATUS_OK;
 }
 

@@ -3,7 +3,6 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/logging.h"
 #include "node/runner/runner_internal.h"
-#include "state/level.h"
 #include "state/runs/recall.h"
 #include "state/sources/jobs_file.h"
 
@@ -16,8 +15,7 @@ static void on_reported(void *arg, uint64_t token, const struct outcome *outcome
 
 void held_report(struct runner *runner, const struct open_run *run, enum reason reason)
 {
-    const bool is_understood = cluster_feature_level(runner->cluster) >= LEVEL_REPAIRS;
-    if (!is_understood || run->phase != PHASE_ASSIGNED || open_run_is_deferred(run))
+    if (run->phase != PHASE_ASSIGNED || open_run_is_deferred(run))
         return;
 
     const struct run_report report = {.execution = run->execution,

@@ -107,9 +107,7 @@ bool supervisors_take(const struct runner *runner, const struct dispatcher *disp
     const struct supervisors *all = runner->supervisors;
     if (all == NULL || dispatcher != all->shell)
         return false;
-    if (all->current == NULL || !all->current->is_ready)
-        return false;
-    return cluster_feature_level(runner->cluster) >= FOUND_LEVEL;
+    return all->current != NULL && all->current->is_ready;
 }
 
 /* --- orders for all --- */

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
-#include "state/level.h"
 #include "state/nodes/match.h"
 #include "state/resources/team.h"
 #include "state/tables.h"
@@ -14,13 +13,11 @@ enum { NAMES_BYTES_MAX = 2 * NODE_LIST_SIZE };
 enum status senders_describe_doubts(struct state_view *view, const struct job_spec *notifier, const char *before,
                                     struct buffer *out, struct error *err)
 {
-    uint32_t level = 0;
     struct senders_row senders;
     struct permitted_nodes permitted;
-    TRY(state_get_feature_level(view, &level, err));
     TRY(senders_read(view, notifier->serial, &senders, err));
     TRY(permitted_nodes_of(view, notifier->serial, &permitted, err));
-    if (level < LEVEL_MACHINES || permitted.count < 2)
+    if (permitted.count < 2)
         return STATUS_OK;
 
     auto_buffer struct buffer failing = {.limit = NAMES_BYTES_MAX};

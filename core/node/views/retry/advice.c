@@ -5,7 +5,6 @@
 #include "state/hosts/read.h"
 #include "state/problems/identity.h"
 #include "state/tables.h"
-#include "state/level.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -106,15 +105,12 @@ static enum status ask_planner(const struct health_reader *reader, struct state_
                                const struct problem *problem, struct options *options, struct retry_advice *advice,
                                struct error *err)
 {
-    uint32_t level = 0;
-    TRY(state_get_feature_level(view, &level, err));
 
     /* An open run for a later time will cover a problem of the kind WORK, so the advice is to wait for that run. */
     const struct retry_request request = {.target = RETRY_OF_PROBLEM,
                                           .advised = problem,
                                           .force = problem->key.kind != PROBLEM_WORK,
                                           .includes_lost = true,
-                                          .starts_attempts = level >= LEVEL_EVERYDAY,
                                           .reader = reader,
                                           .zones = reader->zones};
     struct retry_plan plan;

@@ -21,9 +21,8 @@ struct retry_request {
     struct id id;     /* of the problem or the round */
     struct bytes job; /* its name or id */
     bool force, includes_lost, takes_all;
-    bool starts_attempts; /* the feature level has RETRY_NOW */
-    const cJSON *params;  /* an object with the values to correct (state/rounds/correction.h); NULL: none */
-    const char *comment;  /* with `params` */
+    const cJSON *params; /* an object with the values to correct (state/rounds/correction.h); NULL: none */
+    const char *comment; /* with `params` */
     const struct health_reader *reader; /* with the caller's scope */
     struct zone_loader zones;
     const struct problem *advised; /* not NULL: the plan is for the advice on this problem, and `id` is not used */

@@ -70,9 +70,6 @@ static enum status find_plain_step(struct retry_planner *p, uint64_t first, bool
 
 static enum status use_reports(struct retry_planner *p, struct problem_part *part, struct missing_work *work)
 {
-    if (!p->request->starts_attempts)
-        return error_set(p->err, STATUS_CONFLICT,
-                         "a retry of these due times needs feature level 5; upgrade all nodes");
 
     struct reports reports = {.hosts = 0};
     bool has_plain_step = false;

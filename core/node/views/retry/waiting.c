@@ -140,7 +140,7 @@ enum status plan_failed_hosts(struct retry_planner *p, const struct id *executio
     struct host_names hosts = {.count = 0};
     TRY(or_absent(waiting_retry_judge_failed(p->view, execution, &retry, p->err)));
     const bool can_start = retry == WAITING_RETRY_STARTS || retry == WAITING_RETRY_STARTS_OLD;
-    const bool applies = can_start && p->request->starts_attempts && p->request->params == NULL;
+    const bool applies = can_start && p->request->params == NULL;
     if (applies)
         TRY(name_failed_hosts(p, execution, &hosts));
     if (hosts.count == 0 && find_action(p, execution) != NULL)
@@ -161,8 +161,7 @@ enum status plan_failed_hosts(struct retry_planner *p, const struct id *executio
 
 enum status plan_waiting_runs(struct retry_planner *p, uint64_t serial, const struct waiting_filter *filter)
 {
-    const bool applies = p->request->starts_attempts && p->request->params == NULL;
-    if (!applies || !scope_has_job(p->view, serial, p->request->reader->scope))
+    if (p->request->params != NULL || !scope_has_job(p->view, serial, p->request->reader->scope))
         return STATUS_OK;
 
     struct rows rows = rows_of(p->view, KEY(&open_by_job_table, serial), p->err);

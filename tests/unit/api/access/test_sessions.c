@@ -330,22 +330,6 @@ static void a_code_counts_once(void **state)
     expect(401, NULL);
 }
 
-/* Nodes of version 0.1.0 stop at an entry that they do not know. */
-static void an_old_cluster_gets_no_entries(void **state)
-{
-    (void)state;
-    people.oidc.issuer = issuer;
-    world.is_old = true;
-    world.token = NULL;
-    ask(METHOD_GET, "/api/v1/session/oidc", NULL, NULL);
-    expect(422, "needs feature level 2");
-    ask(METHOD_GET, "/api/v1/session/oidc/callback?code=a&state=b", NULL, NULL);
-    expect(422, "needs feature level 2");
-    sign_in("{\"name\":\"ana\",\"password\":\"U*U\"}");
-    expect(422, "needs feature level 2");
-    assert_int_equal(world.proposals, 0);
-}
-
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
@@ -360,7 +344,7 @@ int main(void)
         TEST(one_person_has_few_sessions),
         TEST(few_passwords_wait),
         TEST(a_code_counts_once),
-        TEST(an_old_cluster_gets_no_entries),
+
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,19 +43,18 @@ const WORK = {kubernetes: "A pod in Kubernetes", shell: "A command", http: "A we
 const PING = ""; // in place of an executor
 const MASK = "********";
 const PRESET = "0 4 * * *";
-const LEVEL_OF_STRICT = 5;
 
-const newCommand = (command, canBeStrict) => ({command, ...(canBeStrict && suitsStrict(command) && {strict: true})});
+const newCommand = (command) => ({command, ...(suitsStrict(command) && {strict: true})});
 
 /** A new job begins inside the scope of the caller. */
-const fresh = (query, canBeStrict, caller) => ({
+const fresh = (query, caller) => ({
   name: query.get("name") || caller?.name_prefix || "",
   description: "",
   schedule: query.get("schedule") || PRESET,
   timezone: zone(),
   ...(query.has("host") && {placement: {hosts: [query.get("host")]}}),
   executor: query.has("webhook") ? "http" : "shell",
-  config: query.has("webhook") ? {url: query.get("webhook")} : newCommand(query.get("command") || "", canBeStrict),
+  config: query.has("webhook") ? {url: query.get("webhook")} : newCommand(query.get("command") || ""),
   tags: {...caller?.tags},
   notify: [],
 });
@@ -82,7 +81,7 @@ function useMeaning(job, name) {
 const NOT_WITH_PINGS = ["retry_policy", "placement", "autonomous", "rollout", "locks", "params", "each", "gather", "outputs", "skip_exit_codes", "approval", "calls", "expect"];
 
 /** The job with another executor, or with pings in place of one. `shelf` keeps what a choice removes, for the way back. */
-function withWork({executor, config, ping, ...job}, next, canBeStrict, oldShelf = /** @type {any} */ ({})) {
+function withWork({executor, config, ping, ...job}, next, oldShelf = /** @type {any} */ ({})) {
   const shelf = ping ? {...oldShelf, ping} : {...oldShelf, job, configs: {...oldShelf.configs, [executor]: config}};
   if (next === PING) {
     const rest = Object.fromEntries(Object.entries(job).filter(([name]) => !NOT_WITH_PINGS.includes(name)));
@@ -90,7 +89,7 @@ function withWork({executor, config, ping, ...job}, next, canBeStrict, oldShelf 
   }
 
   const restored = Object.fromEntries(Object.entries(shelf.job ?? {}).filter(([name]) => NOT_WITH_PINGS.includes(name)));
-  const options = shelf.configs?.[next] ?? {shell: newCommand("", canBeStrict), http: {url: ""}}[next] ?? {};
+  const options = shelf.configs?.[next] ?? {shell: newCommand(""), http: {url: ""}}[next] ?? {};
   return {shelf, job: {...job, ...restored, schedule: job.schedule ?? shelf.job?.schedule ?? PRESET, executor: next, config: options}};
 }
 
@@ -376,10 +375,10 @@ export function Editor(props) {
   const described = useJobFields();
   const cluster = useApi("cluster/status", {topics: []});
   if (!described.data || !cluster.data) return h(Waiting, {what: "the form", error: described.error || cluster.error});
-  return h(JobForm, {...props, described: described.data.fields.filter((one) => one.feature_level <= cluster.data.feature_level), canBeStrict: cluster.data.feature_level >= LEVEL_OF_STRICT});
+  return h(JobForm, {...props, described: described.data.fields.filter((one) => one.feature_level <= cluster.data.feature_level)});
 }
 
-function JobForm({name, query, described, canBeStrict, now}) {
+function JobForm({name, query, described, now}) {
   const defaults = defaultsOf(described);
   const original = name ? "" : query.get("from");
   const deleted = deletedJobs.get(original);
@@ -392,7 +391,7 @@ function JobForm({name, query, described, canBeStrict, now}) {
   const [problem, setProblem] = useState(null);
   const [conflict, setConflict] = useState(null);
   const [isAdding, setAdding] = useState(false); // a notifier
-  const base = edit?.base || (name ? stored : original ? stored && {...cloned(stored, described), ...(deleted && {name: deleted.name})} : fresh(query, canBeStrict, caller));
+  const base = edit?.base || (name ? stored : original ? stored && {...cloned(stored, described), ...(deleted && {name: deleted.name})} : fresh(query, caller));
   const read = useQuestion(edit?.written?.text || "", readJob);
   const job = read.isCurrent && read.data ? fromFile(read.data.job, edit.job) : edit?.job || base;
   const meaning = useMeaning(job, name);
@@ -407,8 +406,8 @@ function JobForm({name, query, described, canBeStrict, now}) {
     setEdit({...edit, base, written: null, fileWarnings: next.job.config === job.config ? fileWarnings : [], ...next});
   };
   const setJob = (next, written = null) => change({job: next, written});
-  const chooseWork = (next) => change(withWork(job, next, canBeStrict, edit?.shelf));
-  const isStrictPreset = canBeStrict && stored?.executor !== "shell" && !edit?.hasChosenStrict;
+  const chooseWork = (next) => change(withWork(job, next, edit?.shelf));
+  const isStrictPreset = stored?.executor !== "shell" && !edit?.hasChosenStrict;
   const set = (one, next) => setJob({...job, [one]: next});
   const setConfig = (config, option) => {
     const wasSuggested = Boolean(job.config?.strict) === suitsStrict(job.config?.command); // otherwise the YAML has set it

@@ -60,8 +60,7 @@ function Timing({draft, set, errorOf}) {
 
 /** The word `recommended` of files and chronosctl. Without it, the default events remain. */
 function Recommended({draft, set}) {
-  const level = useApi("cluster/status", {topics: ["cluster"]}).data?.feature_level ?? Infinity;
-  const events = namesOf(recommended(draft).filter((event) => event.isDefault || event.level <= level));
+  const events = namesOf(recommended(draft));
   const onChange = (isChosen) => set({on: isChosen ? [...new Set([...draft.on, ...events])] : draft.on.filter((event) => !WARNINGS.includes(event))});
   return h(Check, {text: "Recommended events: the default ones and warnings", checked: events.every((event) => draft.on.includes(event)), onChange});
 }

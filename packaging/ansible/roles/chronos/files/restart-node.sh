@@ -15,13 +15,10 @@ await_whole() {
     return 1
 }
 
-# A drain needs feature level 5. A node that somebody else has drained stays so.
+# A node that somebody else has drained stays so.
 await_whole
-level=$(echo "$status" | sed -n 's/^Level: *feature level //p')
-if [ "$level" -ge 5 ]; then
-    chronosctl node list | awk -v name="$1" '$1 == name' | grep -q ', drained' || trap 'chronosctl node drain "$1" --undo' EXIT
-    chronosctl node drain "$1" --wait
-    await_whole
-fi
+chronosctl node list | awk -v name="$1" '$1 == name' | grep -q ', drained' || trap 'chronosctl node drain "$1" --undo' EXIT
+chronosctl node drain "$1" --wait
+await_whole
 systemctl restart chronos
 await_whole
