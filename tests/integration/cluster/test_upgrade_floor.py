@@ -19,7 +19,7 @@ class BelowTheFloor(UpgradeCase):
         return node.begin()
 
     def names(self, node):
-        return [job["name"] for job in node.jobs()]
+        return [job["name"] for job in node.get("/api/v1/jobs").json["jobs"]]
 
     def runs_a_job(self, node):
         run = wait_for(lambda: node.post("/api/v1/jobs/old/trigger").json.get("id"), "a trigger")

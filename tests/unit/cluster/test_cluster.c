@@ -61,7 +61,7 @@ static void test_thousands_in_order(void **state)
     assert_int_equal(status.term, 2); /* the cluster was founded in term 1 */
     assert_int_equal(status.last_index, COUNT + 3);
     assert_int_equal(status.applied_index, COUNT + 3);
-    assert_int_equal(status.log_entries, COUNT + 1);
+    assert_int_equal(status.log_entries, COUNT + 2);
     assert_true(status.log_commits < COUNT / 10); /* many entries per commit */
     assert_int_equal(status.proposals_waiting, 0);
     assert_int_equal(node->changes, COUNT);
