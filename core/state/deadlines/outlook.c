@@ -18,7 +18,6 @@
 #include "state/tables.h"
 #include "state/problems/identity.h"
 #include "state/problems/classes.h"
-#include "state/policy/old_rules.h"
 
 enum {
     THOROUGH_STEPS = 200, /* further steps are expected to take as long as their last run */
@@ -135,10 +134,9 @@ struct survey {
     uint64_t top;    /* the job that has the deadline */
     uint64_t values; /* of the round's first step */
     bool accepts_later;
-    bool reads_problems; /* level 5, with `accepts_later` */
     bool is_missed;      /* the deadline is a problem already */
     bool is_on_time;     /* the leader has found no risk */
-    bool outlasts_pause; /* level 6: a pause has dropped the work of `top`, which keeps its deadline */
+    bool outlasts_pause; /* a pause has dropped the work of `top`, which keeps its deadline */
     struct map by_serial;
     uint32_t count, links;
     struct step_outlook steps[DEADLINE_STEPS_MAX];
@@ -337,7 +335,7 @@ static enum status find_waiver(struct survey *s, const struct step_row *row, str
     if (is_paused_due_time(s) || (s->outlasts_pause && step->serial == s->top))
         TRY(job_work_counts(s->r->view, step->serial, false, &was_listed, s->r->err));
     const bool may_be_waived = was_listed || (s->is_missed && (is_switched_off || reason_is_overlap(cause)));
-    if (!s->reads_problems || !may_be_waived)
+    if (!s->accepts_later || !may_be_waived)
         return STATUS_OK;
 
     bool is_owed = false;
@@ -625,11 +623,7 @@ static enum status read_paused_step(struct survey *s, const struct deadline_key 
 
 static enum status read_deadline(struct survey *s, const struct deadline_key *key)
 {
-    uint32_t level = 0;
-    TRY(state_get_feature_level(s->r->view, &level, s->r->err));
-    s->reads_problems = level_has_rule(level, RULE_DROPPED_WORK);
-    if (level_has_rule(level, RULE_PLANNED_STOPS))
-        TRY(or_absent(read_paused_step(s, key)));
+    TRY(or_absent(read_paused_step(s, key)));
 
     struct deadline_row row;
     const enum status status = state_get_deadline(s->r->view, &deadlines_table, key, &row, s->r->err);

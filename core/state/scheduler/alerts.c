@@ -214,9 +214,6 @@ static void remind(struct scheduler *s, struct watched *watched, struct owing *o
 /* No pause covers a notifier, and it never reports on itself. */
 static void look_at_notifier(struct scheduler *s, struct watched *watched, struct owing *owing, int64_t now_ms)
 {
-    if (s->now.feature_level < LEVEL_MACHINES)
-        return;
-
     for (const struct rules *other = s->notifiers; other != NULL; other = other->next_notifier)
         if (other->job->enabled && other->job->serial != watched->serial)
             compare(s, other, watched, owing, now_ms);

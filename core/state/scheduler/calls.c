@@ -185,8 +185,6 @@ static int64_t count_offered(const struct scheduler *s, const struct team_share 
  * may be of several scopes, so each of them can still have one run. */
 static int64_t room_in_share(struct scheduler *s, struct job *job)
 {
-    if (s->now.feature_level < LEVEL_POLICY)
-        return INT64_MAX;
     (void)job_follow_teams(s, job); /* the demand is current either way */
     const struct team_share *team = job->demand->team;
     const int64_t most =

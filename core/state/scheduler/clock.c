@@ -3,8 +3,6 @@
 
 #include "state/scheduler/scheduler_internal.h"
 
-enum { REWIND_LEVEL = 2 };
-
 void scheduler_follow_clock(struct scheduler *s, const struct scheduler_clock *clock)
 {
     s->now = *clock;
@@ -167,7 +165,7 @@ void rewinds_propose(struct scheduler *s, int64_t now_ms)
     uint32_t cursor = 0;
     struct job *job;
     bool is_done = true;
-    if (s->now.feature_level < REWIND_LEVEL || back_ms <= s->now.tolerance_ms || s->rewinds > 0 || now_ms < 0)
+    if (back_ms <= s->now.tolerance_ms || s->rewinds > 0 || now_ms < 0)
         return; /* usual, and the list below is large */
     struct rewinding rewinding = {.flight = NULL};
     s->step.back_ms = back_ms;

@@ -17,7 +17,6 @@
 #include "state/sets/sets.h"
 #include "state/tables.h"
 #include "state/rounds/conditions.h"
-#include "state/policy/old_rules.h"
 
 enum {
     DAY_S = 24 * 60 * 60,
@@ -266,7 +265,7 @@ static bool is_due_again(struct scheduler *s, struct look *look, const struct de
     const struct deadline_row *row = &look->row;
     struct round_row round = {.first = (int64_t)note->key.serial};
     if (row->missed_for != REASON_PAUSED) {
-        if (look->outlook.end.cause != REASON_PAUSED || !level_has_rule(s->now.feature_level, RULE_PLANNED_STOPS))
+        if (look->outlook.end.cause != REASON_PAUSED)
             return false;
         if (state_get_round(look->reader.view, &note->key.round, &round, look->reader.err) != STATUS_OK)
             return false;
@@ -301,7 +300,7 @@ static enum status judge(struct scheduler *s, struct open_deadline *open, struct
         return status;
     open->version = job->version;
     open->is_of_set = look->row.set_of != 0;
-    const bool is_to_come = look->row.due_ms > r->now_ms + HOST_SKEW_MAX_MS && s->now.feature_level >= LEVEL_POLICY;
+    const bool is_to_come = look->row.due_ms > r->now_ms + HOST_SKEW_MAX_MS;
     if (is_to_come || is_of_removed_set(r, &look->row)) /* the first: the clock was ahead */
         return STATUS_OK;
     if ((status = state_get_spec(r->view, job->serial, &spec, r->err)) || spec.rules.deadline == 0)
@@ -309,25 +308,24 @@ static enum status judge(struct scheduler *s, struct open_deadline *open, struct
     if ((status = scheduler_zone(s, spec.timezone, &look->zone, r->err)) ||
         (status = outlook_of_steps(r, &open->key, true, &look->outlook)))
         return status;
-    const bool is_owed = look->row.is_owed != 0, has_problems = s->now.feature_level >= LEVEL_POLICY;
+    const bool is_owed = look->row.is_owed != 0;
     ret->at_ms = is_owed ? look->row.at_ms : deadline_time(spec.rules.deadline, look->zone, look->row.due_ms);
     ret->state = outlook_judge(&look->outlook, ret->at_ms, is_owed || r->now_ms > ret->at_ms);
     ret->state = is_owed ? ret->state : spare(s, ret, r);
     if (ret->state == DEADLINE_AT_RISK && is_due_again(s, look, ret))
         ret->state = DEADLINE_ON_TIME;
-    const bool is_late = has_problems && ret->state == DEADLINE_MISSED && look->outlook.kind == OUTLOOK_DONE;
+    const bool is_late = ret->state == DEADLINE_MISSED && look->outlook.kind == OUTLOOK_DONE;
     ret->done_ms = ret->state == DEADLINE_MET || is_late ? look->outlook.end_ms : 0;
     if (ret->state != DEADLINE_AT_RISK && ret->state != DEADLINE_MISSED)
         return STATUS_OK;
-    ret->culprit = has_problems ? culprit_of(&look->outlook) : 0;
+    ret->culprit = culprit_of(&look->outlook);
     describe(look, ret);
     return STATUS_OK;
 }
 
-static bool is_change(const struct scheduler *s, const struct deadline_row *row, const struct deadline_note *note)
+static bool is_change(const struct deadline_row *row, const struct deadline_note *note)
 {
-    const bool is_back = s->now.feature_level >= LEVEL_POLICY && (int64_t)note->state < row->state;
-    return (int64_t)note->state > row->state || note->at_ms != row->at_ms || note->done_ms != 0 || is_back;
+    return (int64_t)note->state != row->state || note->at_ms != row->at_ms || note->done_ms != 0;
 }
 
 /* Without a change of the state, the expected end moves at most as fast as the clock. */
@@ -353,7 +351,7 @@ static bool look_at_round(struct scheduler *s, struct open_deadline *open, struc
     const bool has_timer = is_judged && !look->row.is_owed;
     set_alarmed(w, open, note->state == DEADLINE_AT_RISK || note->state == DEADLINE_MISSED);
     must_be(heap_set(&w->looks, &open->look, has_timer ? next_look_ms(look, note) : look->reader.now_ms + LOOK_MAX_MS));
-    return is_judged && is_change(s, &look->row, note);
+    return is_judged && is_change(&look->row, note);
 }
 
 /* --- a job that has disabled itself --- */
@@ -381,9 +379,6 @@ static int64_t deadline_of(const struct job *job)
 /* The steps below a stopped job get no rounds, and still have their deadlines. */
 static enum status watch_steps(struct scheduler *s, struct outlook_reader *r, uint64_t stopped)
 {
-    if (!level_has_rule(s->now.feature_level, RULE_DROPPED_WORK))
-        return STATUS_OK;
-
     struct link_walk below;
     link_walk_init(&below, r->view, &children_table, stopped, r->err);
     for (uint32_t i = 0; i < DEADLINE_STEPS_MAX && link_walk_next(&below); i++, r->work++)

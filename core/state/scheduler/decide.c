@@ -3,7 +3,6 @@
 
 #include "lib/base/array.h"
 #include "state/jobs/missed.h"
-#include "state/policy/old_rules.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 
@@ -170,11 +169,11 @@ static void take_range(void *arg, const struct due_time_range *range)
 }
 
 /* Runs that wait for each other start in the order of the decision, and under `replace` the last one wins. Under
- * `queue` and at feature level 1 under `forbid`, a due time that is on time would be skipped behind missed ones. */
-static bool is_oldest_first(const struct scheduler *s, const struct job *job)
+ * `queue`, a due time that is on time would be skipped behind missed ones. */
+static bool is_oldest_first(const struct job *job)
 {
     return is_autonomous(job) || job->concurrency == CONCURRENCY_REPLACE || job->concurrency == CONCURRENCY_QUEUE_ALL ||
-           (job->concurrency == CONCURRENCY_FORBID && s->now.feature_level >= COMMAND_FORMAT_TAGGED);
+           job->concurrency == CONCURRENCY_FORBID;
 }
 
 static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
@@ -188,7 +187,7 @@ static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
                              .due_times = s->due_times,
                              .ranges = s->ranges};
     const uint32_t most = DECISION_DUE_TIMES_MAX / runs_per_due_time(taking.homes) / sets_of(job);
-    ret->to_mark_ms = due_time_walk_end(&walk->due_times, most > 0 ? most : 1, is_oldest_first(s, job),
+    ret->to_mark_ms = due_time_walk_end(&walk->due_times, most > 0 ? most : 1, is_oldest_first(job),
                                         &(struct due_time_sink){take_run, take_range, &taking});
     const bool has_missed = walk->due_times.dropped.count + walk->due_times.expired.count > 0;
     job->has_only_missed = has_missed && ret->due_time_count == 0 && !is_autonomous(job);
@@ -436,7 +435,7 @@ enum status due_times_due_now(struct scheduler *s, struct job *job, int64_t now_
 enum status scheduler_stopped_times(struct scheduler *s, uint64_t serial, int64_t now_ms, struct decision *ret)
 {
     struct job *job = scheduler_job(s, serial);
-    if (job == NULL || job->schedule == NULL || !level_has_rule(s->now.feature_level, RULE_DROPPED_WORK))
+    if (job == NULL || job->schedule == NULL)
         return STATUS_NOT_FOUND;
     const bool has_fixed_times = !is_autonomous(job) && !job->awaits_handover && !job_counts_from_end(job);
     if (job->enabled || !has_fixed_times)

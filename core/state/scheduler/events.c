@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
-#include "state/policy/old_rules.h"
 #include "state/notices/notices.h"
 #include "state/scheduler/items/lists.h"
 #include "state/scheduler/offers_internal.h"
@@ -304,7 +303,7 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
     const bool is_resumed = event->kind == EVENT_START && job != NULL && !job->deleted && !id_is_zero(&event->job);
     const bool is_start = event->kind == EVENT_START && has_rules;
     /* Apply knows whether a pause or a disable came after the round began. */
-    const bool asks_apply = is_start && event->is_of_round && level_has_rule(s->now.feature_level, RULE_STEPS_WAIT);
+    const bool asks_apply = is_start && event->is_of_round;
     if (is_resumed || (is_start && job->enabled) || (asks_apply && !job->deleted && step_can_be_judged(job))) {
         cause.trigger = is_resumed ? TRIGGER_REPLAY : TRIGGER_DEPENDENCY;
         struct caused_event item = {.key = event->key, .is_last = true};
@@ -321,7 +320,7 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
         flush(s, following);
         const struct watched *watched = watched_find(s, job->serial); /* notifiers choose its events by its tags */
         const bool lacks_work = watched != NULL && (watched->troubles & (TROUBLE_FAILED | TROUBLE_MISSED)) != 0;
-        if (lacks_work && level_has_rule(s->now.feature_level, RULE_DROPPED_WORK))
+        if (lacks_work)
             return true;
         return job->active > 0 || job->asks || (watched != NULL && watched->first != NULL) || delete_job(s, job, event);
     }

@@ -62,7 +62,7 @@ static enum expiry judge(struct scheduler *s, const struct run *run)
         return EXPIRY_NEVER; /* runs_follow_pauses begins anew */
     if (run_is_queued(run) || run->list == &s->gated)
         return EXPIRED; /* it waited for other runs, or for a lock */
-    if (run->phase == PHASE_WAITING && run_is_blocked(s, run))
+    if (run->phase == PHASE_WAITING && run_is_blocked(run))
         return EXPIRY_NEVER; /* it waits for other runs of its job again */
     /* If the whole cluster was down meanwhile, the awaited node may be back before a leader sees the time. */
     if (run->told_wait != 0 || run_find_wait(s, run).name[0] != '\0')

@@ -156,7 +156,7 @@ struct run *gate_next(struct scheduler *s, struct run *at, int *ret_node)
         if (run_is_exempt(at))
             continue; /* nodes/full_disk.c */
         /* An edit took the job's locks away, or the job has another active run again. */
-        if (!job_has_gate(at->job) || (at->phase == PHASE_WAITING && run_is_blocked(s, at))) {
+        if (!job_has_gate(at->job) || (at->phase == PHASE_WAITING && run_is_blocked(at))) {
             run_classify(s, at);
             continue;
         }

@@ -156,7 +156,7 @@ static bool lacks_node(const struct scheduler *s, const struct job *job, uint32_
 static void find_left_out_node(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE])
 {
     const bool needs_each_node = demand_is_for_all(job->demand) && !job->is_trial;
-    if (!needs_each_node || s->now.feature_level < LEVEL_REPAIRS)
+    if (!needs_each_node)
         return;
 
     const struct node *node = demand_find_node_without_executor(s, job->demand);
@@ -217,8 +217,7 @@ void hold_watch(struct scheduler *s, struct job *job)
 {
     char why[ERROR_TEXT_SIZE];
     struct watched *watched = watched_find(s, job->serial);
-    if (watched == NULL && s->leading && job->enabled && s->now.feature_level >= LEVEL_ROUNDS &&
-        (!find_hold(s, job, false, why) || why[0] != '\0'))
+    if (watched == NULL && s->leading && job->enabled && (!find_hold(s, job, false, why) || why[0] != '\0'))
         watched = watched_need(s, job->serial);
     watched_look_at(s, watched, INT64_MIN);
 }
@@ -236,7 +235,7 @@ bool hold_look(struct scheduler *s, struct watched *watched, struct holding *hol
     if (!may_be_held)
         return false;
     hold->why[0] = '\0';
-    if (job->enabled || job->disabled_itself || s->now.feature_level < LEVEL_POLICY)
+    if (job->enabled || job->disabled_itself)
         watched->is_undecided = !find_hold(s, job, watched->hold != 0, hold->why);
     if (watched->is_undecided || hold_hash(hold->why) == watched->hold)
         return false;

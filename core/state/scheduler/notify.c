@@ -202,10 +202,9 @@ static void gather_of_job(struct scheduler *s, const struct rules *notifier, str
     }
 }
 
-/* At level 3 a message lists all its events, because each of them opens or closes an alert. */
+/* A message lists all its events, because each of them opens or closes an alert. */
 static void gather(struct scheduler *s, const struct rules *notifier, struct message *ret, int64_t now_ms)
 {
-    const uint32_t most = s->now.feature_level >= LEVEL_ROUNDS ? EVENTS_LISTED_MAX : DECISIONS_PER_ENTRY_MAX;
     struct pending_event *event;
     uint32_t cursor = 0;
     ret->count = 0;
@@ -222,14 +221,14 @@ static void gather(struct scheduler *s, const struct rules *notifier, struct mes
         return;
     }
 
-    while ((event = map_next(&s->events, &cursor)) != NULL && ret->count < most) {
+    while ((event = map_next(&s->events, &cursor)) != NULL && ret->count < EVENTS_LISTED_MAX) {
         if (!job_event_is_message(event->kind) || event->earlier != NULL)
             continue;
         const struct alert *alert = alert_find(watched_find(s, event->serial), notifier->job->serial);
         bool is_alone = alert != NULL && alert->given_up.is_alone;
         if ((alert != NULL && alert->is_sending) || (is_alone && ret->count > 0))
             continue;
-        gather_of_job(s, notifier, event, most, ret, now_ms);
+        gather_of_job(s, notifier, event, EVENTS_LISTED_MAX, ret, now_ms);
         if (is_alone && ret->count > 0)
             return;
     }

@@ -69,7 +69,7 @@ static struct offer_list *next_list(struct scheduler *s)
 
 bool scheduler_appended(struct scheduler *s, struct bytes command, uint64_t index, const struct state *state)
 {
-    if (command_type_of(command) != COMMAND_REPORT || !s->leading || s->now.feature_level < LEVEL_ROUNDS)
+    if (command_type_of(command) != COMMAND_REPORT || !s->leading)
         return false;
     struct reader body = command_body(command);
     const uint32_t count = take_u32(&body);
@@ -132,8 +132,7 @@ static bool is_as_good(struct scheduler *s, struct job *job, int node, int best)
 static int choose_node(struct scheduler *s, struct job *job, int reporter)
 {
     enum reason ignored;
-    const bool follows_parent = job->demand->head.follows_parent && s->now.feature_level >= LEVEL_REPAIRS;
-    if (follows_parent) /* apply ignores this node if the files are on another */
+    if (job->demand->head.follows_parent) /* apply ignores this node if the files are on another */
         return reporter >= 0 ? node_choose_freely(s, job, 1U << reporter, &ignored) : -1;
 
     const int best = node_choose(s, job, false, &ignored), own = node_find(s, s->node_id);

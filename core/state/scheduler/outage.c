@@ -42,8 +42,7 @@ void scheduler_outage(struct scheduler *s, int64_t from_ms, int64_t to_ms)
     while (s->awaited > 0 && (ruled = map_next(&s->ruled, &cursor)) != NULL) {
         if (ruled->awaited_ms == 0)
             continue;
-        if (s->now.feature_level >= 3)
-            excuse(ruled, from_ms, to_ms);
+        excuse(ruled, from_ms, to_ms);
         run_classify(s, ruled->run); /* its deadline may have passed while pings were refused */
         s->must_extend = true;
     }

@@ -193,7 +193,7 @@ uint32_t nodes_of_all(struct scheduler *s, struct job *job)
 uint32_t nodes_restarting(struct scheduler *s, struct job *job)
 {
     uint32_t nodes = 0;
-    for (uint32_t i = 0; i < s->node_count && s->now.feature_level >= LEVEL_REPAIRS; i++) {
+    for (uint32_t i = 0; i < s->node_count; i++) {
         const bool is_away = s->nodes[i].is_drained || node_is_down(&s->nodes[i]);
         nodes |= (uint32_t)(s->nodes[i].capacity == 0 && !is_away) << i;
     }
@@ -312,13 +312,12 @@ static bool waits_for_home(const struct scheduler *s, const struct asking *askin
 }
 
 /* A person who triggers a run gets the error of the unfit node at once. */
-static bool refuses_unfit_nodes(const struct scheduler *s, const struct asking *asking)
+static bool refuses_unfit_nodes(const struct asking *asking)
 {
     const struct demand *demand = asking->demand;
     const bool is_exempt =
         asking->is_manual || demand->head.is_manual || asking->ignores_home || demand_is_for_all(demand);
-    const bool has_rule = demand->head.needs_fit_node && s->now.feature_level >= LEVEL_MACHINES;
-    return has_rule && !is_exempt;
+    return demand->head.needs_fit_node && !is_exempt;
 }
 
 /* For a run that has no home, or whose `home` is down or drained. */
@@ -329,7 +328,7 @@ static struct candidates find_other_nodes(const struct scheduler *s, const struc
     const uint32_t open = fitting & ~states.drained;
     const uint32_t able = open & ~states.down & ~demand->unfit;
     const uint32_t may_return = (home | (fitting & ~demand->unfit)) & ~states.leaving;
-    const bool waits_for_fit_node = able == 0 && may_return != 0 && refuses_unfit_nodes(s, asking);
+    const bool waits_for_fit_node = able == 0 && may_return != 0 && refuses_unfit_nodes(asking);
     if (waits_for_fit_node || waits_for_home(s, asking, home))
         return (struct candidates){.nodes = 0, .is_narrowed = (open & ~states.down) != 0};
 
@@ -395,7 +394,7 @@ int node_find_awaited(const struct scheduler *s, const struct run *run, bool *re
 
     const uint32_t members = prefer(demand_nodes(s, demand), nodes_with_keys(s, run->job, demand)) & ~states.leaving;
     const uint32_t away = absent | states.drained;
-    const uint32_t refused = refuses_unfit_nodes(s, &asking) ? demand->unfit : 0;
+    const uint32_t refused = refuses_unfit_nodes(&asking) ? demand->unfit : 0;
     *ret_can_move = (members & ~away & ~refused) != 0;
 
     const uint32_t awaited = prefer(prefer(members & away, demand->home), ~demand->unfit);
@@ -414,14 +413,13 @@ static int least_loaded(const struct scheduler *s, const struct asking *asking, 
 }
 
 /* NONE: it waits for a slot at most. */
-static enum reason find_obstacle(const struct scheduler *s, const struct asking *asking, struct candidates candidates,
-                                 struct node_states states)
+static enum reason find_obstacle(const struct asking *asking, struct candidates candidates, struct node_states states)
 {
     const struct demand *demand = asking->demand;
     const uint32_t nodes = candidates.nodes & asking->nodes;
     const bool is_for_one_node = demand_is_for_all(demand) && (nodes & states.stopping) != 0;
     const bool awaits_return = (candidates.is_narrowed || is_for_one_node) && (nodes & ~states.stopping) == 0;
-    if (awaits_return && s->now.feature_level >= LEVEL_REPAIRS)
+    if (awaits_return)
         return REASON_NODE_ABSENT;
 
     const uint32_t outside_team = demand->nodes_without_team & ~demand->nodes & asking->nodes & ~states.drained;
@@ -442,7 +440,7 @@ static int choose(const struct scheduler *s, const struct asking *asking, enum r
     struct node_states states = survey(s);
     states.down &= ~asking->full_nodes;
     const struct candidates candidates = find_candidates(s, asking, states);
-    *ret_reason = find_obstacle(s, asking, candidates, states);
+    *ret_reason = find_obstacle(asking, candidates, states);
     if (*ret_reason != REASON_NONE)
         return -1;
 
@@ -558,9 +556,8 @@ void nodes_encode(const struct scheduler *s, struct placement_node out[COMMAND_N
 {
     for (uint32_t i = 0; i < s->node_count; i++) {
         memcpy(out[i].name, s->nodes[i].name, sizeof out[i].name);
-        const bool is_down = s->now.feature_level >= LEVEL_REPAIRS && !is_placeable(&s->nodes[i]);
-        out[i].session = is_down ? 0 : s->nodes[i].session;
-        if (s->now.feature_level >= LEVEL_MACHINES && node_is_unready(&s->nodes[i]))
+        out[i].session = is_placeable(&s->nodes[i]) ? s->nodes[i].session : 0;
+        if (node_is_unready(&s->nodes[i]))
             out[i].session = SESSION_OF_UNREADY_NODE;
     }
 }

@@ -182,8 +182,6 @@ enum reason job_refuses(struct scheduler *s, struct job *job, int64_t at_ms, int
 {
     int64_t until_ms;
     const bool is_paused = job_is_paused(s, job->serial, at_ms, ret_until_ms);
-    if (is_paused && s->now.feature_level < LEVEL_REPAIRS)
-        return REASON_PAUSED;
 
     /* The calendar comes first, because a pause can leave work owed, and nobody wants an excluded time. */
     const bool is_refused = calendars_refuse(s, job, at_ms, &until_ms);

@@ -4,7 +4,6 @@
 #include "state/hosts/match.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/hosts_internal.h"
-#include "state/policy/old_rules.h"
 
 bool restore_holds_runs(const struct scheduler *s, int64_t now_ms)
 {
@@ -38,8 +37,7 @@ bool restore_holds_retention(const struct scheduler *s, int64_t now_ms)
 {
     enum { DECIDED_WITHIN_MS = 30 * 1000 };
     const int64_t restored_ms = s->fleet->restored_ms;
-    const bool uses_reports = s->restored_ms < restored_ms || level_has_rule(s->now.feature_level, RULE_DROPPED_WORK);
-    return uses_reports && s->fleet->hosts.count > 0 && restored_ms <= now_ms &&
+    return s->fleet->hosts.count > 0 && restored_ms <= now_ms &&
            now_ms < restored_ms + RESTORE_AWAIT_MAX_MS + DECIDED_WITHIN_MS;
 }
 

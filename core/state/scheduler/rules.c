@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "state/policy/old_rules.h"
 #include "state/scheduler/scheduler_internal.h"
 
 static struct bytes move_texts(char **at, struct bytes texts)
@@ -167,7 +166,7 @@ int64_t job_delay_ms(const struct scheduler *s, const struct job *job, int64_t d
     int64_t next_ms;
     if (job->rules == NULL || job->rules->given.jitter_ms == 0)
         return 0;
-    if (job->rules->given.on_all_hosts && level_has_rule(s->now.feature_level, RULE_JITTER_OF_HOSTS))
+    if (job->rules->given.on_all_hosts)
         return 0; /* each host has its own */
     if (job->schedule == NULL || !job_next_due_time(job, due_time_ms, &next_ms))
         next_ms = INT64_MAX;

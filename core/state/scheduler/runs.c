@@ -1,7 +1,6 @@
 /* The next action for each open run, and the commands for it. */
 #include <stddef.h>
 
-#include "state/policy/old_rules.h"
 #include "state/runs/recall.h"
 #include "state/scheduler/scheduler_internal.h"
 
@@ -290,7 +289,7 @@ static void set_aside(struct scheduler *s, struct run *run)
 /* False: it has left its queue. */
 static bool is_ready(struct scheduler *s, struct run *run)
 {
-    if (run->phase == PHASE_WAITING && run_is_blocked(s, run))
+    if (run->phase == PHASE_WAITING && run_is_blocked(run))
         run_classify(s, run); /* its job has another active run again */
     else if (run->phase == PHASE_READY && waits_for_start(s, run))
         run_unlist(s, run);
@@ -463,10 +462,9 @@ static void advance_waiting(struct scheduler *s, struct job *job, int at)
 }
 
 /* Whether the runs that have their turn take all places of the lane. */
-static bool is_busy(const struct scheduler *s, const struct job *job, int node)
+static bool is_busy(const struct job *job, int node)
 {
-    const bool has_places = level_has_rule(s->now.feature_level, RULE_CATCHUP_WAITS) && !job->deleted;
-    const uint32_t places = has_places ? job->places : 1;
+    const uint32_t places = job->deleted ? 1 : job->places;
     if (node < 0)
         return job->active - job->waiting >= places;
     uint32_t taken = 0;
@@ -486,11 +484,11 @@ static bool is_busy_without_held(const struct job *job, int node)
     return taken >= job->places;
 }
 
-bool run_is_blocked(const struct scheduler *s, const struct run *run)
+bool run_is_blocked(const struct run *run)
 {
     const struct job *job = run->job;
     const int node = run->pinned ? run->node : -1;
-    if (job == NULL || !is_busy(s, job, node))
+    if (job == NULL || !is_busy(job, node))
         return false;
 
     const bool has_sets = job->rules != NULL && !job->deleted && job_runs_sets(&job->rules->given);
@@ -509,7 +507,7 @@ static bool has_replacement(const struct job *job, int node)
 /* False: no more commands can be started. */
 static bool attend(struct scheduler *s, struct job *job, int node)
 {
-    if (is_busy(s, job, node))
+    if (is_busy(job, node))
         return job->concurrency != CONCURRENCY_REPLACE || !has_replacement(job, node) || cancel_replaced(s, job, node);
     advance_waiting(s, job, node);
     return true;

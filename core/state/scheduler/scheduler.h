@@ -62,7 +62,8 @@ void scheduler_free(struct scheduler *scheduler);
 must_use enum status scheduler_load(struct scheduler *scheduler, struct state_view *view, struct error *err);
 void scheduler_change(struct scheduler *scheduler, const struct state_change *change);
 void scheduler_keys_changed(struct scheduler *scheduler); /* `lacks_key` may have other answers */
-/* Leadership begins, with no command in flight, or ends. */
+/* Leadership begins, with no command in flight, or ends. It may begin only at LEVEL_FLOOR or above; a scheduler that
+ * does not lead follows the state of any level. */
 void scheduler_lead(struct scheduler *scheduler, bool leading);
 
 /* Call it before each scheduler_run; without it, the stamps count as wall clock. Retries are due by stamps. If the
@@ -70,7 +71,7 @@ void scheduler_lead(struct scheduler *scheduler, bool leading);
 struct scheduler_clock {
     int64_t stamp_ahead_ms; /* how far the stamp of a new command is ahead of the wall clock */
     int64_t tolerance_ms;   /* the clocks of two leaders may differ by this without having been set */
-    uint32_t feature_level; /* level in force */
+    uint32_t feature_level; /* level in force; LEVEL_FLOOR at least */
     bool refuses_pings;     /* the cluster accepts none now: no run fails for the lack of one before scheduler_outage */
     bool holds_retention;   /* another node may want a longer history, and cannot say so yet */
 };
@@ -86,7 +87,7 @@ bool scheduler_clock_stepped(struct scheduler *scheduler, struct scheduler_step 
 /* Whether runs wait for a ping. */
 bool scheduler_awaits_pings(const struct scheduler *scheduler);
 /* On the leader, before scheduler_run: the cluster accepted no pings between these stamps, so runs wait for theirs that
- * much longer. Nothing below feature level 3. */
+ * much longer. */
 void scheduler_outage(struct scheduler *scheduler, int64_t from_ms, int64_t to_ms);
 
 /* Returns commands for everything that is due at `now_ms`, in as few commands as possible (DECISIONS_PER_ENTRY_MAX,

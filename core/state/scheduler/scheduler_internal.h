@@ -10,7 +10,6 @@
 #include "lib/schedule/moves.h"
 #include "lib/schedule/walk.h"
 #include "state/health/alerts.h"
-#include "state/level.h"
 #include "state/retention/excess.h"
 #include "state/rows/members.h"
 #include "state/scheduler/scheduler.h"
@@ -173,7 +172,7 @@ struct job *job_table_next(const struct job_table *table, uint32_t *cursor);
 uint32_t job_table_cursor(const struct job_table *table, uint64_t serial); /* for the jobs from this one on */
 void job_table_deinit(struct job_table *table);
 
-/* The rules of feature level 2 of one job (state/rows/rules.h), with their texts. */
+/* The rules of one job (state/rows/rules.h), with their texts. */
 struct rules {
     struct job_rules given; /* lists point into `texts` */
     char *texts;
@@ -828,8 +827,7 @@ bool run_is_deferred(const struct run *run);  /* its node has it, and it waits f
  * now. */
 bool job_awaits_start(const struct scheduler *s, const struct job *job);
 void runs_follow_start(struct scheduler *s, struct job *job); /* a node has started a run of the job, or lost it */
-bool run_is_blocked(const struct scheduler *s,
-                    const struct run *run); /* other runs of its job are still active, and it waits for them */
+bool run_is_blocked(const struct run *run); /* other runs of its job are still active, and it waits for them */
 /* Must wait for runs that are pinned to that node; -1: for all runs of its job. */
 bool run_shares_turn(const struct run *run, int node);
 void run_classify(struct scheduler *s, struct run *run);

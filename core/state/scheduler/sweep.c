@@ -14,18 +14,17 @@ static bool pass_due(const struct scheduler *s, int64_t now_ms)
     return s->ended_since_sweep > s->executions / 8 || now_ms >= s->next_sweep_ms + SWEEP_HOUR_MS;
 }
 
-/* Appends the command to the arena. At feature level 2 it has the field for the audit log even if that keeps all rows:
+/* Appends the command to the arena. It has the field for the audit log even if that keeps all rows:
  * such a command leaves no gap in the history of a job. */
 static void write_sweep(struct scheduler *s, const struct sweep *sweep, int64_t now_ms)
 {
     struct buffer bytes; /* a field can be added only to a command at the beginning of its buffer */
     buffer_init(&bytes, ENTRY_SIZE_MAX);
     sweep_encode(sweep, &bytes);
-    if (s->now.feature_level >= COMMAND_FORMAT_TAGGED)
-        sweep_add_audit(&bytes, s->config.audit_retention_ms > 0 ? now_ms - s->config.audit_retention_ms : 0);
-    if (s->now.feature_level >= 3 && s->config.executions_kept > 0)
+    sweep_add_audit(&bytes, s->config.audit_retention_ms > 0 ? now_ms - s->config.audit_retention_ms : 0);
+    if (s->config.executions_kept > 0)
         sweep_add_kept(&bytes, s->config.executions_kept);
-    if (s->now.feature_level >= 3 && s->config.trends_max_bytes > 0)
+    if (s->config.trends_max_bytes > 0)
         sweep_add_trends(&bytes, s->config.trends_max_bytes);
     if (s->has_excess_owner)
         sweep_add_owner(&bytes, &s->excess.owner);
@@ -45,8 +44,7 @@ static bool find_excess(struct scheduler *s)
     struct error ignored; /* the pass meets it, too */
     enum status status = STATUS_NOT_FOUND;
     s->excess.max_bytes = limit;
-    if (s->now.feature_level >= LEVEL_POLICY && limit > 0 && !has_failed && s->config.begin_view != NULL &&
-        s->config.begin_view(s->config.arg, &view)) {
+    if (limit > 0 && !has_failed && s->config.begin_view != NULL && s->config.begin_view(s->config.arg, &view)) {
         if (state_executions_bytes(&view) <= limit)
             s->excess.max_bytes = 0;
         else if (s->excess_search != NULL || (s->excess_search = excess_search_new()) != NULL)

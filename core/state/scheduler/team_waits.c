@@ -89,7 +89,7 @@ void team_waits_propose(struct scheduler *s)
 {
     struct telling telling; /* most turns use none of its items, so they are not cleared */
     telling.count = 0;
-    if (s->now.feature_level < LEVEL_ROUNDS || !flight_can_begin(s))
+    if (!flight_can_begin(s))
         return;
     if (s->team_changes > 0) {
         add_teams(s, &telling, &s->waiting[0]);

@@ -185,7 +185,7 @@ static void note_runs(struct scheduler *s, struct noting *noting, int64_t now_ms
                 return; /* a node that is in the heap needs no memory */
             continue;
         }
-        if (warning_due_ms(run) == 0) /* it asks for a review, which does nothing below level 5 */
+        if (warning_due_ms(run) == 0) /* it asks for a review */
             note.execution = (struct id){{0}};
         if (!add_note(s, noting, &note, &run->execution))
             return;

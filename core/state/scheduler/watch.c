@@ -117,8 +117,6 @@ void watched_clear_in_flight(struct scheduler *s, uint64_t serial)
 void watched_propose(struct scheduler *s, int64_t now_ms)
 {
     struct heap_node *top;
-    if (s->now.feature_level < LEVEL_ROUNDS)
-        return;
     holds_follow_nodes(s, now_ms);
     connection_waits_look(s, now_ms);
     if ((top = heap_peek(&s->looks)) == NULL || top->key > now_ms)
@@ -147,8 +145,6 @@ void watched_propose(struct scheduler *s, int64_t now_ms)
 int64_t watched_next_ms(const struct scheduler *s)
 {
     const struct heap_node *top = heap_peek(&s->looks);
-    if (s->now.feature_level < LEVEL_ROUNDS)
-        return INT64_MAX;
     const int64_t next_ms = top != NULL && top->key < s->holds.next_ms ? top->key : s->holds.next_ms;
     return s->connections_ms != 0 && s->connections_ms < next_ms ? s->connections_ms : next_ms;
 }

@@ -114,7 +114,7 @@ static void silences_follow_a_pause_in_slices(void **state)
         char name[16];
         (void)snprintf(name, sizeof name, "j%d", i);
         struct job_spec job = spec_named(name);
-        job.schedule_count = 0;
+        job.schedules[0] = "@manually";
         job.rules.max_silence_ms = i < PAUSE_SLICE_JOBS ? 2 * DAY : DAY;
         (void)create_job(world->f, &job, &id);
         follow(world);

@@ -258,7 +258,8 @@ static void test_a_job_of_an_unknown_zone_is_held(void **state)
     assert_false(scheduler_job_next(other, 99, &next));
     scheduler_stats_get(other, &stats);
     assert_int_equal(stats.jobs_held, 1);
-    assert_int_equal(scheduler_run(other, SIM_START + DAY, true, &commands), 0);
+    assert_int_equal(scheduler_run(other, SIM_START + DAY, true, &commands), 1);
+    assert_int_equal(command_type_of(commands[0].command), COMMAND_HOLD);
     buffer_clear(&row);
     (void)snprintf(spec.timezone, sizeof spec.timezone, "UTC"); /* an edit corrects it */
     job_spec_encode(&spec, &row);

@@ -8,7 +8,6 @@
 #include "lib/base/time_order.h"
 #include "lib/schedule/jitter_limit.h"
 #include "state/jobs/missed.h"
-#include "state/policy/old_rules.h"
 #include "state/rounds/rows.h"
 #include "state/runs/excluded_hours.h"
 #include "state/scheduler/scheduler_internal.h"
@@ -24,8 +23,7 @@ static bool job_has_hours(const struct scheduler *s, const struct job *job)
         return false;
     if (job->schedule == NULL || job->rules->given.ping_grace_ms > 0)
         return false;
-    return level_has_rule(s->now.feature_level, RULE_BUSINESS_CALENDAR) &&
-           calendar_rules_have_hours(job_calendars(s, job->rules));
+    return calendar_rules_have_hours(job_calendars(s, job->rules));
 }
 
 bool job_hours_hold(struct scheduler *s, struct job *job, int64_t due_time_ms)

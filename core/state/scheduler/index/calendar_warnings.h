@@ -1,4 +1,4 @@
-/* Finds the early warnings about calendars (feature level 9):
+/* Finds the early warnings about calendars:
  *
  *   EARLY_WARNING_CALENDAR  A calendar is near its last date. The warning is stored at just enough of its jobs to
  *                           reach each of their notifiers and teams. A notifier sends it once

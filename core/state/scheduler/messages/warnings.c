@@ -137,8 +137,7 @@ static enum status add_run_warnings(struct search *search)
 bool warning_find_owed(struct scheduler *s, const struct rules *notifier, struct watched *watched, enum job_event kind,
                        struct owed *ret)
 {
-    /* Below that level, apply adds the event of an early warning at once. */
-    if ((watched->warnings >> kind & 1) == 0 || s->now.feature_level < LEVEL_REPAIRS)
+    if ((watched->warnings >> kind & 1) == 0)
         return false;
 
     struct search search = {.s = s, .notifier = notifier, .kind = kind, .job = watched->serial, .due_ms = INT64_MAX};

@@ -61,7 +61,7 @@ int64_t absence_begin_ms(const struct scheduler *s, const struct node *node, con
 
 int64_t absence_wait_end_ms(const struct scheduler *s, const struct node *node, const struct demand_head *demand)
 {
-    if (s->now.feature_level < LEVEL_MACHINES || node_is_leaving(node))
+    if (node_is_leaving(node))
         return 0;
 
     const bool is_short = demand->patience == PATIENCE_USUAL && demand->is_in_hurry;
@@ -122,7 +122,7 @@ static void propose_update(struct scheduler *s, const struct node *node)
 
 static bool may_propose(const struct scheduler *s)
 {
-    return s->now.feature_level >= LEVEL_MACHINES && s->waits.absences_in_flight == 0;
+    return s->waits.absences_in_flight == 0;
 }
 
 void absences_follow(struct scheduler *s)

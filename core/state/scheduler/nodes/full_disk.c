@@ -43,7 +43,7 @@ struct run *exempt_run_choose(struct scheduler *s, int *ret_node)
     for (struct run *run = s->exempt_runs; run != NULL; run = run->exempt_next) {
         if (!run_is_exempt(run) || run->list != &s->gated)
             continue;
-        if (run->phase == PHASE_WAITING && run_is_blocked(s, run))
+        if (run->phase == PHASE_WAITING && run_is_blocked(run))
             continue;
 
         gate_choose_node(s, run, ret_node);

@@ -1,4 +1,4 @@
-/* Runs that a person has triggered with `on_full_disk`, usually to free that disk (feature level 8).
+/* Runs that a person has triggered with `on_full_disk`, usually to free that disk.
  *
  * The first attempt of such a run is exempt from the rule that a nearly full disk starts nothing. These attempts start
  * one at a time. No attempt of the run leaves the job's home, because another machine has another disk. Locks, teams

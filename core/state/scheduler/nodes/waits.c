@@ -41,8 +41,7 @@ static int64_t left_out_ms(const struct scheduler *s, const struct run *run)
     /* A drain drops no work that the node had before. */
     const bool is_new_work = run->attempt == 0 && trigger_is_automatic((enum run_trigger)run->trigger);
     const bool came_in_drain = node->is_drained && id_time_ms(&run->execution) > node->absence.drained_ms;
-    const bool has_rule = s->now.feature_level >= LEVEL_MACHINES && run->demand->head.needs_fit_node;
-    if (!has_rule)
+    if (!run->demand->head.needs_fit_node)
         return INT64_MAX;
     return is_new_work && came_in_drain ? end_ms : INT64_MAX;
 }
@@ -76,8 +75,7 @@ struct node_wait run_find_wait(const struct scheduler *s, const struct run *run)
     const struct node_wait none = {.name = "", .node = -1, .why = ""};
     const struct demand_head *head = &run->demand->head;
     const bool needs_node = !run_is_under_way(run) && run->phase != PHASE_APPROVAL && !head->is_on_hosts;
-    const bool has_rule = head->may_await_node && s->now.feature_level >= LEVEL_MACHINES;
-    if (!needs_node || !has_rule)
+    if (!needs_node || !head->may_await_node)
         return none;
 
     const char *why_lost = NULL;
@@ -321,8 +319,6 @@ static void tell(struct scheduler *s, const struct awaited_node *items, uint32_t
 
 void waits_propose(struct scheduler *s)
 {
-    if (s->now.feature_level < LEVEL_MACHINES)
-        return;
     follow_nodes(s);
 
     struct awaited_node items[DECISIONS_PER_ENTRY_MAX];
