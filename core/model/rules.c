@@ -44,7 +44,7 @@ static void warn_of_shared_lock(const struct reading *r, const struct job_user *
     if (user->scope == NULL || scope_is_all(user->scope) || r->defaults->is_dry_run ||
         !job_use_is_new_implied_lock(user, name))
         return;
-    const bool may_set = user->scope->name_prefix[0] == '\0' && r->defaults->feature_level >= 3;
+    const bool may_set = user->scope->name_prefix[0] == '\0';
     warnings_add_about(&r->job->warnings, "lock_undefined", "/locks", SUBJECT("lock", name),
                        "the lock \"%s\" is not defined, so all jobs share it%s%s%s", name,
                        may_set ? "; chronosctl lock set " : "", may_set ? name : "", may_set ? " makes it yours" : "");

@@ -24,6 +24,6 @@ chronos_long_test(platforms "tier=long part=unstable" sh packaging/tests/platfor
 chronos_long_test(platforms "tier=long part=bookworm_gate" sh packaging/tests/platforms.sh gate:bookworm)
 chronos_long_test(platforms "tier=long part=trixie_gate" sh packaging/tests/platforms.sh gate:trixie)
 
-foreach(release 08b9445 d3c5616 5e015ff 9f311b7 5c9da8c)
+foreach(release 12afcc3 08b9445 d3c5616 5e015ff 9f311b7 5c9da8c)
   chronos_long_test(${release} "tier=long part=upgrade_older CHRONOS_TEST_RELEASED=${release}" sh packaging/tests/run.sh upgrade)
 endforeach()

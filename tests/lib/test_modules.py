@@ -21,6 +21,8 @@ SOURCE_MAP = """## `state`
 """
 FILES = {
     "CMakeLists.txt": "",
+    "level.h": "enum { LEVEL_FLOOR = 9 };\nenum { LEVEL_ROUNDS = 3 };\n",
+    "policy/old_rules.h": "enum rule { RULE_OLD = 9, RULE_NEW = 10 };\n",
     "apply/apply_internal.h": "int apply_put(void);\n",
     "apply/rows.c": "int apply_put(void)\n{\n    return 0;\n}\n",
     "jobs/jobs.h": "int job_edit(void);\nstatic inline int job_is_new(void)\n{\n    return 1;\n}\n",
@@ -75,6 +77,13 @@ class StateFolders(unittest.TestCase):
     def test_refuses_a_declaration_outside_its_feature(self):
         lines = check({"apply/apply_internal.h": "must_use enum status run_begin(void);\n"})
         self.assertEqual(lines, ["state/apply/apply_internal.h declares run_begin: move that to a header of state/runs/"])
+
+
+class Levels(unittest.TestCase):
+    def test_only_apply_asks_for_old_levels(self):
+        self.assertEqual(check({"apply/old.c": "RULE_OLD LEVEL_ROUNDS", "scheduler/new.c": "RULE_NEW LEVEL_FLOOR feature_level >= 10"}), [])
+        for text in ("RULE_OLD", "LEVEL_ROUNDS", "cluster_feature_level(cluster) < 3"):
+            self.assertIn("works only from feature level 9", check({"scheduler/old.c": text})[0])
 
 
 class Plugins(unittest.TestCase):

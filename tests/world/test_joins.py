@@ -2,7 +2,7 @@
 """Joins across rounds whose parents have parameters, and the backfill of a join."""
 import unittest
 
-from support.world import START, Node
+from support.world import START
 
 from support.harness import rfc3339
 from support.laws.inbox import Inbox

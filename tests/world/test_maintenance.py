@@ -1,7 +1,6 @@
 # ctest: tier=main
 """A lone node: its drain, interrupted runs, problems of the cluster, and the import of an export that lacks its secrets."""
 import json
-import shutil
 import socket
 import subprocess
 import unittest
@@ -9,7 +8,6 @@ import unittest
 from support.world import CtlCase, Node
 
 from support.harness import Receiver, wait_for
-from support.releases import take_snapshot
 
 MINUTE, HOUR = 60, 3600
 ROOT_TOKEN = "invented-token-of-the-administrator"

@@ -6,7 +6,7 @@ import unittest
 from support.world import CtlCase, Fleet, Node, listens
 
 from support.ctl import REFUSED
-from support.harness import TestCase, wait_for
+from support.harness import wait_for
 
 JOBS = "/api/v1/jobs"
 

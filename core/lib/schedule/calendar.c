@@ -101,11 +101,6 @@ void calendar_rezone(struct calendar *calendar, const struct zone *before, const
         calendar->zone = after;
 }
 
-bool calendar_has_yearly_range(const struct calendar *calendar)
-{
-    return calendar->has_yearly_range;
-}
-
 void calendar_free(struct calendar *calendar)
 {
     if (calendar == NULL)

@@ -18,8 +18,6 @@ must_use enum status calendar_parse(const cJSON *document, const struct zone *zo
 /* The rules of its zone have changed. */
 void calendar_rezone(struct calendar *calendar, const struct zone *before, const struct zone *after);
 void calendar_free(struct calendar *calendar); /* accepts NULL */
-/* Whether `days` has an entry such as 12-24/01-02. Nodes of version 0.2 would ignore the whole calendar. */
-bool calendar_has_yearly_range(const struct calendar *calendar);
 
 /* Whether the instant is inside. The answer stays the same until *ret_until_ms, which is later than at_ms, but may be
  * earlier than the next change. `job_zone` counts where the calendar has no zone of its own. */

@@ -20,7 +20,6 @@ struct calendar {
     uint32_t day_count, weekly_count, period_count, hours_count;
     uint8_t whole_weekdays; /* of those entries; bit 0 is Sunday */
     uint32_t each_year[13]; /* bits 1 to 31 of months 1 to 12 */
-    bool has_yearly_range;
 };
 
 #endif

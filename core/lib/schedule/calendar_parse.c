@@ -104,7 +104,6 @@ static bool parse_yearly(const char *text, struct calendar *calendar)
     if (!take_month_day(&text, LEAP_YEAR, &month, &day))
         return false;
     int last_month = month, last_day = day;
-    calendar->has_yearly_range |= *text == '/';
     if (*text == '/' && (text++, !take_month_day(&text, LEAP_YEAR, &last_month, &last_day)))
         return false;
     for (;;) {

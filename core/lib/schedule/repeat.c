@@ -97,7 +97,6 @@ static enum status parse_start(const char *text, size_t size, const struct zone 
     if (status == STATUS_OK || !has_date)
         return status;
 
-    ret->has_local_start = true;
     if (zone == NULL)
         return STATUS_OK;
 
@@ -131,14 +130,6 @@ static enum status check_seconds(const char *text, const char *start, const char
     return error_set(err, STATUS_INVALID,
                      "repeating interval: a start with an offset needs seconds; write \"%.*s:00%.*s\"",
                      (int)(offset - text), text, (int)(end - offset), offset);
-}
-
-bool schedule_has_local_start(const struct schedule *schedule)
-{
-    for (uint8_t i = 0; i < schedule->count; i++)
-        if (schedule->members[i].kind == MEMBER_REPEAT && schedule->members[i].repeat.has_local_start)
-            return true;
-    return false;
 }
 
 enum status repeat_parse(const char *text, size_t size, const struct zone *zone, struct repeat *ret, struct error *err)

@@ -281,14 +281,6 @@ bool schedule_has_end(const struct schedule *schedule)
     return true;
 }
 
-bool schedule_is_repeat(const struct schedule *schedule)
-{
-    for (uint8_t i = 0; i < schedule->count; i++)
-        if (schedule->members[i].kind != MEMBER_REPEAT)
-            return false;
-    return true;
-}
-
 bool schedule_has_picked(const struct schedule *schedule)
 {
     for (uint8_t i = 0; i < schedule->count; i++)

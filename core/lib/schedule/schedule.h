@@ -67,8 +67,6 @@ bool schedule_has_reboot(const struct schedule *schedule);         /* contains @
 int64_t schedule_reboot_delay_ms(const struct schedule *schedule); /* the longest of `@reboot DELAY`; 0: none */
 bool schedule_is_once(const struct schedule *schedule);            /* only @at */
 bool schedule_has_end(const struct schedule *schedule);            /* only @at and R<n>/: there is a last due time */
-bool schedule_is_repeat(const struct schedule *schedule);          /* only R<n>/ */
-bool schedule_has_local_start(const struct schedule *schedule);    /* contains R/ with a start without an offset */
 bool schedule_has_picked(const struct schedule *schedule);         /* contains H: each job has its own values */
 
 /* The duration of @after, which is always the only member; 0: another schedule. Its times are those of @every, until

@@ -55,8 +55,7 @@ struct at {
  * elapsed time. */
 struct repeat {
     uint8_t kind;
-    bool has_local_start; /* the text has no offset */
-    uint32_t count;       /* due times; 0: no end */
+    uint32_t count; /* due times; 0: no end */
     int32_t months, days;
     int64_t elapsed_ms, start_ms;
 };

@@ -73,7 +73,6 @@ struct scheduler_clock {
     int64_t tolerance_ms;   /* the clocks of two leaders may differ by this without having been set */
     uint32_t feature_level; /* level in force; LEVEL_FLOOR at least */
     bool refuses_pings;     /* the cluster accepts none now: no run fails for the lack of one before scheduler_outage */
-    bool holds_retention;   /* another node may want a longer history, and cannot say so yet */
 };
 void scheduler_follow_clock(struct scheduler *scheduler, const struct scheduler_clock *clock);
 /* True once after the clock was set back and all marks have followed: by how much, and how many jobs continue by the

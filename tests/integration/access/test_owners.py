@@ -7,7 +7,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from support.ctl import DIFFERENT, NOT_FOUND, REFUSED, USAGE, CtlCase
-from support.harness import Receiver, TestCase, wait_for
+from support.harness import Receiver, wait_for
 from support.cases.owners import ROOT_TOKEN, guarded
 
 A, B, PROD = {"team": "a"}, {"team": "b"}, {"stage": "prod"}

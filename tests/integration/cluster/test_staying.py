@@ -12,13 +12,13 @@ from support.harness import BUILD, DEADLINE_S, TestCase, wait_for
 from support.joining import JoinCase
 from support.laws.inbox import Inbox
 from support.members import QuickCluster
-from support.releases import LEVEL
 from support.root_guardian import Machine, listening
 from support.cases.homes import create, create_at, run
 from support.cases.jobs_user import JOBS, ServiceCase
 
 HOME, WAIT_S = "chronos-3", 300
 NEVER = {"failover_after": "never"}
+AS_CONVERTED = {"timeout": "365d", "concurrency": "allow", "missed_run_policy": "ignore", "on_node_loss": "fail"}
 
 
 def commands_in(text):

@@ -5,7 +5,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support.harness import Node, Receiver, TestCase, wait_for
+from support.harness import Node, Receiver, TestCase
 
 VALUE = 'say "ä"\\\n\t${env:TEXT} $${ $'
 

@@ -69,7 +69,7 @@ static void test_thousands_in_order(void **state)
 
     node_start(node);
     assert_int_equal(node_status(node).term, 3);
-    assert_int_equal(node_status(node).last_index, COUNT + 3);
+    assert_int_equal(node_status(node).last_index, COUNT + 4);
     for (uint64_t n = 0; n < COUNT; n += 7)
         assert_true(node_has_job(node, n));
     assert_false(node_has_job(node, COUNT));
