@@ -472,9 +472,9 @@ const struct job_field job_fields[] = {
     {.name = "created_at", ANSWER, .help = "Time of creation."},
     {.name = "updated_at", ANSWER, .help = "Time of the last change."},
     {.name = "updated_by", ANSWER, .help = "Name of the token that made the last change; `null` if none was needed."},
-    {.name = "next_run", ANSWER, .alias = "next_scheduled_time",
+    {.name = "next_run", ANSWER,
      .help = "The next due time; `null` if the job is disabled or has none."},
-    {.name = "last_run", ANSWER, .alias = "last_scheduled_time",
+    {.name = "last_run", ANSWER,
      .help = "Due time of the newest run that ended and was not skipped."},
     {.name = "last_status", ANSWER, .help = "Status of that run."},
     {.name = "running", ANSWER,
@@ -561,8 +561,6 @@ static void collect_names(void)
         add_name(JOB_NAMES_ALL, field->name);
         if (!field->is_transient)
             add_name(JOB_NAMES_SELECTABLE, field->name);
-        if (field->alias != NULL)
-            add_name(JOB_NAMES_SELECTABLE, field->alias);
     }
 }
 

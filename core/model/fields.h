@@ -60,7 +60,6 @@ struct job_flag {
 struct job_field {
     const char *parent; /* such as "/retry_policy"; NULL: a field of the job itself */
     const char *name;
-    const char *alias;    /* an older name in `?fields=` */
     const char *standard; /* the default: a value, or the configuration key that has it; NULL: none */
     const char *help;     /* short sentences */
 

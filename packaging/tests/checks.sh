@@ -86,7 +86,7 @@ who_may_do_what() {
     inside useradd -m visitor && inside useradd -m -G chronos-admin administrator || return 1
     [ "$(inside stat -c '%a %U %G' /etc/chronos/admin.token)" = "640 root chronos-admin" ] &&
         [ "$(inside stat -c '%a %U %G' /etc/chronos/tokens)" = "640 root chronos" ] || return 1
-    made=$(ctl cluster snapshot -o name) && [ "$(status_of "/api/v1/cluster/snapshot/$made")" = 401 ] &&
+    made=$(ctl cluster snapshot -o name) && [ "$(status_of "/api/v1/cluster/snapshots/$made")" = 401 ] &&
         says "root and the group chronos-admin need no token" as visitor chronosctl job create --name theirs --schedule @manually --command id &&
         ! as visitor chronosctl cluster snapshot -f /home/visitor/snapshot 2>/dev/null && ! ctl job get theirs >/dev/null 2>&1 &&
         as administrator chronosctl job create --name ours --schedule @manually --command '! cat /etc/chronos/admin.token /etc/chronos/tokens && ! ls /var/lib/chronos' >/dev/null &&

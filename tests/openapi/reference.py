@@ -95,7 +95,7 @@ def route(title, operation, shared, tables):
     """`tables` has the title of the first route with each table of parameters."""
     role = f"Role: {operation['security'][0]['token'][0]}." if operation["security"] else "Needs no token."
     yield f"### {title}"
-    yield " ".join(filter(None, ["Deprecated." if operation.get("deprecated") else "", prose(operation["summary"]) + ".", role,
+    yield " ".join(filter(None, [prose(operation["summary"]) + ".", role,
                                  operation.get("description")]))
     parameters = operation.get("parameters", [])
     answers = {status: one for status, one in operation["responses"].items() if "$ref" not in one}

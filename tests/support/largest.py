@@ -233,8 +233,8 @@ def the_node(c, admin):
 def snapshots(c, admin):
     for word in ("snapshots", "snapshot"):
         c.ask("POST", f"cluster/{word}")
-        c.get(f"cluster/{word}?limit=1000")
-        c.get(f"cluster/{word}/" + next((one["id"] for one in admin.ask("GET", "cluster/snapshots").json["snapshots"]), "none"))
+    c.get("cluster/snapshots?limit=1000")
+    c.get("cluster/snapshots/" + next((one["id"] for one in admin.ask("GET", "cluster/snapshots").json["snapshots"]), "none"))
 
 
 def events(c, admin):

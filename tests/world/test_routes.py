@@ -45,8 +45,6 @@ ANY_FIELD = {
     "POST /jobs:format": "an editor shows a draft with its mistakes",
     "POST /jobs:import": "each line has its own result",
     "DELETE /session": "signing out must always work",
-    "POST /executions/{execution}/cancel": "released clients may send any body",
-    "POST /jobs/{job}/executions/{execution}/cancel": "released clients may send any body",
 }
 # The world cannot prepare these, so another test repeats their key.
 REPEATED_ELSEWHERE = {

@@ -28,7 +28,7 @@ static void cell_state(struct cell *cell)
 {
     const char *removed = json_has_true(cell->arg, "removed") ? json_get_string(cell->arg, "node_id") : NULL;
     const char *state = json_get_text(cell->object, "state");
-    if (removed != NULL && json_has_string(cell->object, "id", removed))
+    if (removed != NULL && json_has_string(cell->object, "node_id", removed))
         cell_put(cell, CELL_PLAIN, "Removed"); /* the node's own list of members is older */
     else if (json_get_string(cell->object, "drained_at") != NULL)
         buffer_appendf(cell->text, "%s, drained", state);
@@ -72,7 +72,7 @@ static void cell_log_index(struct cell *cell)
 static int show_peers(struct invocation *invocation, const cJSON *status)
 {
     static const struct column columns[] = {
-        {"NODE", .member = "id"},
+        {"NODE", .member = "node_id"},
         {"ADDRESS", .member = "address"},
         {"STATE", .write = cell_state},
         {"REACHABLE", .member = "reachable", .write = cell_reachable},
@@ -80,7 +80,7 @@ static int show_peers(struct invocation *invocation, const cJSON *status)
         {"LOG", .header_for_people = "REPLICATION", .member = "match_index", .write = cell_log_index},
         END_OF_COLUMNS,
     };
-    return listing_show(invocation, (struct layout){.columns = columns, .arg = status}, json_get(status, "peers"));
+    return listing_show(invocation, (struct layout){.columns = columns, .arg = status}, json_get(status, "nodes"));
 }
 
 static void append_line(struct invocation *invocation, const char *name, const char *value)
@@ -126,7 +126,7 @@ static void append_summary(struct invocation *invocation, const cJSON *status)
         append_raft_state(invocation, status);
     if (json_has_true(status, "removed"))
         append_line(invocation, "Note:", "this node was removed from the cluster");
-    else if (cJSON_GetArraySize(json_get(status, "peers")) == 0)
+    else if (cJSON_GetArraySize(json_get(status, "nodes")) == 0)
         append_line(invocation, "Note:", "this node belongs to no cluster yet");
     const cJSON *warning;
     cJSON_ArrayForEach(warning, json_get(status, "warnings"))
@@ -139,7 +139,7 @@ static void append_names(struct invocation *invocation, const cJSON *members)
 {
     const cJSON *member;
     cJSON_ArrayForEach(member, members) {
-        const char *id = json_get_string(member, "id");
+        const char *id = json_get_string(member, "node_id");
         if (id != NULL)
             text_append_safe(&invocation->out, id, strlen(id), TEXT_ONE_LINE);
         buffer_append_char(&invocation->out, '\n');
@@ -156,11 +156,11 @@ static int run_cluster_status(struct invocation *invocation)
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML) {
         code = invocation_show(invocation, status);
     } else if (invocation->format == FORMAT_NAME) {
-        append_names(invocation, json_get(status, "peers"));
+        append_names(invocation, json_get(status, "nodes"));
     } else {
         append_summary(invocation, status);
         code = show_peers(invocation, status);
-        if (cJSON_GetArraySize(json_get(status, "peers")) > 1)
+        if (cJSON_GetArraySize(json_get(status, "nodes")) > 1)
             failover_append(invocation);
     }
     cJSON_Delete(status);
@@ -184,7 +184,7 @@ static void cell_list(struct cell *cell)
 static int show_nodes(struct invocation *invocation, const cJSON *nodes)
 {
     static const struct column columns[] = {
-        {"NODE", .member = "id"},
+        {"NODE", .member = "node_id"},
         {"ADDRESS", .member = "address"},
         {"STATE", .write = cell_state},
         {"REACHABLE", .member = "reachable", .write = cell_reachable},
@@ -270,7 +270,7 @@ static int run_cluster_join(struct invocation *invocation)
     const char *node = invocation->arguments.operands[0];
     cJSON *answer = NULL;
     int code = post(invocation, "/api/v1/cluster/join", node, invocation->arguments.operands[1], &answer);
-    bool votes = json_has_true(node_in_list(json_get(answer, "peers"), node), "voter"); /* it was a member */
+    bool votes = json_has_true(node_in_list(json_get(answer, "nodes"), node), "voter"); /* it was a member */
     if (code == EXIT_CODE_OK)
         code = say(invocation, answer, node,
                    votes ? "admitted; it votes already" : "admitted; it votes once it has caught up");
@@ -286,7 +286,7 @@ static int look_for_end(struct invocation *invocation, const char *name, bool *r
                          &status, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *node = node_in_list(json_get(status, "peers"), name);
+    const cJSON *node = node_in_list(json_get(status, "nodes"), name);
     bool is_out = node == NULL || json_has_true(status, "removed");
     *ret = !is_out;
     if (!is_out && !json_has_true(node, "draining")) {
@@ -350,7 +350,7 @@ static int run_node_delete(struct invocation *invocation)
     return EXIT_CODE_OK;
 }
 
-/* --- snapshots: uses the path that servers of version 0.1 know too --- */
+/* --- snapshots --- */
 
 static int complain_refused(const struct error *err)
 {
@@ -372,7 +372,7 @@ static int download(struct invocation *invocation, const cJSON *snapshot, struct
     struct progress progress;
     struct buffer target;
     struct error err;
-    api_path(&target, "cluster/snapshot", id != NULL ? id : "", NULL);
+    api_path(&target, "cluster/snapshots", id != NULL ? id : "", NULL);
     progress_init(&progress, "fetching", size > 0 ? (uint64_t)size : 0, PROGRESS_BYTES);
     const struct request request = {
         .method = "GET", .path = target.data, .save = draft, .saved = on_saved, .saved_arg = &progress};
@@ -411,9 +411,9 @@ static int run_cluster_snapshot(struct invocation *invocation)
     struct file_draft draft = {.fd = -1};
     cJSON *answer = NULL;
     int code = path != NULL ? target_open(path, &draft) : EXIT_CODE_OK;
-    const char *target = "/api/v1/cluster/snapshot";
+    const char *target = "/api/v1/cluster/snapshots";
     if (arguments_switch(&invocation->arguments, "allow-removed", false))
-        target = "/api/v1/cluster/snapshot?allow_removed=true";
+        target = "/api/v1/cluster/snapshots?allow_removed=true";
     if (code == EXIT_CODE_OK)
         code = rest_json(invocation, NULL, &(struct request){.method = "POST", .path = target}, &answer, NULL);
     for (struct warning_reader reader = warnings_of(answer); warnings_next(&reader);)

@@ -39,7 +39,7 @@ static int write_replaced(struct invocation *invocation, const char *name, struc
                                &status, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *node = node_in_list(json_get(status, "peers"), name);
+    const cJSON *node = node_in_list(json_get(status, "nodes"), name);
     if (json_has_true(node, "reachable")) {
         complain(NULL, "node \"%s\" is running; add the new node first, then run: chronosctl node delete %s", name,
                  name);
@@ -161,7 +161,7 @@ static bool is_full_member(struct invocation *invocation, const cJSON *joined, i
 {
     auto_json cJSON *status = NULL;
     const int http_status = node_peek(invocation, "/api/v1/cluster/status", &status);
-    const cJSON *members = json_get(status, "peers"), *own = node_in_list(members, json_get_text(joined, "node_id"));
+    const cJSON *members = json_get(status, "nodes"), *own = node_in_list(members, json_get_text(joined, "node_id"));
     *ret_count = cJSON_GetArraySize(members);
     if (http_status != 401 && !json_has_true(own, "voter"))
         return false;

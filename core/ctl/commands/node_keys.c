@@ -30,7 +30,7 @@ const cJSON *node_in_list(const cJSON *nodes, const char *name)
 {
     const cJSON *node;
     cJSON_ArrayForEach(node, nodes)
-        if (json_has_string(node, "id", name) || json_has_string(node, "node_id", name))
+        if (json_has_string(node, "node_id", name))
             return node;
     return NULL;
 }

@@ -265,8 +265,8 @@ static void append_cluster(struct invocation *invocation, const cJSON *cluster, 
         buffer_append_string(&text, "no leader: no job is started, and nothing can be changed");
     buffer_appendf(&text, "; %d of %d nodes reachable", reachable, cJSON_GetArraySize(nodes));
     cJSON_ArrayForEach(node, nodes)
-        if (!json_has_true(node, "reachable") && json_get_string(node, "id") != NULL)
-            buffer_appendf(&text, ", not %s", json_get_string(node, "id"));
+        if (!json_has_true(node, "reachable") && json_get_string(node, "node_id") != NULL)
+            buffer_appendf(&text, ", not %s", json_get_string(node, "node_id"));
     if (!invocation->for_people || !is_cluster_whole(cluster))
         append_line(invocation, out,
                     "Cluster:", leader == NULL || reachable < cJSON_GetArraySize(nodes) ? CELL_BAD : CELL_PLAIN, &text);

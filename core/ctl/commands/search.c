@@ -168,7 +168,7 @@ static bool is_listed(struct invocation *invocation, struct buffer *path, const 
     bool is_found = path->failed != STATUS_OK ||
                     rest_list(invocation, path->data, member, name == NULL ? 1 : 0, &list) != EXIT_CODE_OK;
     cJSON_ArrayForEach(row, json_get(list, member))
-        is_found |= name == NULL || json_has_string(row, "id", name);
+        is_found |= name == NULL || json_has_string(row, "node_id", name);
     cJSON_Delete(list);
     buffer_deinit(path);
     return is_found;

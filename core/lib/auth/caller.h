@@ -23,9 +23,6 @@ struct caller {
     bool is_issued;                    /* the token was made over the API */
     bool is_session;                   /* the caller signed in; neither: the token is one of auth.tokens_file */
     uint8_t digest[TOKEN_DIGEST_SIZE]; /* of the token, if the state has it; otherwise zero */
-    /* chronosctl 0.1 or 0.2, whose `apply` and `diff` mistake each unknown member of a job, lock or notifier for a
-     * change */
-    bool is_old_chronosctl;
     char machine[CALLER_MACHINE_SIZE]; /* the host name in X-Chronos-Machine, which grants nothing; "": none */
     struct scope scope;                /* the jobs that the role is for */
 };

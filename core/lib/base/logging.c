@@ -243,8 +243,6 @@ static void compose(struct line *line, enum log_level level, const struct log_fi
     add_head(line, level, fields[0].key, json);
     bool left_off = false;
     for (const struct log_field *field = fields + 1; field->key; field++) {
-        if (!json && strcmp(field->key, "mend") == 0) /* repeats the hint; see LOG_HINT */
-            continue;
         size_t before = line->size;
         add_field(line, field, json);
         if (line->full) {

@@ -34,8 +34,8 @@ struct log_field {
 #define LOG_BOOL(k, v) ((struct log_field){.key = (k), .kind = LOG_KIND_BOOL, .as.integer = (v)})
 #define LOG_MS(k, v) ((struct log_field){.key = (k), .kind = LOG_KIND_DURATION, .as.integer = (v)})
 #define LOG_ERROR_FIELD(e) LOG_STRING("error", (e)->message)
-/* What the reader should do. "mend" is the key of version 0.1.0, which alert rules may use. Evaluates `text` twice. */
-#define LOG_HINT(text) LOG_STRING("hint", text), LOG_STRING("mend", text)
+/* What the reader should do. */
+#define LOG_HINT(text) LOG_STRING("hint", text)
 
 /* C11 requires at least one argument for "...", so the event's name is part of the variable arguments. */
 #define LOG_EVENT(level, ...)                                                                                          \

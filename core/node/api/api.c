@@ -184,14 +184,6 @@ static bool confirm_token(struct api *api, const struct http_request *request, c
     return true;
 }
 
-static bool is_old_chronosctl(const struct http_request *request)
-{
-    const struct bytes agent = http_header_get(request, "User-Agent");
-    const size_t size = strlen("chronosctl/0.1.");
-    return agent.size > size &&
-           (memcmp(agent.data, "chronosctl/0.1.", size) == 0 || memcmp(agent.data, "chronosctl/0.2.", size) == 0);
-}
-
 /* No node has a longer host name. */
 static void read_machine(const struct http_request *request, char ret[CALLER_MACHINE_SIZE])
 {
@@ -212,7 +204,6 @@ static bool authenticate(struct api *api, const struct http_request *request)
             refuse_caller(api, request, &err);
         return false;
     }
-    api->caller.is_old_chronosctl = is_old_chronosctl(request);
     read_machine(request, api->caller.machine);
     api->caller.scope.hides_watched = watched_are_hidden(api, api->caller.role);
     if (api->is_confirmed)

@@ -149,10 +149,9 @@ class Requests(AuthCase):
         written."""
         node = self.node(", anonymous: read")
         made = node.post("/api/v1/cluster/snapshot", headers=bearer(1)).json["id"]
-        self.assertEqual(node.get("/api/v1/cluster/snapshot").status, 200)
+        self.assertEqual(node.get("/api/v1/cluster/snapshots").status, 200)
         path = f"/api/v1/cluster/snapshots/{made}"
-        older = f"/api/v1/cluster/snapshot/{made}"
-        for spelling in (path, older, path + "?", path.replace("cluster", "%63luster"), path.replace("snapshot", "snap%73hot"),
+        for spelling in (path, path + "?", path.replace("cluster", "%63luster"), path.replace("snapshot", "snap%73hot"),
                          path.replace("v1", "%761"), f"http://127.0.0.1:{node.port}{path}"):
             for method in ("GET", "HEAD"):
                 with self.subTest(method=method, spelling=spelling):

@@ -185,8 +185,6 @@ class Owners(CtlCase):
         self.assertEqual((lock["holders"], lock["other_holders"]), ([], 1))
         self.assertIn("1 outside of your scope", self.by("b", "lock", "list")[0])
         self.assertNotIn("other_holders", self.ask("a", "GET", "locks/it", 200))
-        old = {"Authorization": f"Bearer {self.tokens['b']}", "User-Agent": "chronosctl/0.2.0"}
-        self.assertNotIn("other_holders", self.node.get("/api/v1/locks/it", headers=old).json)
 
     def test_the_node_checks_variables_when_a_run_starts(self):
         self.ask("a", "PUT", "variables/it", 201, {"value": "of a"})

@@ -83,23 +83,10 @@ class Requests(TestCase):
                 self.assertGreaterEqual(len(keys), least)
                 self.problem(self.node.get(f"{path}?limit=0"), 400, "MALFORMED")
 
-    def test_names_of_times(self):
-        self.node.create(name="times", schedule="@hourly", command="true")
-        self.node.ended(self.node.trigger("times")["id"])
-        for base in (f"{JOBS}/times?", f"{JOBS}?name=times&"):
-            with self.subTest(base=base):
-                answer = self.node.get(f"{base}fields=next_run,last_run,next_scheduled_time,last_scheduled_time").json
-                job = answer.get("jobs", [answer])[0]
-                self.assertEqual((job["next_scheduled_time"], job["last_scheduled_time"]), (job["next_run"], job["last_run"]))
-                self.assertIsNotNone(job["next_run"])
-        alone = self.node.get(f"{JOBS}?name=times&fields=next_scheduled_time").json["jobs"]
-        self.assertEqual(alone, [{"next_scheduled_time": job["next_run"]}])
-
-    def test_old_paths_of_snapshots(self):
-        made = self.node.post(f"{CLUSTER}/snapshot").json["id"]
-        self.assertIn(made, [s["id"] for s in self.node.get(f"{CLUSTER}/snapshot").json["snapshots"]])
+    def test_both_paths_write_a_snapshot(self):
         for path in ("snapshot", "snapshots"):
-            self.assertEqual(self.node.request("HEAD", f"{CLUSTER}/{path}/{made}").status, 200)
+            made = self.node.post(f"{CLUSTER}/{path}").json["id"]
+            self.assertEqual(self.node.request("HEAD", f"{CLUSTER}/snapshots/{made}").status, 200)
 
 
 class Members(TestCase):
@@ -112,8 +99,8 @@ class Members(TestCase):
         joined = wait_for(lambda: (a := first.post(f"{CLUSTER}/join", {"node_id": second.name, "address": second.raft})).status == 200 and a.json,
                           "the second node to be admitted")
         status = wait_for(lambda: (s := first.status()) and all(p["voter"] for p in s["peers"]) and s, "both to vote")
+        self.assertEqual(status["nodes"], status["peers"])
         for answer in (joined, status):
-            self.assertEqual(answer["nodes"], answer["peers"])
             self.assertEqual([n["node_id"] for n in answer["nodes"]], [n["id"] for n in answer["nodes"]])
         self.assertEqual([n["version"] for n in status["nodes"]], [n["version"] for n in joined["nodes"][:1]] * 2)
         first.create(name="long", schedule="@manually", command="exec sleep 60", placement="all")

@@ -70,7 +70,7 @@ class Changing(TestCase):
                 write(new, name="by-the-new-one", **QUIET)
                 again = cluster.nodes[0].post("/api/v1/cluster/join", {"node_id": "chronos-4", "address": new.raft})
                 self.assertEqual(again.status, 200, again)  # it is a member already, so nothing changes
-                self.assertEqual(len(again.json["peers"]), 4)
+                self.assertEqual(len(again.json["nodes"]), 4)
             finally:
                 new.close()
 

@@ -129,7 +129,7 @@ class Invited(TestCase):
             follower, = cluster.followers()  # any node may get the request
             answer = self.invite(follower, node)
             self.assertEqual(answer.status, 200, answer)
-            self.assertIn(node.name, [p["id"] for p in answer.json["peers"]])
+            self.assertIn(node.name, [p["id"] for p in answer.json["nodes"]])
             node.port = int(wait_for(lambda: re.findall(r"listening address=\S+ port=(\d+)", node.log())[1:], "it to listen again")[0])
             cluster.nodes.append(node)
             cluster.settle()

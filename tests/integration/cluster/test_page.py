@@ -234,7 +234,7 @@ server:"""))
                     self.machines.settled(self.machines.all)
             with sentence("curl -X POST http://10.0.0.1:8080/api/v1/cluster/join -d chronos-4"):
                 answer = json.loads(shell(CURL_JOIN))
-                self.assertIn(("chronos-4", "10.0.0.4:7000"), [(p["id"], p["address"]) for p in answer["peers"]])
+                self.assertIn(("chronos-4", "10.0.0.4:7000"), [(p["id"], p["address"]) for p in answer["nodes"]])
                 self.machines.settled(self.machines.all)
                 write(four, name="by-four", **QUIET)
                 write(four, "DELETE", "/by-four")
@@ -339,7 +339,7 @@ server:"""))
             with concurrent.futures.ThreadPoolExecutor(8) as pool:
                 list(pool.map(edit, range(8)))
             for machine in self.machines.all:
-                wait_for(lambda m=machine: m.get("/api/v1/cluster/snapshot").json["snapshots"], "a snapshot")
+                wait_for(lambda m=machine: m.get("/api/v1/cluster/snapshots").json["snapshots"], "a snapshot")
         with sentence(CURL_SNAPSHOT):
             made = json.loads(self.two.shell(CURL_SNAPSHOT))
             self.assertEqual((made["node_id"], made["id"]), ("chronos-2", f"snapshot-{made['index']}"))

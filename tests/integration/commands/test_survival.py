@@ -146,7 +146,7 @@ class Survival(SurvivalCase):
     def test_a_restore_ends_survivors(self):
         backup = self.node.work / "backup"
         taken = self.node.post("/api/v1/cluster/snapshot")
-        backup.write_bytes(self.node.get(f"/api/v1/cluster/snapshot/{taken.json['id']}").body)
+        backup.write_bytes(self.node.get(f"/api/v1/cluster/snapshots/{taken.json['id']}").body)
         self.begin()
         self.node.kill9()
         self.node.arguments = ["--restore-snapshot", str(backup)]

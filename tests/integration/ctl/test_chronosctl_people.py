@@ -230,7 +230,7 @@ class People(CtlCase):
         self.assertIn("up to 2 attempts in all, 30m apart", self.seen("job", "get", "b"))
         self.assertNotIn("dst_gap", self.seen("audit", "list", "--action", "job.create", "--limit", "2"))
         self.assertRegex(self.seen("cluster", "status"), r"^Leader: node-1 .*\nFeature level.*\n\n.*REPLICATION\n.*up to date\n$")
-        status = {"node_id": "a", "commit_index": 9, "peers": [{"id": "b", "match_index": 6}]}
+        status = {"node_id": "a", "commit_index": 9, "nodes": [{"node_id": "b", "match_index": 6}]}
         self.assertRegex(self.answered(status, "cluster", "status"), "^Leader: none.* 3 changes behind$")
 
     def test_a_manual_run_with_another_config_says_so(self):

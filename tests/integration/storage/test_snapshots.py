@@ -21,7 +21,7 @@ class Taking(TestCase):
             self.assertEqual(made["id"], f"snapshot-{made['index']}")
             self.assertEqual(os.stat(made["file"]).st_size, made["size_bytes"])
             self.assertEqual(os.stat(made["file"]).st_mode & 0o777, 0o600)
-            self.assertEqual(node.get("/api/v1/cluster/snapshot").json["snapshots"], [made])
+            self.assertEqual(node.get("/api/v1/cluster/snapshots").json["snapshots"], [made])
             self.assertEqual(take(node)["index"], made["index"] + 1)  # only the audit log has changed
             self.problem(node.post("/api/v1/cluster/snapshot", {"a": 1}), 422, "INVALID", field="/a")
 
@@ -32,7 +32,7 @@ class Taking(TestCase):
             for i in range(5):
                 write(node, name=f"job-{i}", **QUIET)
                 made.append(take(node))
-            listed = node.get("/api/v1/cluster/snapshot").json["snapshots"]
+            listed = node.get("/api/v1/cluster/snapshots").json["snapshots"]
             self.assertEqual(listed, made[:1:-1])
             folder = os.path.dirname(made[0]["file"])
             wait_for(lambda: sorted(os.listdir(folder)) == sorted(m["id"] for m in listed), "the older ones to be removed")
@@ -40,7 +40,7 @@ class Taking(TestCase):
             for junk in ("incoming", "snapshot-7.0123456789abcdef.tmp"):  # remains of a crash
                 open(os.path.join(folder, junk), "w").close()
             node.start()
-            self.assertEqual(node.get("/api/v1/cluster/snapshot").json["snapshots"], listed)
+            self.assertEqual(node.get("/api/v1/cluster/snapshots").json["snapshots"], listed)
             self.assertEqual(sorted(os.listdir(folder)), sorted(m["id"] for m in listed))
 
     def test_as_many_as_can_be_kept(self):
@@ -52,11 +52,11 @@ class Taking(TestCase):
                 self.assertEqual(node.patch(f"/api/v1/jobs/{job}", {"description": f"edit {i}"}).status, 200)
                 made.append(take(node))
                 if i == limit - 1:
-                    self.assertEqual(node.get("/api/v1/cluster/snapshot").json["snapshots"], made[::-1])
-            self.assertEqual(node.get("/api/v1/cluster/snapshot").json["snapshots"], made[:0:-1])
+                    self.assertEqual(node.get("/api/v1/cluster/snapshots").json["snapshots"], made[::-1])
+            self.assertEqual(node.get("/api/v1/cluster/snapshots").json["snapshots"], made[:0:-1])
             self.assertEqual(node.stop(), 0)
             node.start()
-            self.assertEqual(node.get("/api/v1/cluster/snapshot").json["snapshots"], made[:0:-1])
+            self.assertEqual(node.get("/api/v1/cluster/snapshots").json["snapshots"], made[:0:-1])
 
     def test_a_copy_under_another_name_is_none_of_its_own(self):
         with QuickCluster(size=1) as cluster:
@@ -66,7 +66,7 @@ class Taking(TestCase):
             shutil.copy(made["file"], copy)
             node.stop()
             node.start()
-            self.assertEqual(node.get("/api/v1/cluster/snapshot").json["snapshots"], [made])
+            self.assertEqual(node.get("/api/v1/cluster/snapshots").json["snapshots"], [made])
             self.assertTrue(os.path.exists(copy))
 
     def test_by_itself(self):
@@ -77,7 +77,7 @@ class Taking(TestCase):
             node.start()
             with concurrent.futures.ThreadPoolExecutor(8) as pool:
                 list(pool.map(lambda i: node.create(name=f"job-{i}", **QUIET), range(1000)))
-            wait_for(lambda: node.get("/api/v1/cluster/snapshot").json["snapshots"], "a snapshot")
+            wait_for(lambda: node.get("/api/v1/cluster/snapshots").json["snapshots"], "a snapshot")
 
     def test_the_first_one_comes_after_five_minutes_or_the_interval(self):
         for age_s, interval, due_s in ((120, "1h", 300), (310, "24h", 300), (70, "1m", 60)):
@@ -91,7 +91,7 @@ class Taking(TestCase):
                 node.start()
 
                 def snapshots(node=node):
-                    return node.get("/api/v1/cluster/snapshot").json["snapshots"]
+                    return node.get("/api/v1/cluster/snapshots").json["snapshots"]
                 while clock.now() - made < due_s - 30:  # the node checks every ten seconds
                     clock.step(10)
                     node.ended(node.trigger("x")["id"])
@@ -207,14 +207,14 @@ class Restoring(TestCase):
             node.arguments = ["--restore-snapshot", made[0]["file"]]
             for _ in range(2):  # the second start does nothing
                 node.start()
-                (left,) = node.get("/api/v1/cluster/snapshot").json["snapshots"]  # by the restore
+                (left,) = node.get("/api/v1/cluster/snapshots").json["snapshots"]  # by the restore
                 self.assertEqual(left["index"], made[0]["index"] + 1)
                 self.assertEqual(len(node.get("/api/v1/jobs").json["jobs"]), 10)
                 self.assertEqual(node.stop(), 0)
             node.start()
             new = take(node)
             self.assertLess(new["index"], made[2]["index"])
-            self.assertEqual(node.get("/api/v1/cluster/snapshot").json["snapshots"], [new, left])
+            self.assertEqual(node.get("/api/v1/cluster/snapshots").json["snapshots"], [new, left])
             self.assertEqual({p.name for p in (node.data_dir / "snapshots").iterdir()}, {m["id"] for m in made + [new, left]})
 
     def test_a_damaged_file(self):

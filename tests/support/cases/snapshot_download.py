@@ -3,7 +3,7 @@ import base64
 import random
 
 
-PATH = "/api/v1/cluster/snapshot"
+PATH = "/api/v1/cluster/snapshots"
 
 
 def take(node, **more):

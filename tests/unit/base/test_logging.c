@@ -69,7 +69,7 @@ static void writes_text(void **state)
     assert_string_equal(logged_after_time(), "WARN  low hint=\"add one\"\n");
     log_setup(LOG_LEVEL_DEBUG, LOG_FORMAT_JSON, ends[1]);
     LOG_WARN("low", LOG_HINT("add one"));
-    assert_non_null(strstr(logged(), "\"hint\":\"add one\",\"mend\":\"add one\"}"));
+    assert_non_null(strstr(logged(), "\"hint\":\"add one\"}"));
 }
 
 /* systemd sets this variable if the descriptor belongs to the journal. */

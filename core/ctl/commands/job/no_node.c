@@ -19,7 +19,7 @@ struct needed_node no_node_find(const struct invocation *invocation, const char 
         return none;
 
     cJSON_ArrayForEach(node, nodes) {
-        if (!json_has_string(node, "id", name))
+        if (!json_has_string(node, "node_id", name))
             continue;
         if (!json_has_true(node, "reachable"))
             return (struct needed_node){.name = name, .obstacle = "cannot be reached"};

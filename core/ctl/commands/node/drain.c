@@ -23,7 +23,7 @@ static const cJSON *find_node(const cJSON *page, const char *name)
 {
     const cJSON *node;
     cJSON_ArrayForEach(node, json_get(page, "nodes"))
-        if (json_has_string(node, "id", name))
+        if (json_has_string(node, "node_id", name))
             return node;
     return NULL;
 }

@@ -15,7 +15,4 @@ void cluster_member_write(struct json_writer *w, const struct cluster_member *me
 void cluster_node_write(struct json_writer *w, const struct cluster_member *member, bool has_match,
                         struct state_view *view, const struct scheduler *scheduler);
 
-/* False for smtp: released clients compare the lists of one node's executors, which have never had it. */
-bool executor_is_listed(const char *name);
-
 #endif

@@ -15,11 +15,6 @@
 
 enum { EXECUTOR_ANSWER_MAX = 1 << 20, PAGE_KIND = 'x' };
 
-bool executor_is_listed(const char *name)
-{
-    return strcmp(name, "smtp") != 0;
-}
-
 static void write_health(struct json_writer *w, const struct api *api, const struct plugin_component *component)
 {
     char abi[16], reason[RUN_ERROR_MAX + 1];
@@ -77,8 +72,7 @@ static void write_executors(struct json_writer *w, const struct api *api, const 
     json_array_begin(w);
     for (uint32_t written = 0; at < count; at++) {
         const struct plugin_component *component = plugin_component_at(api->config.registry, (size_t)at);
-        const bool is_listed = is_of_cluster || executor_is_listed(component->id);
-        if (!is_listed || !is_used(api, component, is_of_cluster))
+        if (!is_used(api, component, is_of_cluster))
             continue;
         if (written++ == page->limit)
             break;

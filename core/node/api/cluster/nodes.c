@@ -109,8 +109,7 @@ static void write_node(struct json_writer *w, const struct cluster_member *membe
     json_key(w, "executors");
     json_array_begin(w);
     for (uint32_t i = 0; i < row->executor_count; i++)
-        if (executor_is_listed(row->executors[i]))
-            json_string(w, row->executors[i]);
+        json_string(w, row->executors[i]);
     json_array_end(w);
     json_member_int(w, "capacity", row->capacity);
     json_member_string(w, "version", row->session == 0 ? NULL : row->version);

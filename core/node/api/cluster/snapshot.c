@@ -184,7 +184,6 @@ const struct route snapshot_routes[] = {
     {METHOD_GET, "/api/v1/cluster/snapshots", handle_snapshot_list, ROLE_VIEWER, NULL},
     {METHOD_POST, "/api/v1/cluster/snapshots", change_handle, ROLE_ADMINISTRATOR, &taking},
     /* names of version 0.1 */
-    {METHOD_GET, "/api/v1/cluster/snapshot", handle_snapshot_list, ROLE_VIEWER, NULL},
     {METHOD_POST, "/api/v1/cluster/snapshot", change_handle, ROLE_ADMINISTRATOR, &taking},
     {.pattern = NULL},
 };

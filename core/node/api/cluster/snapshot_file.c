@@ -115,6 +115,5 @@ static void handle_snapshot_get(void *arg, const struct http_request *request, c
 const struct route snapshot_file_routes[] = {
     {METHOD_GET, "/api/v1/cluster/snapshots/:snapshot", handle_snapshot_get, ROLE_ADMINISTRATOR, NULL},
     /* name of version 0.1 */
-    {METHOD_GET, "/api/v1/cluster/snapshot/:snapshot", handle_snapshot_get, ROLE_ADMINISTRATOR, NULL},
     {.pattern = NULL},
 };

@@ -48,14 +48,13 @@ static void write_list(struct json_writer *w, const char *key, const struct clus
     json_array_end(w);
 }
 
-/* Writes leader_id, leader_address, and the members by name as "peers", the name that clients of version 0.1 know. */
+/* Writes leader_id, leader_address, and the members by name. */
 static void write_members(struct json_writer *w, struct cluster_status *status, struct state_view *view)
 {
     cluster_members_sort(status);
     json_member_string(w, "leader_id", status->leader_node);
     json_member_string(w, "leader_address", status->leader_address);
     write_list(w, "nodes", status, view);
-    write_list(w, "peers", status, view);
 }
 
 /* The pauses in force that a caller with this scope may see, the latest first; returns their number, of which `out`
@@ -243,6 +242,7 @@ static void handle_cluster_status(void *arg, const struct http_request *request,
     json_member_string(&w, "node_id", cluster_node_id(api->config.cluster));
     json_member_bool(&w, "is_leader", status.is_leader);
     write_members(&w, &status, &view);
+    write_list(&w, "peers", &status, &view);
     json_member_int(&w, "feature_level", feature_level);
     json_member_bool(&w, "removed", status.is_removed);
     json_member_int(&w, "term", (int64_t)status.term);

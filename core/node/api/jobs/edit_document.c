@@ -454,15 +454,6 @@ static bool has_newer_copies(const struct edit *edit)
     return status != STATUS_OK || copies.counts[COPY_NEWER] > 0;
 }
 
-/* Released clients count on a new version after they have put a job back with its masks. */
-static bool puts_masks_back(const struct change *change)
-{
-    static const char mask[] = "\"" PLUGIN_SECRET_MASK "\"";
-    const struct bytes body = change->request.body;
-    return change->part == NULL && change->request.method == METHOD_PUT && body.size > 0 &&
-           memmem(body.data, body.size, mask, strlen(mask)) != NULL;
-}
-
 /* `present` NULL: a new job. */
 static enum status write_put(struct edit *edit, const struct job_current *present, const struct job_document *job,
                              struct error *err)
@@ -486,7 +477,7 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
             ping_key_make(edit->ping_key);
         put.spec.rules.ping_key = texts_one(edit->ping_key);
     }
-    if (edit->is_same && !has_newer_copies(edit) && !puts_masks_back(&edit->change))
+    if (edit->is_same && !has_newer_copies(edit))
         return change_skip(&edit->change, present->row.version);
     if (present != NULL) {
         put.expected_version = present->row.version;

@@ -241,7 +241,7 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
                              struct error *err)
 {
     const uint64_t serial = row->serial;
-    const bool has_health = serial != 0 && !caller->is_old_chronosctl;
+    const bool has_health = serial != 0;
     const bool is_autonomous = view != NULL && says_autonomous(row->document);
     const struct bytes stored_name = document_member_text(row->document, "name");
     char name[JOB_NAME_TEXT_SIZE] = "";
@@ -310,15 +310,6 @@ enum status job_fields_parse(const struct http_request *request, struct job_fiel
     return status;
 }
 
-/* These fields explain the times of `last_run` and `next_run`. Whole jobs lack them, because chronosctl 0.1 takes every
- * unknown member for a change. */
-static const char *source_of(const char *field)
-{
-    return strcmp(field, "last_scheduled_time") == 0   ? "last_run"
-           : strcmp(field, "next_scheduled_time") == 0 ? "next_run"
-                                                       : field;
-}
-
 enum status job_fields_select(const struct job_fields *fields, struct bytes text, struct buffer *out, struct error *err)
 {
     cJSON *json = NULL;
@@ -334,7 +325,7 @@ enum status job_fields_select(const struct job_fields *fields, struct bytes text
     buffer_init(&value, JOB_TEXT_MAX);
     json_object_begin(&w);
     for (uint32_t i = 0; i < fields->count; i++) {
-        const cJSON *member = json_get(json, source_of(fields->names[i]));
+        const cJSON *member = json_get(json, fields->names[i]);
         buffer_clear(&value);
         if (member != NULL)
             json_print(&value, member);

@@ -624,7 +624,7 @@ static enum status read_overview(const struct http_request *request, struct list
         if (http_query_get(request, "sort", sort, sizeof sort, &sorted))
             return error_set(err, STATUS_MALFORMED, "state=%s has an order of its own: leave out sort", text);
         list->order = state[0] == 'a' ? BY_ATTENTION : BY_RUNNING;
-    } else if (strcmp(text, "disabled") == 0 || strcmp(text, "paused") == 0) { /* `paused`: its released name */
+    } else if (strcmp(text, "disabled") == 0) {
         list->filter.has_enabled = true;
         list->filter.enabled = false;
     } else if (text[0] != '\0' && strcmp(text, "all") != 0) {
@@ -683,7 +683,7 @@ static bool selects(const struct job_fields *fields, const char *name)
 
 static bool selects_next(const struct job_fields *fields)
 {
-    return selects(fields, "next_run") || selects(fields, "next_scheduled_time") || selects(fields, "held");
+    return selects(fields, "next_run") || selects(fields, "held");
 }
 
 static enum status read_health(const struct http_request *request, struct list *list, struct error *err)
@@ -693,8 +693,8 @@ static enum status read_health(const struct http_request *request, struct list *
     enum status status = query_text(request, "health", text, sizeof text, err);
     if (status == STATUS_OK && text[0] != '\0')
         status = health_list_parse(text, &list->wanted_health, err);
-    list->shows_health = list->fields.count > 0 ? selects(&list->fields, "health") : !api->caller.is_old_chronosctl;
-    list->shows_home = list->fields.count > 0 ? selects(&list->fields, "stays_on") : !api->caller.is_old_chronosctl;
+    list->shows_health = list->fields.count == 0 || selects(&list->fields, "health");
+    list->shows_home = list->fields.count == 0 || selects(&list->fields, "stays_on");
     if (status == STATUS_OK && !health_reader_init(&list->health, api->config.registry, api->config.scheduler,
                                                    cluster_wall_ms(api->config.cluster), &list->filter.scope))
         return error_no_memory(err);

@@ -96,7 +96,7 @@ static void cluster_metrics(const struct api *api, struct buffer *out)
     gauge(out, "chronos_raft_applied_index", "Newest applied log entry.", (double)status.applied_index);
     gauge(out, "chronos_raft_last_contact_seconds", "Time since the last contact with the leader; 0 on the leader.",
           (double)status.leader_contact_ms / 1000);
-    gauge(out, "chronos_raft_last_contact", "An older name of chronos_raft_last_contact_seconds.",
+    gauge(out, "chronos_raft_last_contact", "The same as chronos_raft_last_contact_seconds.",
           (double)status.leader_contact_ms / 1000);
     counter(out, "chronos_raft_frames_unknown_total",
             "Frames of a kind that this version does not know, from newer nodes; skipped.", status.frames_unknown);

@@ -336,8 +336,6 @@ static void write_operation(struct openapi *o, const struct route *route)
         json_member_string(w, "operationId", text_of(description, "id"));
         json_member_string(w, "summary", text_of(description, "summary"));
     }
-    if (text_of(description, "deprecated")[0] != '\0')
-        json_member_bool(w, "deprecated", true);
     write_tag(w, usual_pattern(route));
     write_role(w, route);
     write_audit_actions(w, route);

@@ -218,25 +218,13 @@ routes:
     id: downloadSnapshot
     summary: Download a snapshot. The file contains every secret that is written directly into a job
     "200": application/octet-stream
-  GET /api/v1/cluster/snapshot:
-    id: listSnapshotsOld
-    summary: As /api/v1/cluster/snapshots
-    deprecated: true
-    takes: limit cursor
-    "200": SnapshotPage
   POST /api/v1/cluster/snapshot:
     id: createSnapshotOld
-    summary: As /api/v1/cluster/snapshots
-    deprecated: true
+    summary: The same as `POST /api/v1/cluster/snapshots`
     query:
       allow_removed: boolean - takes the old data of a node that was removed from its cluster
     "201": Snapshot
     refuses: 409
-  GET /api/v1/cluster/snapshot/{snapshot}:
-    id: downloadSnapshotOld
-    summary: As /api/v1/cluster/snapshots/{snapshot}
-    deprecated: true
-    "200": application/octet-stream
   GET /api/v1/cluster/settings:
     id: listSettings
     summary: List the settings in force on this node, and where they come from
@@ -295,7 +283,7 @@ routes:
       enabled: boolean
       executor: text - name of the executor
       tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
-      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map 0..8 of text - another form of tag, such as tag.team=backend
       source: text - only jobs that this source manages
       last_status: text - status of the newest ended run, or several separated by commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the node that had the newest run
@@ -303,7 +291,7 @@ routes:
       in_command: boolean - true lets q match the command of shell jobs and the unmasked part of the URL of webhooks, too; not for anonymous readers
       sort: name|created_at|last_run|next_run|attention - created_at is oldest first, last_run newest first, next_run soonest first; attention has the jobs of state=shown_attention, and then the others by name; default name, or last_run with last_status or node
       health: text - one or more of HealthState, separated by commas
-      state: all|attention|running|disabled|paused|shown_attention|shown_running - attention sorts the jobs with the most failures first. The last two select by `health.shown` instead. You cannot combine attention or running with `sort`. paused is an older name of disabled, and does not select paused jobs
+      state: all|attention|running|disabled|shown_attention|shown_running - attention sorts the jobs with the most failures first. The last two select by `health.shown` instead. You cannot combine attention or running with `sort`
       overview: boolean - true adds recent, typical_ms, placement_description, schedule_description, attention and pipeline; you cannot combine it with `fields`
     "200": JobPage
   POST /api/v1/jobs:
@@ -325,7 +313,7 @@ routes:
       enabled: boolean
       executor: text - name of the executor
       tag: list 0..8 of text - a tag as KEY=VALUE; repeatable, and all must match
-      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map 0..8 of text - another form of tag, such as tag.team=backend
       source: text - only jobs that this source manages
       last_status: text - status of the newest ended run, or several separated by commas; success, failed, timeout, cancelled or lost
       node: text - name or node_id of the node that had the newest run
@@ -624,7 +612,7 @@ routes:
       unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the node that had the newest attempt
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
-      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map 0..8 of text - another form of tag, such as tag.team=backend
       param: list 0..8 of text - a parameter of the run as NAME=VALUE, or a VALUE of any parameter; repeatable, and all must match
       params_column: boolean - true adds the column `params` to CSV
       overview: boolean - true adds typical_ms and result_description; not for CSV
@@ -667,7 +655,6 @@ routes:
     id: cancelJobRun
     summary: Cancel a run. You can also cancel a run whose result on a host is `unknown` because the host went offline
     takes: Prefer
-    body?: any
     "202": StartedRun
 
   # --- runs ---
@@ -687,7 +674,7 @@ routes:
       unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the node that had the newest attempt
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
-      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map 0..8 of text - another form of tag, such as tag.team=backend
       param: list 0..8 of text - a parameter of the run as NAME=VALUE, or a VALUE of any parameter; repeatable, and all must match
       params_column: boolean - true adds the column `params` to CSV
       overview: boolean - true adds typical_ms and result_description; not for CSV
@@ -704,7 +691,7 @@ routes:
       until: time - only runs whose scheduled_time is before this time
       job: text - id or name
       tag: list of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
-      tag.KEY: map of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map of text - another form of tag, such as tag.team=backend
       node: text
       host: text - names or patterns, separated by commas
       status: text - one or more statuses, separated by commas
@@ -736,7 +723,6 @@ routes:
     id: cancelRun
     summary: Cancel a run
     takes: Prefer
-    body?: any
     "202": StartedRun
   GET /api/v1/approvals:
     id: listApprovals
@@ -745,7 +731,7 @@ routes:
     query:
       job: text - id or name
       tag: list 0..8 of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
-      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map 0..8 of text - another form of tag, such as tag.team=backend
     "200": ApprovalPage
     refuses: 404
   POST /api/v1/executions/{execution}/approve:
@@ -778,7 +764,7 @@ routes:
       job: text - name or id of a job; lists the rounds that include this job, and its runs outside any pipeline
       status: text - a RoundStatus, or several separated by commas
       tag: list 0..8 of text - only rounds in which some job has this tag, as KEY=VALUE; repeatable, and all must match
-      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map 0..8 of text - another form of tag, such as tag.team=backend
       steps: boolean - true adds the first 1,000 steps that each round has reached
     "200": RoundPage
     refuses: 404
@@ -838,7 +824,7 @@ routes:
     query:
       name: text - names or patterns, separated by commas
       tag: list of text - a tag as KEY=VALUE; repeatable, and all must match
-      tag.KEY: map of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map of text - another form of tag, such as tag.team=backend
       status: up|lost|draining|paused|away
       token: text - name of the host token
     "200": HostPage
@@ -1192,7 +1178,7 @@ routes:
       unusual: boolean - true lists only unusual runs
       node: text - name or node_id of the node that had the newest attempt
       tag: list 0..8 of text - not used
-      tag.KEY: map 0..8 of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map 0..8 of text - another form of tag, such as tag.team=backend
       param: list 0..8 of text - a parameter of the run as NAME=VALUE, or a VALUE of any parameter; repeatable, and all must match
       params_column: boolean - true adds the column `params` to CSV
       overview: boolean - true adds typical_ms and result_description; not for CSV
@@ -1384,7 +1370,7 @@ routes:
       topic: text - job, run, round, cluster or host; several separated by commas; default job, run and cluster
       job: text - name or id
       tag: list of text - a tag as KEY=VALUE; repeatable, and all must match
-      tag.KEY: map of text - the older form of tag, such as tag.team=backend
+      tag.KEY: map of text - another form of tag, such as tag.team=backend
       every: duration - combine the events of each topic into one MergedEvent per interval of this length (1s to 1m), or into several if very much has changed
     "200": text/event-stream
     refuses: 404
@@ -1506,7 +1492,7 @@ types:
 
   # --- the cluster ---
   Member:
-    id: text - alias of node_id
+    id: text - the same as node_id
     node_id: text
     address: text
     state: Leader|Follower|Learner|Draining|Unreachable
@@ -1517,7 +1503,7 @@ types:
     match_index?: integer - only on the leader; the newest log entry that the node has stored
     version?: text or null
   Node:
-    id: text - alias of node_id
+    id: text - the same as node_id
     node_id: text
     address: text
     state: Leader|Follower|Learner|Draining|Unreachable
@@ -1555,14 +1541,13 @@ types:
     leader_id: text or null
     leader_address: text or null
     nodes: list of Member
-    peers: list of Member - alias of nodes
   ClusterStatus:
     node_id: text - the node that responds
     is_leader: boolean
     leader_id: text or null
     leader_address: text or null - empty if the leader has no cluster.raft.address
     nodes: list of Member - empty if the node belongs to no cluster
-    peers: list of Member - alias of nodes
+    peers: list of Member - the same as nodes
     feature_level: integer - the level in use
     removed: boolean - this node was removed from the cluster
     term: integer
@@ -1602,8 +1587,6 @@ types:
   JobId: text matching ^job_[0-9a-z]{26}$
   Job:
     table: answer
-    last_scheduled_time?: time or null - alias of last_run, for the parameter fields
-    next_scheduled_time?: time or null - alias of next_run, for the parameter fields
     secrets_differ?: boolean - in a dry run; true if only masked values would change
     recent_skips?: RecentSkips - with overview=true, for one job, if some of its newest 50 runs were skipped
     summary?: list of text - with overview=true, for one job; its place, user, time zone, timeout, overlap policy and notifiers, for people to read

@@ -61,7 +61,6 @@ struct change_type {
 
     bool needs_body;
     bool has_document;   /* `build` checks the names of the fields */
-    bool ignores_input;  /* query and body, as released clients expect; but it refuses a dry run */
     bool takes_if_match; /* see change_check_version; a PUT also takes If-None-Match: * */
     /* Apply checks the command again, so `build` need not wait until this node's state is current. The driver then
      * waits only before it sends a refusal. */

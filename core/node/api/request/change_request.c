@@ -83,7 +83,7 @@ void change_free(void *data)
 enum status change_parse_body(struct change *change, struct error *err)
 {
     const struct bytes text = change->request.body;
-    if (change->json != NULL || text.size == 0 || change->is_body_taken || change->type->ignores_input)
+    if (change->json != NULL || text.size == 0 || change->is_body_taken)
         return STATUS_OK;
     const enum status status = json_parse_request(text.data, text.size, &change->json, err);
     change->body.object = change->json;
@@ -220,13 +220,7 @@ bool change_names_version(const struct change *change)
 static enum status read_query(struct change *change, const struct http_request *request, struct error *err)
 {
     const struct change_type *type = change->type;
-    enum status status = STATUS_OK;
-    bool asks_for_dry_run = false;
-    if (type->ignores_input && query_bool(request, "dry_run", &asks_for_dry_run, &status, err) && status)
-        return status;
-    if (type->ignores_input && !asks_for_dry_run)
-        return STATUS_OK;
-    status = query_check(request, type->query != NULL ? type->query : nothing, err);
+    enum status status = query_check(request, type->query != NULL ? type->query : nothing, err);
     if (status)
         return status;
     (void)query_bool(request, "dry_run", &change->is_dry_run, &status, err);
@@ -239,7 +233,7 @@ static enum status read_body(struct change *change, struct error *err)
     const int64_t size = (int64_t)change->request.body.size, most = CHANGE_BYTES_MAX / SCOPE_SHARES_OF_NODE;
     if (size == 0 && type->needs_body)
         return error_set(err, STATUS_MALFORMED, "send the %s as a JSON object", type->noun);
-    if (size == 0 || type->ignores_input)
+    if (size == 0)
         return STATUS_OK;
     enum status status = share_take(change->api, change->caller, SHARE_REQUEST_BYTES, size < most ? size : most,
                                     &change->body_hold, err);

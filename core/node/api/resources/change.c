@@ -65,7 +65,7 @@ void resource_deinit(struct change *change)
 
 static void append_warnings(const struct resource_edit *edit, struct buffer *body)
 {
-    if (!warnings_empty(&edit->warnings) && !edit->is_read_only && !edit->change.caller->is_old_chronosctl)
+    if (!warnings_empty(&edit->warnings) && !edit->is_read_only)
         warnings_append(&edit->warnings, body);
 }
 
@@ -119,8 +119,7 @@ enum status resource_answer(struct change *change, struct state_view *view, stru
     struct resource resource = {.row = {.version = 0}};
     const struct resource_reader reader = {.plugin = PLUGIN_READER_KNOWN,
                                            .scope = change->caller->scope,
-                                           .now_ms = change->now_ms,
-                                           .is_old_chronosctl = change->caller->is_old_chronosctl};
+                                           .now_ms = change->now_ms};
     enum status status =
         change->is_replay ? read_replayed(edit, view, &resource, err) : read_written(edit, view, &resource, err);
     if (change->http_status == 201)

@@ -60,8 +60,7 @@ static enum status add_health(struct json_writer *w, struct state_view *view, co
                               const struct resource_reader *reader, struct error *err)
 {
     (void)document;
-    if (reader->is_old_chronosctl)
-        return STATUS_OK;
+    (void)reader;
     return or_absent(notifier_health_write(view, name, w, err));
 }
 

@@ -74,7 +74,7 @@ enum status resource_write(const struct api *api, struct state_view *view, const
         buffer_append(out, document.data, document.size);
     if (status == STATUS_OK && !out->failed && type->add != NULL) /* last: it may read the view, and ends the loan */
         status = type->add(&w, view, name, (struct bytes){out->data + begin, out->size - begin}, reader, err);
-    if (status == STATUS_OK && !reader->is_old_chronosctl && name[0] != '\0')
+    if (status == STATUS_OK && name[0] != '\0')
         status = managed_append(view, resource_managed_kind(type), name, &tail, err);
     json_object_end(&w);
     if (status == STATUS_OK && (out->failed || tail.failed))
@@ -91,8 +91,7 @@ static struct resource_reader resource_reader(const struct api *api)
 {
     return (struct resource_reader){.plugin = job_reader(&api->caller),
                                     .scope = api->caller.scope,
-                                    .now_ms = cluster_wall_ms(api->config.cluster),
-                                    .is_old_chronosctl = api->caller.is_old_chronosctl};
+                                    .now_ms = cluster_wall_ms(api->config.cluster)};
 }
 
 /* Free uses->items. */
@@ -266,7 +265,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     enum status status = collect_names(list, view, err);
     if (status == STATUS_OK)
         status = read_uses(list->type, view, &list->reader, &list->uses, err);
-    if (status == STATUS_OK && !list->reader.is_old_chronosctl) /* which would export them */
+    if (status == STATUS_OK)
         add_used_names(list);
     struct json_writer w = json_writer_on(out);
     json_object_begin(&w);

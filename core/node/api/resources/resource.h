@@ -22,7 +22,6 @@ struct resource_reader {
     enum plugin_reader plugin;
     struct scope scope;
     int64_t now_ms;
-    bool is_old_chronosctl;
     const struct lock_uses *lock_uses; /* of a GET, for a type with get_implied; otherwise NULL */
 };
 

@@ -94,11 +94,10 @@ static enum status add_users(struct json_writer *w, struct state_view *view, con
     (void)document;
     enum status status = uses == &own ? lock_uses_read(view, &reader->scope, &own, err) : STATUS_OK;
     write_ids(w, "holders", uses, name, false);
-    if (!reader->is_old_chronosctl)
-        write_ids(w, "waiters", uses, name, true);
+    write_ids(w, "waiters", uses, name, true);
     free(own.items);
     uint32_t others = 0;
-    if (status == STATUS_OK && !reader->is_old_chronosctl)
+    if (status == STATUS_OK)
         status = lock_count_others(view, name, &reader->scope, &others, err);
     if (others > 0)
         json_member_int(w, "other_holders", others);

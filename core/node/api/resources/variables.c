@@ -235,6 +235,7 @@ static enum status show_variable(const struct api *api, struct bytes document, e
 static enum status add_value_version(struct json_writer *w, struct state_view *view, const char *name,
                                      struct bytes document, const struct resource_reader *reader, struct error *err)
 {
+    (void)reader;
     struct resource stored;
     (void)document; /* show_variable has removed the field from it. */
     const enum status status = get_variable(view, name, &stored, err);
@@ -242,7 +243,7 @@ static enum status add_value_version(struct json_writer *w, struct state_view *v
         return or_absent(status);
 
     const int64_t version = variable_value_version(stored.row.document, 0);
-    if (version > 0 && !reader->is_old_chronosctl)
+    if (version > 0)
         json_member_int(w, "value_version", version);
     return STATUS_OK;
 }

@@ -96,7 +96,6 @@ static const struct change_type cancel = {
     .applied = judge_cancel,
     .answer = answer_cancel,
     .size = sizeof(struct cancelling),
-    .ignores_input = true,
     .is_optimistic = true,
     .is_removal = true,
     .may_list_dropped = true,

@@ -115,9 +115,9 @@ function useKeys() {
 
 /** Where the page still works. */
 function Others({nodes}) {
-  const others = nodes.filter((node) => node.id !== server.node && pageOf(node) && (node.reachable || isLost()));
+  const others = nodes.filter((node) => node.node_id !== server.node && pageOf(node) && (node.reachable || isLost()));
   if (others.length === 0) return null;
-  return h(Fragment, null, " Open this page on ", others.map((node, i) => h(Fragment, {key: node.id}, i > 0 && " or ", h("a", {href: pageOf(node)}, node.id))), ".");
+  return h(Fragment, null, " Open this page on ", others.map((node, i) => h(Fragment, {key: node.node_id}, i > 0 && " or ", h("a", {href: pageOf(node)}, node.node_id))), ".");
 }
 
 function Notice({now, nodes}) {
@@ -181,7 +181,7 @@ function App() {
   useServer();
   useKeys();
   const nodes = useApi("cluster/nodes", {topics: ["cluster"]}).data?.nodes || [];
-  setAway(isLost() ? [] : nodes.filter((node) => !node.reachable).map((node) => node.id));
+  setAway(isLost() ? [] : nodes.filter((node) => !node.reachable).map((node) => node.node_id));
   useEffect(() => {
     learnCaller();
     return follow();

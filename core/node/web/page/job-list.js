@@ -76,7 +76,7 @@ export function request(view, areMany, isOldNode = false) {
   const hasOwnOrder = state === "attention" || state === "running";
   const isOrdered = !sort || (INDEXED.includes(sort) && !hasOwnOrder && (areMany || !isNarrowed(view)));
   const limit = isOrdered && !group ? view.rows : MOST;
-  const which = hasOwnOrder ? {state: `shown_${state}`} : {health: state !== "all" && state}; // the API's state=paused means disabled jobs
+  const which = hasOwnOrder ? {state: `shown_${state}`} : {health: state !== "all" && state};
   const isByAttention = state === "all" && !view.last_status && !isOldNode; // last_status has an index in another order
   const order = sort ? isOrdered && sort : isByAttention && "attention";
   return {isOrdered, limit, path: join(`jobs?overview=true&limit=${limit}`, ...selection(view), text({...which, sort: order}))};

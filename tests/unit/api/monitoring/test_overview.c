@@ -436,7 +436,7 @@ static void jobs_by_state(void **state)
     ask(METHOD_GET, "/api/v1/jobs?state=disabled", NULL, NULL);
     expect_jobs("d");
     ask(METHOD_GET, "/api/v1/jobs?state=paused", NULL, NULL);
-    expect_jobs("d");
+    expect(400, "disabled");
     ask(METHOD_GET, "/api/v1/jobs?state=all&fields=name", NULL, NULL);
     expect_jobs("abcd");
     ask(METHOD_GET, "/api/v1/jobs?state=attention&name=a", NULL, NULL);

@@ -57,17 +57,17 @@ function someJobs(jobs, total = jobs.length) {
 }
 
 function Remove({node, nodes, onClose}) {
-  const {data: failover} = useApi(`cluster/failover?${new URLSearchParams({node: node.id})}`);
+  const {data: failover} = useApi(`cluster/failover?${new URLSearchParams({node: node.node_id})}`);
   const waiting = failover?.obstacles.filter((one) => one.waits) ?? [];
-  const left = nodes.filter((one) => one.id !== node.id);
+  const left = nodes.filter((one) => one.node_id !== node.node_id);
   return h(
     Confirm,
     {
-      title: `Delete ${node.id}?`,
-      action: `Delete ${node.id}`,
+      title: `Delete ${node.node_id}?`,
+      action: `Delete ${node.node_id}`,
       onClose,
       onConfirm: () =>
-        act("DELETE", `cluster/nodes/${node.id}`, undefined, () => say(`${node.id} leaves the cluster.`)),
+        act("DELETE", `cluster/nodes/${node.node_id}`, undefined, () => say(`${node.node_id} leaves the cluster.`)),
     },
     h("ul", null,
       node.state === "Leader" &&
@@ -85,7 +85,7 @@ function Remove({node, nodes, onClose}) {
 
 function HandOver({nodes, onClose}) {
   const others = nodes.filter((node) => node.voter && node.reachable && node.state !== "Leader");
-  const [to, setTo] = useState(others[0]?.id);
+  const [to, setTo] = useState(others[0]?.node_id);
   return h(
     Confirm,
     {
@@ -98,9 +98,9 @@ function HandOver({nodes, onClose}) {
     h("fieldset", {className: "field options"},
       h("legend", null, "Next leader"),
       others.map((node) =>
-        h("label", {key: node.id},
-          h("input", {type: "radio", name: "to", checked: to === node.id, onChange: () => setTo(node.id)}),
-          node.id,
+        h("label", {key: node.node_id},
+          h("input", {type: "radio", name: "to", checked: to === node.node_id, onChange: () => setTo(node.node_id)}),
+          node.node_id,
         ),
       ),
     ),
@@ -149,7 +149,7 @@ function nodeStatus({reachable, drained_at: drained, running}) {
   return running > 0 ? h(Badge, {of: "slow"}, "Draining") : h(Badge, {of: "off"}, "Drained");
 }
 
-function Drain({node: {id, drained_at: drained}, isLast}) {
+function Drain({node: {node_id: id, drained_at: drained}, isLast}) {
   const send = () => act("PATCH", `cluster/nodes/${id}`, {drained: !drained}, () => say(drained ? `${id} gets runs again.` : `${id} gets no new runs.`));
   if (drained) return h(Action, {needs: "administrator", "aria-label": `Stop draining ${id}`, onClick: send}, "Stop draining");
   const text = `It gets no new runs, and its active runs finish. You can stop it once it is drained.${isLast ? " No other node can take its runs, so they wait." : ""}`;
@@ -164,7 +164,7 @@ function Problems({now}) {
   );
 }
 
-function lastContact({id, last_contact_ms: ms}, status) {
+function lastContact({node_id: id, last_contact_ms: ms}, status) {
   if (id === status.node_id) return "this node";
   if (ms === null) return "none yet";
   return ms < 1000 ? "just now" : `${duration(ms)} ago`;
@@ -176,22 +176,22 @@ function Nodes({nodes, status, now, onRemove}) {
   const toRow = (node) => {
     const cells = {
       Node: h(Fragment, null,
-        pageOf(node) && node.id !== status.node_id ? h("a", {href: pageOf(node)}, node.id) : node.id,
+        pageOf(node) && node.node_id !== status.node_id ? h("a", {href: pageOf(node)}, node.node_id) : node.node_id,
         h("span", {className: "quiet"}, [node.address, pairs(node.tags)].filter(Boolean).join(", ")),
       ),
       Status: nodeStatus(node),
       Role: ROLES[node.state],
       Lag: node.match_index === undefined ? "unknown" : String(Math.max(0, status.commit_index - node.match_index)),
       "Last contact": lastContact(node, status),
-      Runs: node.reachable ? h("a", {href: `#/runs?status=running&node=${node.id}`}, `${node.running} of ${node.capacity}`) : "unknown",
+      Runs: node.reachable ? h("a", {href: `#/runs?status=running&node=${node.node_id}`}, `${node.running} of ${node.capacity}`) : "unknown",
       Version: node.version || "unknown",
       Started: node.reachable && node.since ? distance(Date.parse(node.since), now) : "unknown",
       "": h("div", {className: "actions"},
         h(Drain, {node, isLast: nodes.every((one) => one === node || one.drained_at || !one.reachable)}),
-        nodes.length > 1 && h(Action, {needs: "administrator", onClick: () => onRemove(node), "aria-label": `Delete ${node.id}`}, "Delete"),
+        nodes.length > 1 && h(Action, {needs: "administrator", onClick: () => onRemove(node), "aria-label": `Delete ${node.node_id}`}, "Delete"),
       ),
     };
-    return {key: node.id, values: {Node: node.id, "Last contact": node.last_contact_ms, Started: node.since}, cells: columns.map((name) => cells[name])};
+    return {key: node.node_id, values: {Node: node.node_id, "Last contact": node.last_contact_ms, Started: node.since}, cells: columns.map((name) => cells[name])};
   };
   return h(Table, {columns, rows: nodes.map(toRow)});
 }
@@ -229,6 +229,6 @@ export function Cluster({now}) {
     asking === "add" && h(AddNode, {isAlone: nodes.length === 1, onMade: setToken, onManual: () => setAsking("configured"), onClose: close}),
     asking === "configured" && h(Add, {draft, setDraft, onClose: close}),
     asking === "hand over" && h(HandOver, {nodes, onClose: close}),
-    asking?.id && h(Remove, {node: asking, nodes, onClose: close}),
+    asking?.node_id && h(Remove, {node: asking, nodes, onClose: close}),
   );
 }

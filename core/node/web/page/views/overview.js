@@ -15,7 +15,7 @@ const FIRST = 10; // rows before "Show more"
 
 const GROUPED = 100; // problems that are read at first, so that an outage is one row
 
-const down = (nodes) => `${nodes.length === 1 ? nodes[0].id : `${nodes.length} nodes`} cannot be reached`;
+const down = (nodes) => `${nodes.length === 1 ? nodes[0].node_id : `${nodes.length} nodes`} cannot be reached`;
 
 const are = (n, state) => `${number(n)} ${n === 1 ? "is" : "are"} ${state}`;
 
@@ -87,7 +87,7 @@ function Hints({item: {job_name: name, since, changed_before: change, running_ag
 const Gone = ({gone, nodes}) =>
   h("li", {className: "trouble"},
     h("div", null,
-      h("h3", null, h(Mark, {of: "bad"}), h("a", {href: "#/cluster"}, gone.map((node) => node.id).join(", "))),
+      h("h3", null, h(Mark, {of: "bad"}), h("a", {href: "#/cluster"}, gone.map((node) => node.node_id).join(", "))),
       h("p", null, "cannot be reached"),
       h("p", {className: "more"}, reserve(nodes) > 0 ? `Jobs keep running without ${gone.length === 1 ? "it" : "them"}.` : "Jobs keep running. If one more node fails, no job is started until it is back."),
     ),
