@@ -117,8 +117,6 @@ func (c *cluster) post(ctx context.Context, route, onConflict string, id key, do
 	err = c.call(ctx, http.MethodPost, route, body, &answer)
 	if errors.As(err, &refusal) && refusal.Plan != nil && len(refusal.Plan.Refused) > 0 {
 		answer = *refusal.Plan
-	} else if hasStatus(err, http.StatusNotFound) {
-		return nil, errors.New("the server has no plans; the provider needs Chronos 0.4.0 or later")
 	} else if err != nil {
 		return nil, err
 	}

@@ -23,7 +23,6 @@ test("the address keeps the view", () => {
 test("the server sorts where it has an index", () => {
   const asked = (text, areMany = false) => request(view(text), areMany).path.replace("jobs?overview=true&", "");
   assert.equal(asked(""), "limit=200&sort=attention");
-  assert.equal(request(view(""), false, true).path, "jobs?overview=true&limit=200");
   assert.equal(asked("sort=next_run"), "limit=200&sort=next_run");
   assert.equal(asked("sort=next_run&q=x"), "limit=1000&q=x&in_command=true");
   assert.equal(asked("sort=next_run&q=x", true), "limit=200&q=x&in_command=true&sort=next_run");

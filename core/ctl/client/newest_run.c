@@ -45,7 +45,7 @@ cJSON *open_problem_get(struct invocation *invocation, const char *job, enum run
 {
     struct response response;
     struct buffer path;
-    struct error ignored; /* a server of 0.3.0 has no problems, and the next request reports other errors */
+    struct error ignored; /* the next request reports it */
     cJSON *answer = NULL;
     api_path(&path, "problems", NULL, NULL);
     query_append(&path, "job", job);

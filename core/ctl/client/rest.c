@@ -42,7 +42,7 @@ int rest_parse(struct invocation *invocation, const char *prefix, struct respons
 {
     struct error err;
     cJSON *json;
-    if (response->status == 204) /* an older node ignores the header Prefer */
+    if (response->status == 204)
         buffer_append_string(&response->body, "{}");
     replace_nul(&response->body);
     if (json_parse(response->body.data, response->body.size, &json, &err) != STATUS_OK) {

@@ -220,7 +220,7 @@ static bool is_in_pipeline(const cJSON *pipeline, const cJSON *problem)
     return false;
 }
 
-/* False: no answer, as from a server of 0.3.0. */
+/* False: no answer. */
 static bool get_quietly(struct invocation *invocation, const char *path, cJSON **ret)
 {
     struct response response;

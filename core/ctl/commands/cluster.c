@@ -316,7 +316,7 @@ static int wait_until_removed(struct invocation *invocation, const char *name)
 int node_remove(struct invocation *invocation, const char *node, bool waits, bool *ret_is_draining)
 {
     auto_json cJSON *keys = NULL;
-    (void)node_peek(invocation, CLUSTER_KEYS_PATH, &keys); /* an older node has no such list */
+    (void)node_peek(invocation, CLUSTER_KEYS_PATH, &keys); /* it only adds advice */
 
     struct response response;
     struct buffer path;

@@ -90,7 +90,7 @@ enum status follow_output(struct invocation *invocation, const char *id, int64_t
     if (response.status == 503) /* the node with the output cannot be reached */
         status = STATUS_IO;
     else if (response.status != 200)
-        status = STATUS_NOT_IMPLEMENTED; /* an older server knows no `follow` */
+        status = STATUS_NOT_IMPLEMENTED; /* the caller polls instead, which reports a lasting refusal */
     response_deinit(&response);
     return status;
 }

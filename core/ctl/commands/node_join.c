@@ -49,7 +49,7 @@ static int write_replaced(struct invocation *invocation, const char *name, struc
     /* After a restore, the cluster has only the key of a lost node. */
     auto_json cJSON *keys = NULL;
     if (node == NULL) {
-        (void)node_peek(invocation, CLUSTER_KEYS_PATH, &keys); /* an older node has no such list */
+        (void)node_peek(invocation, CLUSTER_KEYS_PATH, &keys); /* the request for the token reports an error */
         node = node_in_list(json_get(keys, "nodes"), name);
     }
     if (node != NULL && json_get_int(status, "feature_level", 0) >= LEVEL_REPAIRS)

@@ -92,7 +92,7 @@ void node_keys_tell_removed(const cJSON *keys, const char *name)
 void node_keys_tell_to_save(struct invocation *invocation)
 {
     auto_json cJSON *keys = NULL;
-    (void)node_peek(invocation, CLUSTER_KEYS_PATH, &keys); /* an older node generates no key */
+    (void)node_peek(invocation, CLUSTER_KEYS_PATH, &keys); /* it only adds advice */
     if (json_has_true(keys, "secrets_key_generated"))
         complain(
             NULL,

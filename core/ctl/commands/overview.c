@@ -151,9 +151,8 @@ static int read_problems(struct invocation *invocation, int64_t limit, struct ov
     (void)snprintf(path, sizeof path, "/api/v1/problems?limit=%" PRId64, limit);
     if (count < limit && count < json_get_int(worst, "total", 0))
         return get(invocation, path, &overview->problems, message);
-    overview->problems = worst != NULL ? cJSON_DetachItemViaPointer(overview->attention, worst)
-                                       : problems_of_old_node(overview->attention);
-    return overview->problems != NULL ? EXIT_CODE_OK : complain_no_memory();
+    overview->problems = cJSON_DetachItemViaPointer(overview->attention, worst);
+    return EXIT_CODE_OK;
 }
 
 int64_t overview_count_problems(const struct overview *overview)

@@ -169,7 +169,7 @@ static int read_present(struct invocation *invocation, struct following *followi
 
 #define auto_response __attribute__((cleanup(response_deinit)))
 
-/* Asks for the output with one further parameter. False: the server is older, or cannot read the output now. The
+/* Asks for the output with one further parameter. False: the server cannot read the output now. The
  * request for the text reports such a failure. */
 static bool ask_quietly(struct invocation *invocation, const struct following *following, int64_t offset,
                         const char *name, const char *value, struct response *ret)

@@ -192,13 +192,7 @@ static int read_answer(struct plan *plan, struct response *response)
     }
     if (code != EXIT_CODE_OK || plan->json != NULL)
         return code;
-    if (response->status == 404 && response->is_problem)
-        complain(
-            NULL,
-            "%s has an older version of Chronos, which makes no plans; ask an upgraded node, or use the chronosctl of that version",
-            server);
-    else
-        (void)problem_report(&invocation->arguments, NULL, server, response);
+    (void)problem_report(&invocation->arguments, NULL, server, response);
     if (response->status == 413)
         complain(NULL,
                  "apply fewer files at once, or raise server.http.max_body_bytes; a plan may have %d times as much",

@@ -32,13 +32,6 @@ static bool add_entry(cJSON *list, const struct plan_entry *entry)
             return false;
     }
 
-    /* A released node sends only sentences. */
-    const bool has_details = json_get(entry->json, "warning_details") != NULL;
-    for (struct warning_reader r = warnings_of(entry->json); !has_details && warnings_next(&r);) {
-        if (!add_plain(list, entry, r.warning.code, r.text))
-            return false;
-    }
-
     /* The kind of an effect is its stable code. */
     cJSON_ArrayForEach(item, json_get(entry->json, "effects")) {
         if (!plan_effect_is_warning(item))

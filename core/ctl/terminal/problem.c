@@ -415,10 +415,7 @@ static bool is_about_query(const struct response *response)
         return false;
 
     auto_json cJSON *problem = cJSON_ParseWithLength(response->body.data, response->body.size);
-    const char *cause = json_get_string(problem, "cause");
-    if (cause == NULL)
-        cause = released_problem_cause(json_get_text(problem, "detail"));
-    return strcmp(cause, "invalid_query") == 0;
+    return json_has_string(problem, "cause", "invalid_query");
 }
 
 int problem_report(const struct arguments *arguments, const char *prefix, const char *server,

@@ -26,7 +26,7 @@ void show_bytes(int64_t bytes, char out[RELATIVE_TEXT_SIZE]);
 /* Writes indented JSON. Characters that could affect a terminal become \u escapes, which keep the value. */
 void show_json(const cJSON *value, struct buffer *out);
 
-/* The state in `health` of a job or notifier; NULL from an older server. */
+/* The state in `health` of a job or notifier; NULL if it has no `health`. */
 const char *show_health(const cJSON *object);
 /* The colour for a run's status, or for a state of health. */
 enum cell_style show_status_style(const char *status);

@@ -352,10 +352,6 @@ class Interrupted(TransferCase):
         with Between(self.node, lambda node, plan, nth: "drop") as proxy:
             self.assertIn("the same command finishes the work", self.err("job", "import", "-f", "-", stdin=self.TEXT, server=proxy.address, code=UNREACHABLE))
 
-    def test_a_server_without_plans(self):
-        unknown = self.node.post("/api/v1/unknown", {})
-        self.assertIn("has an older version of Chronos", self.through(lambda *_: (404, {"Content-Type": "application/problem+json"}, unknown.body), code=REFUSED)[1])
-
 
 class IntoACluster(TransferCase):
     def test_while_the_leader_dies(self):

@@ -103,7 +103,7 @@ void copies_warn_of_deleted(struct invocation *invocation, const cJSON *jobs)
 {
     const struct request request = {.method = "GET", .path = "/api/v1/host-jobs?stage=dropping&absent=true&limit=1000"};
     struct response response;
-    struct error ignored; /* the jobs are deleted; an older server has no such list */
+    struct error ignored; /* the jobs are deleted */
     const cJSON *job;
     if (cJSON_GetArraySize(jobs) == 0 || client_call(invocation->client, &request, &response, &ignored) != STATUS_OK)
         return;

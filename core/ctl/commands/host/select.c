@@ -11,7 +11,6 @@
 #include "lib/base/json_get.h"
 #include "state/hosts/match.h"
 #include "ctl/commands/selection.h"
-#include "lib/base/messages/released.h"
 
 enum { QUERY_PATTERNS_MAX = 16 }; /* with more, chronosctl filters the list itself */
 
@@ -133,11 +132,10 @@ int host_complain_of_pattern(struct invocation *invocation, const char *pattern)
     const char *name = pattern + host_pattern_excludes(pattern);
     cJSON *refusal = host_name_is_valid(name) ? ask_for_refusal(invocation, name) : NULL;
     const char *similar = json_get_string(refusal, "suggestion");
-    const char *hint = released_suggestion(json_get_text(refusal, "detail"));
     if (similar != NULL)
         complain(NULL, "no host matches \"%s\"; did you mean \"%s\"?", pattern, similar);
     else
-        complain(NULL, "no host matches \"%s\"; %s", pattern, hint != NULL ? hint : "chronosctl host list shows all");
+        complain(NULL, "no host matches \"%s\"; chronosctl host list shows all", pattern);
     cJSON_Delete(refusal);
     return EXIT_CODE_NOT_FOUND;
 }

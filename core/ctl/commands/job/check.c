@@ -295,8 +295,6 @@ static int check_places(struct invocation *invocation, const cJSON *written, boo
 
     if (status == 200)
         read_check(check, is_on_hosts, result);
-    else if (status == 404 || status == 405)
-        add(result, "unknown", "the node needs version 0.5.0 to check programs and files");
     else
         add(result, "unknown", "the node did not check it: %s", json_get_text(check, "detail"));
     if (status == 401 || status == 403)

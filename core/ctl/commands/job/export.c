@@ -86,7 +86,7 @@ static bool prepare_jobs(const struct invocation *invocation, cJSON *jobs)
     return sort_jobs(jobs);
 }
 
-/* No import could create them. An older server would refuse the filter `watched`. */
+/* No import could create them. */
 static void leave_out_watched(cJSON *jobs)
 {
     const int before = cJSON_GetArraySize(jobs);
@@ -130,19 +130,6 @@ static int get_jobs(struct invocation *invocation, cJSON **ret)
 }
 
 /* --- calendars, locks and notifiers --- */
-
-/* Servers of version 0.2 and older have none. */
-static int find_routes(struct invocation *invocation, bool *ret_found)
-{
-    struct response response;
-    struct error err;
-    const struct request request = {.method = "GET", .path = "/api/v1/calendars?limit=1"};
-    if (client_call(invocation->client, &request, &response, &err) != STATUS_OK)
-        return complain_error(NULL, &err);
-    *ret_found = response.status != 404;
-    response_deinit(&response);
-    return EXIT_CODE_OK;
-}
 
 static bool is_named_in(const cJSON *list, const char *name)
 {
@@ -227,15 +214,15 @@ static int add_resources(struct invocation *invocation, cJSON *jobs, cJSON **ret
 {
     static const char *const filters[] = {"tag", "enabled", "disabled", "name-prefix", "executor", "source"};
     cJSON *document = cJSON_CreateObject(), *list = cJSON_DetachItemFromObjectCaseSensitive(jobs, "jobs");
-    bool filtered = false, found = false;
+    bool filtered = false;
     cJSON_Delete(jobs);
     for (size_t i = 0; i < sizeof filters / sizeof *filters; i++)
         filtered = filtered || arguments_has(&invocation->arguments, filters[i]);
-    int code = find_routes(invocation, &found);
-    for (enum kind kind = KIND_CALENDAR; kind < KIND_JOB && code == EXIT_CODE_OK && found; kind++)
+    int code = EXIT_CODE_OK;
+    for (enum kind kind = KIND_CALENDAR; kind < KIND_JOB && code == EXIT_CODE_OK; kind++)
         if (kind != KIND_VARIABLE)
             code = add_kind(invocation, kind, filtered ? list : NULL, document);
-    if (code == EXIT_CODE_OK && found)
+    if (code == EXIT_CODE_OK)
         code = add_kind(invocation, KIND_VARIABLE, filtered ? list : NULL, document);
     if (code == EXIT_CODE_OK && cJSON_AddItemToObject(document, "jobs", list)) {
         *ret = document;

@@ -183,39 +183,19 @@ static bool says_nothing(const cJSON *job, const cJSON *member, const cJSON *non
     return is_among(name, (const char *const[]){"id", "created_at", NULL}) || cJSON_IsNull(member);
 }
 
-/* Reads more about the job. *ret stays NULL if the node is too old to know the route or its parameter. */
 static int get_more(struct invocation *invocation, const char *reference, const char *tail, cJSON **ret)
 {
     auto_buffer struct buffer path = {.data = NULL};
-    struct response response;
-    struct error err;
     api_path(&path, "jobs", reference, tail);
-    if (client_call(invocation->client, &(struct request){.method = "GET", .path = path.data}, &response, &err) !=
-        STATUS_OK)
-        return complain_error(NULL, &err);
-
-    int code = EXIT_CODE_OK;
-    if (response.status == 200)
-        code = rest_parse(invocation, NULL, &response, ret);
-    else if (response.status != 404 && response.status != 400)
-        code = problem_report(&invocation->arguments, NULL, client_server(invocation->client), &response);
-    response_deinit(&response);
-    return code;
+    return rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, ret, NULL);
 }
 
-static int get_non_default(struct invocation *invocation, const cJSON *job, const char *reference, cJSON **ret)
+static int get_non_default(struct invocation *invocation, const char *reference, cJSON **ret)
 {
     auto_json cJSON *forms = NULL;
     const int code = get_more(invocation, reference, "/file", &forms);
-    if (code != EXIT_CODE_OK)
-        return code;
-
-    /* A node before version 0.5 does not tell its defaults. */
-    if (forms == NULL)
-        *ret = job_non_default(job, &built_in_settings);
-    else
-        *ret = cJSON_DetachItemFromObjectCaseSensitive(forms, "non_default");
-    return EXIT_CODE_OK;
+    *ret = cJSON_DetachItemFromObjectCaseSensitive(forms, "non_default");
+    return code;
 }
 
 /* A line with the node's own wording, if `text` has one. */
@@ -334,7 +314,7 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
     if (code == EXIT_CODE_OK)
         code = get_more(invocation, reference, "/attention", &attention);
     if (code == EXIT_CODE_OK && !is_wide)
-        code = get_non_default(invocation, job, reference, &non_default);
+        code = get_non_default(invocation, reference, &non_default);
     if (code != EXIT_CODE_OK)
         return code;
 

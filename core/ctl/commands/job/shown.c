@@ -49,10 +49,5 @@ struct shown_health shown_health_of(const cJSON *health, bool is_for_people)
 
 const char *shown_activity_of(const cJSON *job)
 {
-    const cJSON *shown = json_get(json_get(job, "health"), "shown");
-    if (shown != NULL)
-        return json_get_string(shown, "activity");
-
-    /* The lists of a node before 0.7.0 do not tell the two apart. */
-    return json_get_int(job, "running", 0) > 0 ? "running" : NULL;
+    return json_get_string(json_get(json_get(job, "health"), "shown"), "activity");
 }

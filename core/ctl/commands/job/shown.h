@@ -1,5 +1,4 @@
-/* The state of a job in tables. The node decides it (node/views/shown_state.h); these functions only read it, and
- * accept the jobs of older nodes. */
+/* The state of a job in tables. The node decides it (node/views/shown_state.h); these functions only read it. */
 #ifndef CHRONOS_CTL_COMMANDS_JOB_SHOWN_H
 #define CHRONOS_CTL_COMMANDS_JOB_SHOWN_H
 

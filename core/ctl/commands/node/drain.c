@@ -186,7 +186,7 @@ static int wait_until_idle(struct invocation *invocation, const char *name, cons
     }
 }
 
-/* An older node refuses the dry run, and the drain itself reports any other error. */
+/* The drain itself reports an error. */
 static void warn_of_dropped_work(struct invocation *invocation, const char *name)
 {
     auto_buffer struct buffer path = {.size = 0};
@@ -222,14 +222,8 @@ static int set_drained(struct invocation *invocation, const char *name, bool is_
         return complain_error(NULL, &err);
 
     int code = EXIT_CODE_OK;
-    if (response.status == 405) {
-        complain(NULL,
-                 "a drain needs version 0.5.0 on all nodes; to upgrade this node, wait until its long runs have ended");
-        code = EXIT_CODE_REFUSED;
-
-    } else if (response.status != 204) {
+    if (response.status != 204)
         code = problem_report(&invocation->arguments, NULL, client_server(invocation->client), &response);
-    }
     response_deinit(&response);
     return code;
 }

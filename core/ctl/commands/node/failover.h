@@ -1,5 +1,5 @@
-/* Shows the jobs that would move to another node, and those that would not. It is only information, so an older node or
- * a token with a scope causes no error. */
+/* Shows the jobs that would move to another node, and those that would not. It is only information, so a token with a
+ * scope causes no error. */
 #ifndef CHRONOS_CTL_COMMANDS_NODE_FAILOVER_H
 #define CHRONOS_CTL_COMMANDS_NODE_FAILOVER_H
 

@@ -4,7 +4,7 @@
 
 #include "ctl/client/invocation.h"
 
-/* Appends a line for each mute that covers the job (NULL: anything). Reports no error, because older nodes have none.
+/* Appends a line for each mute that covers the job (NULL: anything). Reports no error.
  */
 void mutes_append(struct invocation *invocation, const char *job);
 

@@ -22,14 +22,8 @@ bool problem_is_of_manual_run(const struct invocation *invocation, const cJSON *
 const char *problem_awaited_node(const struct invocation *invocation, const cJSON *problem);
 /* Appends the last `count` lines of the problem's output, each behind a mark. */
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out);
-/* Appends the first problems of a job to the invocation's output. Reports no error: a node of 0.3.0 has no list.
+/* Appends the first problems of a job to the invocation's output. Reports no error.
  * People have read `shown_cause` already. */
 void problems_append_of_job(struct invocation *invocation, const char *job, const char *shown_cause);
-
-/* --- old_node.c --- */
-
-/* Makes an answer of GET /problems from the answer of GET /attention of a node of 0.3.0. Its problems have no id. NULL:
- * no memory. */
-cJSON *problems_of_old_node(const cJSON *attention);
 
 #endif

@@ -305,12 +305,8 @@ static void append_rest(const struct invocation *invocation, const cJSON *page, 
     const int64_t more = json_get_int(page, "total", 0) - cJSON_GetArraySize(problems);
     if (more <= 0)
         return;
-    buffer_appendf(out, "\nand %" PRId64 " more", more);
-    if (json_get_string(cJSON_GetArrayItem(problems, 0), "id") != NULL) {
-        buffer_append_string(out,
-                             job != NULL ? "; see chronosctl problem list --job " : "; see chronosctl problem list");
-        append_safe(invocation, CELL_PLAIN, job != NULL ? job : "", out);
-    }
+    buffer_appendf(out, "\nand %" PRId64 " more; see chronosctl problem list%s", more, job != NULL ? " --job " : "");
+    append_safe(invocation, CELL_PLAIN, job != NULL ? job : "", out);
     buffer_append_char(out, '\n');
 }
 
@@ -366,9 +362,9 @@ void problems_append_by_cause(const struct invocation *invocation, const cJSON *
 
     const cJSON *group;
     cJSON_ArrayForEach(group, groups) {
-        /* Two equal errors without output can be chance. A node of 0.3.0 has no ids, and no list to refer to. */
+        /* Two equal errors without output can be chance. */
         const int least = json_get_text(group->child, "output")[0] != '\0' ? 2 : 3;
-        if (cJSON_GetArraySize(group) >= least && json_get_string(group->child, "id") != NULL)
+        if (cJSON_GetArraySize(group) >= least)
             append_group(invocation, group, out);
         else
             append_each(invocation, group, out);
@@ -377,7 +373,7 @@ void problems_append_by_cause(const struct invocation *invocation, const cJSON *
     say_wrap(invocation, out, begin);
 }
 
-/* Returns NULL if the node has no list. */
+/* Returns NULL if the request fails. */
 static cJSON *read_page(struct invocation *invocation, const char *job, const char *query)
 {
     struct buffer path;

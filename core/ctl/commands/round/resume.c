@@ -91,30 +91,17 @@ static int write_jobs(struct invocation *invocation, const char *flag, const cha
     return EXIT_CODE_OK;
 }
 
-/* Older nodes refuse the member "all_items", and have no round with items. */
-static int write_all_items(struct invocation *invocation, const char *id, struct json_writer *w)
-{
-    if (!arguments_has(&invocation->arguments, "from") || !arguments_switch(&invocation->arguments, "all", false))
-        return EXIT_CODE_OK;
-
-    auto_json cJSON *round = NULL;
-    const int code = round_get(invocation, id, &round);
-    if (json_get(round, "items") != NULL)
-        json_member_bool(w, "all_items", true);
-    return code;
-}
-
-static int write_body(struct invocation *invocation, const char *id, struct buffer *body)
+static int write_body(struct invocation *invocation, struct buffer *body)
 {
     struct json_writer w = json_writer_on(body);
     json_object_begin(&w);
     int code = write_jobs(invocation, "from", "from", &w);
     if (code == EXIT_CODE_OK)
         code = write_jobs(invocation, "mark-done", "mark_done", &w);
-    if (code == EXIT_CODE_OK)
-        code = write_all_items(invocation, id, &w);
     if (code != EXIT_CODE_OK)
         return code;
+    if (arguments_has(&invocation->arguments, "from") && arguments_switch(&invocation->arguments, "all", false))
+        json_member_bool(&w, "all_items", true);
     if (arguments_has(&invocation->arguments, "with-output"))
         write_outputs(&invocation->arguments, NULL, &w);
     if (arguments_has(&invocation->arguments, "comment"))
@@ -128,7 +115,7 @@ static int send_resume(struct invocation *invocation, const char *id, bool is_dr
     struct buffer path, body;
     api_path(&path, "rounds", id, is_dry ? "/resume?dry_run=true" : "/resume");
     buffer_init(&body, BODY_MAX);
-    int code = write_body(invocation, id, &body);
+    int code = write_body(invocation, &body);
     const struct request request = {
         .method = "POST", .path = path.data, .body = body.data, .repeatable = is_dry, .once = !is_dry};
     if (code == EXIT_CODE_OK)

@@ -18,17 +18,6 @@ static const char *find_code(const struct pattern *patterns, const char *text)
     return "";
 }
 
-const char *released_warning_code(const char *text)
-{
-    static const struct pattern patterns[] = {
-        {"no host matches", "no_host_matches"},           {"the sandbox of ", "sandbox_blocks"},
-        {"this node cannot run it: ", "node_cannot_run"},
-
-        {"this enables the job", "enables_job"},          {NULL, NULL},
-    };
-    return find_code(patterns, text);
-}
-
 const char *released_run_warning_kind(const char *text)
 {
     static const struct pattern patterns[] = {
@@ -58,17 +47,6 @@ size_t released_query_phrase(const char *text, struct bytes *ret_parameter)
 
     *ret_parameter = (struct bytes){name, strspn(name, "abcdefghijklmnopqrstuvwxyz_")};
     return (size_t)(name - text) + ret_parameter->size;
-}
-
-const char *released_problem_cause(const char *detail)
-{
-    struct bytes parameter;
-    return released_query_phrase(detail, &parameter) > 0 ? "invalid_query" : "";
-}
-
-const char *released_suggestion(const char *detail)
-{
-    return strstr(detail, "did you mean");
 }
 
 /* "; GET /api/v1/jobs lists them" becomes "; chronosctl job list shows all". */

@@ -9,14 +9,7 @@
 
 #include "lib/base/buffer.h"
 
-/* --- responses of released nodes --- */
-
-/* The code of a warning from a released node, or "" if no program branches on that warning. */
-const char *released_warning_code(const char *text);
-/* Likewise for the `detail` of a problem document. */
-const char *released_problem_cause(const char *detail);
-/* The end of `detail` that suggests a similar name, or NULL. */
-const char *released_suggestion(const char *detail);
+/* --- responses of nodes --- */
 
 /* These two only improve what chronosctl prints; it shows any other wording as it is. Each returns the size of the
  * phrase at the beginning of `text`, or 0 if there is none. */

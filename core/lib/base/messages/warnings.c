@@ -7,7 +7,6 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
-#include "lib/base/messages/released.h"
 #include "lib/base/messages/scramble.h"
 
 enum {
@@ -198,7 +197,7 @@ bool warnings_next(struct warning_reader *reader)
 
     const cJSON *detail = reader->next_detail;
     if (detail == NULL) {
-        reader->warning = (struct warning){.code = released_warning_code(reader->text), .field = ""};
+        reader->warning = (struct warning){.code = "", .field = ""};
         reader->message = reader->text;
         return true;
     }

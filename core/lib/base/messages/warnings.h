@@ -41,7 +41,7 @@ void warnings_put(struct warnings *warnings, const struct warning *warning, cons
     warnings_put((warnings), &(struct warning){.code = (stable_code), .field = (pointer), .subject = (about)},         \
                  __VA_ARGS__)
 
-/* A response without warnings has neither field, because clients for 0.1.0 expect the fields that GET shows. */
+/* A response without warnings has neither field. */
 bool warnings_empty(const struct warnings *warnings);
 /* `text` is a whole sentence, as in "warnings". */
 bool warnings_have(const struct warnings *warnings, const char *text);

@@ -69,15 +69,14 @@ export function countStates(jobs) {
  * The request for the rows. `isOrdered`: the server gives them in the order of the view, so that the first ones are the right ones.
  * Otherwise the page asks for as many as it can, and orders them itself.
  * `areMany`: more jobs match than one answer has. For fewer, the order by name is better: only it has an index for filters.
- * `isOldNode`: the node cannot put the jobs that need attention first.
  */
-export function request(view, areMany, isOldNode = false) {
+export function request(view, areMany) {
   const {state, sort, group} = view;
   const hasOwnOrder = state === "attention" || state === "running";
   const isOrdered = !sort || (INDEXED.includes(sort) && !hasOwnOrder && (areMany || !isNarrowed(view)));
   const limit = isOrdered && !group ? view.rows : MOST;
   const which = hasOwnOrder ? {state: `shown_${state}`} : {health: state !== "all" && state};
-  const isByAttention = state === "all" && !view.last_status && !isOldNode; // last_status has an index in another order
+  const isByAttention = state === "all" && !view.last_status; // last_status has an index in another order
   const order = sort ? isOrdered && sort : isByAttention && "attention";
   return {isOrdered, limit, path: join(`jobs?overview=true&limit=${limit}`, ...selection(view), text({...which, sort: order}))};
 }

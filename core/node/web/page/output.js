@@ -50,8 +50,8 @@ async function pollRecent(path, recent, signal, onChange) {
     waited = 0;
     try {
       hasMore = await readRecent(path, recent, signal);
-    } catch (error) {
-      if (error.status === 400) return; // an older node; the stream reports all other errors
+    } catch {
+      // The stream reports the error.
     }
     onChange();
   }

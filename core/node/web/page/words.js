@@ -185,7 +185,7 @@ export const openRuns = ({running, waiting, reason, with_reason: some, detached 
 
 /**
  * What became of a run, in the node's words: "failed: exit code 1". The page adds only durations, and nodes that it cannot reach.
- * Runs have these words with `overview=true`. An older node behind the same address has none, so the status stands in.
+ * Runs have these words with `overview=true`. For other runs, the status stands in.
  */
 export function result(run, now) {
   const {text = run.status, detail = ""} = run.result_description || {};
@@ -208,7 +208,7 @@ export function sentence(run, now) {
 export const furtherError = (run) => (run.error && !result(run, 0).includes(run.error) ? run.error : "");
 
 /** The messages of a response's warnings, without those that have this code. */
-export const warningsWithout = (response, code) => response.warning_details?.filter((one) => one.code !== code).map((one) => one.message) ?? response.warnings;
+export const warningsWithout = (response, code) => (response.warning_details ?? []).filter((one) => one.code !== code).map((one) => one.message);
 
 export const capital = (text) => text[0].toUpperCase() + text.slice(1);
 
@@ -235,11 +235,8 @@ export function kind(run) {
 
 export const healthMark = ({state}) => ({ok: "good", disabled: "off", paused: "off", failing: "bad", slow: "slow"})[state] || "miss";
 
-/** The state of a job as the node has decided it. An older node behind the same address sends only the health. */
-export function shownOf({health}) {
-  const shown = health.shown ?? {state: health.state, reason: health.reason};
-  return shown.at_risk ? {...shown, state: "at_risk"} : shown;
-}
+/** The state of a job as the node has decided it. */
+export const shownOf = ({health: {shown}}) => (shown.at_risk ? {...shown, state: "at_risk"} : shown);
 
 /** The mark, the word and the reason for the state of a job. */
 export function standingOf(job) {

@@ -260,15 +260,13 @@ function useJobs(view) {
   const asked = {...view, q: useRested(view.q)};
   const matching = useApi(isNarrowed(asked) ? countRequest(asked) : null, TOPICS).data;
   const areMany = Boolean(matching?.next_cursor);
-  const [isOldNode, setOldNode] = useState(false); // in an upgrade, behind a load balancer
-  const {path, limit, isOrdered} = request(asked, areMany, isOldNode);
+  const {path, limit, isOrdered} = request(asked, areMany);
   const {data, error} = useApi(path, {...TOPICS, list: asked.q && "jobs"});
-  if (error?.status === 400 && !isOldNode) setOldNode(true);
   const place = address(asked);
   useEffect(() => history.replaceState(null, "", `#/jobs${place && `?${place}`}`), [place]); // the way back leads to the same list
   const ofAll = data?.counts && {...data.counts, ...data.counts.shown, paused: data.counts.health.paused, disabled: data.counts.health.disabled};
   const counts = isNarrowed(asked) ? matching && !areMany && countStates(matching.jobs) : ofAll;
-  return {data, error, limit, isOrdered, counts, pathOfAll: request({...asked, rows: MOST}, areMany, isOldNode).path};
+  return {data, error, limit, isOrdered, counts, pathOfAll: request({...asked, rows: MOST}, areMany).path};
 }
 
 function title(total, matching) {
