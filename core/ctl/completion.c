@@ -32,9 +32,6 @@ static void append_valued_of_all(struct buffer *out, const struct command_set *s
     append_valued(out, set->global_flags);
     for (size_t i = 0; i < set->command_count; i++)
         append_valued(out, set->commands[i]->flags);
-    for (const struct old_name *name = set->old_names; name->old != NULL; name++)
-        if (name->command == NULL)
-            buffer_appendf(out, "|%s", name->old);
 }
 
 static void append_flag_words(struct buffer *out, const struct flag *flags)

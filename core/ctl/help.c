@@ -109,21 +109,6 @@ static void append_group_examples(const struct command_set *set, const char *gro
     }
 }
 
-/* `command` NULL: those of the global flags. */
-static void append_old_names(const struct command_set *set, const struct command *command, struct buffer *out)
-{
-    const char *title = "\nOlder names:\n";
-    char words[LEFT_SIZE], right[2 * LEFT_SIZE];
-    for (const struct old_name *name = set->old_names; name->old != NULL; name++) {
-        if (name->command != command)
-            continue;
-        buffer_append_string(out, title);
-        title = "";
-        (void)snprintf(right, sizeof right, "use %s", name->means != NULL ? name->means : words_of(command, words));
-        append_row(out, LEFT_WIDTH, name->old, right);
-    }
-}
-
 /* --- pages --- */
 
 void help_program(const struct command_set *set, struct buffer *out)
@@ -153,7 +138,6 @@ void help_all(const struct command_set *set, struct buffer *out)
     append_flags(out, "Flags of every command", set->global_flags, NULL);
     buffer_append_char(out, '\n');
     append_paragraphs(out, set->exit_codes);
-    append_old_names(set, NULL, out);
 }
 
 void help_group(const struct command_set *set, const struct group *group, struct buffer *out)
@@ -185,7 +169,6 @@ void help_command(const struct command_set *set, const struct command *command, 
     }
     append_flags(out, "Flags", command->flags, command->sections);
     append_flags(out, "Flags of every command", set->global_flags, NULL);
-    append_old_names(set, command, out);
 }
 
 /* `help logs` prints the same as `logs --help`. */

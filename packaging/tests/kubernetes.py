@@ -170,7 +170,7 @@ class Kubernetes(unittest.TestCase):
             pod.start()
         self.settled()
         for pod in reversed(more):
-            self.operator(self.pods[0], "cluster", "remove", pod.name)
+            self.operator(self.pods[0], "node", "delete", pod.name)
             self.assertEqual(pod.delete(), 0)
             self.pods.remove(pod)
             wait_for(lambda p=pod: p.name not in {m["id"] for m in self.pods[0].status()["peers"]}, f"{pod.name} to have left")
@@ -204,7 +204,7 @@ class Kubernetes(unittest.TestCase):
         zero, one, two = self.pods
         zero.kill9()
         zero.new_volume()
-        self.operator(one, "cluster", "remove", zero.name)
+        self.operator(one, "node", "delete", zero.name)
         for pod in (one, two):
             pod.kill9()
         zero.start()

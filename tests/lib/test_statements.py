@@ -12,7 +12,7 @@ NOT_FOR = "## What it is not for\n\n| you need | limit |\n|---|---|\n"
 RIGHT = [
     "`core/state/`, `core/*/rows.c`, `state/rows.c`, `tests/vX.Y/`, `tests/rpm.sh`, `/usr/share/docs/none` and `--known`",
     "`chronosctl job list|get`, `chronosctl host token create web --uses 5`, `chronosctl COMMAND --help` and `chronosctl run list -o json`",
-    "`chronosctl job update a --timeout 1h`, `chronosctl host run web-1 -- ls --all` and `journalctl -u chronos --since today`",
+    "`chronosctl job update a --run-timeout 1h`, `chronosctl host run web-1 -- ls --all` and `journalctl -u chronos --since today`",
     "```sh\nchronosctl job create --command 'ls --all' | grep --count x   # not --this\nsudo chronos agent join TOKEN --allow-user root\n```",
     "```\nchronosctl prints this\n```",
     f"Chronos does not\nfly. {SHOWN}",

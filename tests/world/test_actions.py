@@ -96,7 +96,7 @@ class MissingValues(CtlCase):
         node.create(name="load", depends_on=["top"], env={"F": "${output:top.file}", "D": "${param:day}"}, command=f"test -e {node.work}/fixed && echo $F $D")
         self.assertIn("--with-output top.file=VALUE", self.err("job", "trigger", "load", "-p", "day=1", code=REFUSED))
         self.assertIn("--param day=VALUE", self.err("job", "trigger", "load", "--with-output", "top.file=b", code=REFUSED))
-        self.assertIn("so it will fail", self.ctl("call", "add", "load", "--delay", "1h")[1])
+        self.assertIn("so it will fail", self.ctl("call", "create", "load", "--delay", "1h")[1])
         self.assertEqual(node.executions("load"), [])
         node.trigger("top", params={"day": "1"})
         node.clock.step(5)
@@ -119,7 +119,7 @@ PLACES = {"node": {}, "all-nodes": {"placement": "all"}, "one-host": {"placement
 CONTINUES, STOPS, HELD, GOES_ON, CANCELLED = ("has started continues", 1, 1), ("rollout stops", 1, 1), ("pause holds", 1, 1), ("goes on", 3, 3), ("cancelled", 1, 0)
 ACTIONS = {
     "job disable": (CONTINUES, {"due-rollout": STOPS, "step-rollout": STOPS, "asked-rollout": GOES_ON, "last-rollout": STOPS}),
-    "pause set": (CONTINUES, {"due-rollout": HELD, "step-rollout": HELD, "asked-rollout": GOES_ON, "last-rollout": HELD}),
+    "pause create": (CONTINUES, {"due-rollout": HELD, "step-rollout": HELD, "asked-rollout": GOES_ON, "last-rollout": HELD}),
     "job delete": (CONTINUES, {place: STOPS for place in PLACES if place.endswith("rollout")}),
     "run cancel": (CANCELLED, {}),
 }
@@ -145,7 +145,7 @@ class OpenRuns(CtlCase):
     def test_words_and_result_agree(self):
         node = self.node
         node.create(name="parent", schedule="36 0 * * *", command="true")
-        cases = {f"{action.split()[action != 'pause set']}-{place}": (action, place) for action in ACTIONS for place in PLACES}
+        cases = {f"{action.split()[action != 'pause create']}-{place}": (action, place) for action in ACTIONS for place in PLACES}
         for name, (_, place) in cases.items():
             self.create(name, **PLACES[place])
             if place in ("call", "asked-rollout"):

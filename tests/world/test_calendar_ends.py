@@ -57,7 +57,7 @@ class RunsOut(Case):
         self.assertIn("Calendar holidays of a runs out", str(self.messages()))
         self.assertIn("none needs attention", self.out("status", "--check"))
 
-        self.out("job", "update", "a", "--timeout", "5m")
+        self.out("job", "update", "a", "--run-timeout", "5m")
         self.restart()
         self.on_day(120)
         self.assertEqual((len(self.warnings()), len(self.sent())), (1, 1))

@@ -52,13 +52,13 @@ class OneNode(CtlCase):
         self.remind(params=USER, command='echo "$CHRONOS_PARAM_USER $CHRONOS_PARAM_TONE $CHRONOS_IDEMPOTENCY_KEY"')
         self.node.create(name="below", schedule="@manually", depends_on=["remind"], command="true")
         before = int(self.node.clock.now())
-        self.out("call", "add", "remind", "--key", "a:b@c+d", "--delay", "72h", "--group", "acme", "-p", "user=1")
+        self.out("call", "create", "remind", "--key", "a:b@c+d", "--delay", "72h", "--group", "acme", "-p", "user=1")
         self.assertTrue(before <= instant(self.node.get(f"{CALLS}/a:b@c+d").json["at"]) - 72 * 3600 <= self.node.clock.now())
         self.assertIn('{"user":1}', self.out("call", "get", "remind", "a:b@c+d"))
         self.assertEqual((self.counts()["waiting"], self.node.metric("chronos_calls_waiting")), (1, 1))
         self.assertEqual(self.explained("remind", self.node.get(f"{CALLS}/a:b@c+d").json["at"])[0], "future")
         self.assertEqual(self.node.metric("chronos_calls_overdue_seconds"), 0)
-        self.assertEqual(self.out("call", "add", "remind", "--key", "a:b@c+d", "--delay", "50ms", "-p", "user=4711"), "call a:b@c+d replaced\n")
+        self.assertEqual(self.out("call", "create", "remind", "--key", "a:b@c+d", "--delay", "50ms", "-p", "user=4711"), "call a:b@c+d replaced\n")
         self.wait_counts()
         [run] = self.node.executions("remind")
         self.assertEqual((run["trigger"], run["call"]), ("call", {"key": "a:b@c+d", "group": None}))
@@ -88,7 +88,7 @@ class OneNode(CtlCase):
             self.assertEqual([error["field"] for error in answer.json["errors"]], ["/calls/1" + field], answer)
         self.assertIn("1 to 1000", self.node.post(CALLS, {"calls": [{}] * (CALLS_PER_REQUEST_MAX + 1)}).json["detail"])
         self.assertIn('did you mean "delay"?', self.node.post(CALLS, {"calls": [{"dealy": "1h"}]}).json["errors"][0]["message"])
-        self.assertIn("line 3 ", self.err("call", "add", "remind", "-f", "-", stdin='{}\n\n{"key": 1}\n', code=1))
+        self.assertIn("line 3 ", self.err("call", "create", "remind", "-f", "-", stdin='{}\n\n{"key": 1}\n', code=1))
         self.assertIsNone(self.counts())
         longest = {"key": "k" * CALL_KEY_MAX, "group": "g" * CALL_GROUP_MAX, "delay": "1h", "params": {"text": "x" * (CALL_PARAMS_MAX - 7)}}
         self.assertEqual(len(set(self.add(longest, *[{"delay": "1h"}] * (CALLS_PER_REQUEST_MAX - 1)))), CALLS_PER_REQUEST_MAX)
@@ -97,18 +97,18 @@ class OneNode(CtlCase):
 
     def test_the_answer_says_when_the_call_is_due(self):
         self.remind(command="true", enabled=False)
-        self.assertRegex(self.ctl("call", "add", "remind", "--at", "2034-01-01T09:00:00Z")[1], "(?s)2034-01-01T09:00:00.* is in the past.*due on 2035-01-01")
-        self.assertRegex(self.ctl("call", "add", "remind", "--delay", "72h")[1], "^[^\n]*due on 2035-01-04[^\n]*\n$")
+        self.assertRegex(self.ctl("call", "create", "remind", "--at", "2034-01-01T09:00:00Z")[1], "(?s)2034-01-01T09:00:00.* is in the past.*due on 2035-01-01")
+        self.assertRegex(self.ctl("call", "create", "remind", "--delay", "72h")[1], "^[^\n]*due on 2035-01-04[^\n]*\n$")
 
     def test_forms_of_a_file(self):
         self.remind(command="true", enabled=False)
         calls = [{"key": "a", "delay": "3d"}, {"key": "b"}]
         for text in (json.dumps(calls), json.dumps({"calls": calls}, indent=1), "\ufeff" + json.dumps(calls, indent=2), "\r\n".join(json.dumps(call, indent=2) for call in calls)):
-            self.assertEqual(self.out("call", "add", "remind", "-f", "-", stdin=text), "calls added: 2\n")
+            self.assertEqual(self.out("call", "create", "remind", "-f", "-", stdin=text), "calls added: 2\n")
         for text, words in (('[\n{},\n{"key": 1}]', "line 3 .*in quotes"), ("key,delay\na,3d", "line 1 is no JSON object"), ("\n[{},", "line 2 begins a list"),
                             ('{}\n{"key": "a}\\"\n{}', "line 2 is no JSON"), ('{"key": "' + "x" * (16 << 20), "line 1 .*16 MiB"),
                             ("[{}]".encode("utf-16-le").decode(), "line 1: this is UTF-16")):
-            self.assertRegex(self.err("call", "add", "remind", "-f", "-", stdin=text, code=1), "(?s)" + words)
+            self.assertRegex(self.err("call", "create", "remind", "-f", "-", stdin=text, code=1), "(?s)" + words)
         self.assertEqual(self.counts()["waiting"], 2)
 
     def test_a_repeated_request_adds_nothing(self):
@@ -126,7 +126,7 @@ class OneNode(CtlCase):
         self.assertEqual(self.node.post(f"{CALLS}/drop", {"keys": ["c"]}).json, {"count": 1})
         warnings = self.node.post("/api/v1/jobs/remind/retry?dry_run=true", {}).json["warnings"]
         self.assertEqual(len(warnings), 3, warnings)
-        self.assertEqual([line.partition("warning: ")[2] for line in self.ctl("call", "repeat", "remind", "--all")[1].splitlines()], warnings)
+        self.assertEqual([line.partition("warning: ")[2] for line in self.ctl("call", "retry", "remind", "--all")[1].splitlines()], warnings)
 
     def test_overdue_calls_are_seen(self):
         self.remind(command="true", enabled=False)
@@ -135,7 +135,7 @@ class OneNode(CtlCase):
         wait_for(lambda: 0 < self.node.metric("chronos_calls_overdue_seconds") <= self.node.clock.now() - instant(at) + 1, "the gauge")
         self.assertEqual(self.explained("remind", at), ("waiting", "The call late has this time, and waits."))
         self.assertIn("No call has this time", self.explained("remind", "2100-01-01T00:00Z")[1])
-        self.assertIn("1 of them replaced", self.ctl("call", "add", "remind", "-f", "-", stdin='{"key": "x"}\n' * 2)[1])
+        self.assertIn("1 of them replaced", self.ctl("call", "create", "remind", "-f", "-", stdin='{"key": "x"}\n' * 2)[1])
         snapshot = str(self.node.work / "calls.snapshot")
         self.out("cluster", "snapshot", "-f", snapshot)
         self.assertRegex(self.out("cluster", "restore", "--check", snapshot), r"calls +\d+ waiting")
@@ -146,7 +146,7 @@ class OneNode(CtlCase):
         self.remind()
         lines = [{"key": key, "group": group, "delay": delay} for key, group, delay in
                  (("drop", "b", "1h"), ("repeat", "a", "3h"), ("x", "a", "2h"), ("y", "ab", "1h"), ("z", None, "9h"))]
-        self.assertEqual(self.out("call", "add", "remind", "-f", "-", stdin="\n".join(map(json.dumps, lines))), "calls added: 5\n")
+        self.assertEqual(self.out("call", "create", "remind", "-f", "-", stdin="\n".join(map(json.dumps, lines))), "calls added: 5\n")
         self.assertEqual((self.listed(), self.listed("&group=a")), (["z", "x", "repeat", "y", "drop"], ["x", "repeat"]))
         self.assertEqual(self.node.get(f"{CALLS}/repeat").json["group"], "a")
         self.out("call", "delete", "remind", "drop")
@@ -169,17 +169,17 @@ class OneNode(CtlCase):
             self.assertLess(set(again), set(keys_of(target)))
             wait_for(lambda: chat.received, "the message")
             self.assertIn("--status failed", self.ctl("call", "list", "remind")[1])
-            self.assertIn("this key has no failed call", self.ctl("call", "repeat", "remind", "none", code=5)[1])
-            self.assertIn("this group has no failed call", self.ctl("call", "drop", "remind", "--group", "none", code=5)[1])
+            self.assertIn("this key has no failed call", self.ctl("call", "retry", "remind", "none", code=5)[1])
+            self.assertIn("this group has no failed call", self.ctl("call", "delete", "remind", "--failed", "--group", "none", code=5)[1])
             is_broken = False
-            self.assertEqual(self.out("call", "repeat", "remind", "--group", "a"), "failed calls retried: 3\n")
+            self.assertEqual(self.out("call", "retry", "remind", "--group", "a"), "failed calls retried: 3\n")
             self.wait_counts(failed=3)
             self.assertEqual(sorted(keys_of(target)[6:]), again)
             self.assertEqual(self.node.post(f"{CALLS}/drop", {"keys": ["k5", "none", "k1"]}).json, {"count": 2})
             self.assertEqual(self.node.get("/api/v1/audit?action=call.drop&limit=1").json["entries"][0]["after"],
                              {"all": False, "keys": 3, "first_key": "k5", "calls": 2})
             self.assertEqual(self.job("remind")["health"]["state"], "failing")
-            self.assertEqual(self.out("call", "drop", "remind", "--all"), "failed calls deleted: 1\n")
+            self.assertEqual(self.out("call", "delete", "remind", "--failed"), "failed calls deleted: 1\n")
             self.assertEqual(self.job("remind")["health"]["state"], "ok")
             wait_for(lambda: b"recovered" in chat.received[-1][3], "the recovery")
             self.assertEqual(len(chat.received), 2)

@@ -71,7 +71,7 @@ class Cleanups(Pipelines, CtlCase):
         self.assertEqual(self.end_of(round_id), ("failed", {"rent": "success", "train": "failed", "upload": "skipped", "back": "success"}))
         self.assertEqual(self.started(), ["rent", "train", "back:vm-7"])
         self.assertIn("on: always", self.out("round", "get", "rent"))
-        for way in (("round", "resume", "rent"), ("retry", "train"), ("job", "trigger", "train")):
+        for way in (("round", "retry", "rent"), ("retry", "train"), ("job", "trigger", "train")):
             with self.subTest(way):
                 self.assertIn(f"round retry {round_id} --from {'JOB' if 'trigger' in way else 'rent'}", self.ctl(*way)[1])
                 self.assertEqual(self.end_of(round_id)[0], "failed")

@@ -55,7 +55,7 @@ class Corrections(RetryCase):
         self.assertIn("--comment", self.say("retry", "export", "-p", "region=us", code=2))
         self.trigger("export", params={"region": "asia"}, config={"command": "false"})
         self.first("hook")
-        self.say("call", "add", "hook", "-p", "region=uss")
+        self.say("call", "create", "hook", "-p", "region=uss")
         self.node.clock.step(2)
         of_config = next(one["id"] for one in self.problems() if "config" in one["subject"])
         for target, text in (["export", "--all"], "correct only one at a time"), ([of_config], "config of its own"), (["hook"], "cannot correct calls"):
@@ -148,7 +148,7 @@ class Corrections(RetryCase):
     def test_each_failed_time_of_a_backfill(self):
         self.first("export", schedule="@hourly")
         self.fail_for("uss")
-        self.say("job", "backfill", "export", "--from", rfc3339((START // HOUR - 1) * HOUR), "-p", "region=uss")
+        self.say("job", "backfill", "export", "--since", rfc3339((START // HOUR - 1) * HOUR), "-p", "region=uss")
         self.node.clock.step(5)
         self.correct("export", "us")
         self.assertEqual((self.did(), self.problems()), (["us", "us", "uss", "uss"], []))

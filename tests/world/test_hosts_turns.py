@@ -316,9 +316,9 @@ class Exclusions(CtlCase):
 
     def test_one_that_matches_no_host_is_refused(self):
         self.enterContext(Fleet(self.node)).add(*WEB)
-        for words in ["drain"], ["edit", "--tag", "x=y"], ["remove", "--yes"], ["remove", "--yes", "--status", "up"]:
+        for words in ["drain"], ["update", "--tag", "x=y"], ["delete", "--yes"], ["delete", "--yes", "--status", "up"]:
             self.assertIn('no host matches "!web3"', self.err("host", *words, "web-*,!web3", code=5))
-        self.ctl("host", "remove", "--yes", "web-*,!web-3")
+        self.ctl("host", "delete", "--yes", "web-*,!web-3")
         self.assertEqual([(host["name"], host["draining"], host["tags"]) for host in self.node.get("/api/v1/hosts").json["hosts"]], [("web-3", False, {})])
 
 

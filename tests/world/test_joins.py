@@ -269,7 +269,7 @@ class Batches(JoinCase):
 class Backfills(JoinCase):
     def backfill(self, job, first, last, *flags):
         """Of days in December, the month before the start."""
-        said = self.say("job", "backfill", job, "--from", rfc3339(MIDNIGHT + (first - 32) * DAY), "--to", rfc3339(MIDNIGHT + (last - 31) * DAY), *flags)
+        said = self.say("job", "backfill", job, "--since", rfc3339(MIDNIGHT + (first - 32) * DAY), "--until", rfc3339(MIDNIGHT + (last - 31) * DAY), *flags)
         self.node.clock.step(10)
         return said
 
@@ -314,7 +314,7 @@ class Backfills(JoinCase):
         self.join()
         self.backfill("a", 16, 20, "-p", "text=" + "x" * 60000)
         self.backfill("b", 16, 20)
-        self.assertIn("choose a shorter range", self.say("job", "backfill", "report", "--from", rfc3339(MIDNIGHT - 20 * DAY), code=1))
+        self.assertIn("choose a shorter range", self.say("job", "backfill", "report", "--since", rfc3339(MIDNIGHT - 20 * DAY), code=1))
 
     def test_a_failed_time_names_the_steps_that_it_blocks_and_a_retry_keeps_its_outputs(self):
         self.source("a", "0 */12 * * *")

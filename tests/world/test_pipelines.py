@@ -39,9 +39,9 @@ class Pipelines(CtlCase):
             pipeline = self.get(f"pipelines/{step}")
             self.assertEqual((pipeline["name"], pipeline["first_jobs"], pipeline["step_count"]), ("orders", ["orders", "customers"], 5))
         self.assertEqual([job.get("pipeline") for job in self.get("jobs?overview=true")["jobs"]], [None] + [{"name": "orders", "step_count": 5}] * 5)
-        self.assertIn("name one of them: orders, customers", self.err("pipeline", "run", "report", code=USAGE))
-        self.assertIn("also begins with orders", self.ctl("pipeline", "run", "customers")[1])
-        self.ctl("pipeline", "run", "orders")
+        self.assertIn("name one of them: orders, customers", self.err("pipeline", "trigger", "report", code=USAGE))
+        self.assertIn("also begins with orders", self.ctl("pipeline", "trigger", "customers")[1])
+        self.ctl("pipeline", "trigger", "orders")
         self.node.clock.step(1)
         self.assertEqual(len(self.node.executions("report", status="success")), 1)
         self.assertEqual(sum(due["counts"]["success"] for due in self.get("pipelines/report")["recent"]), 2)
@@ -57,7 +57,7 @@ class Pipelines(CtlCase):
         self.job("report", "load")
         self.job("other")
         self.job("after-other", "other")
-        day = ("--from", "2034-12-30 00:00", "--to", "2034-12-30 23:00", "--include-done")
+        day = ("--since", "2034-12-30 00:00", "--until", "2034-12-30 23:00", "--include-done")
         for region in ("us", "asia"):
             self.out("pipeline", "backfill", "report", *day, "-p", f"region={region}")
             self.node.clock.step(5)
@@ -67,10 +67,10 @@ class Pipelines(CtlCase):
         self.assertEqual((pipeline["problem_count"], pipeline["next_run"]), (1, "2035-01-01T02:00:00.000Z"))
         self.assertRegex(self.out("pipeline", "list"), r"\ndump +3 +1 problem .* 1 failed, 1 success +✗ +load \(.*region=us\)\nother +2 +ok ")
 
-        self.assertIn("3 steps: 3 success", self.out("pipeline", "run", "load", "--wait"))
+        self.assertIn("3 steps: 3 success", self.out("pipeline", "trigger", "load", "--wait"))
         self.assertRegex(self.out("pipeline", "get", "load"), r'(?s)^pipeline "dump": 3 steps, 1 problem; next due 2035-01-01T02:00.*\nload +failing +dump\n'
                                                                r"report +\w+ +load\n.* success .*1 failed, 1 success .*region=us\n.*output\| no table in us")
-        self.assertIn("1 failed", self.out("pipeline", "run", "dump", "-p", "region=us", "--wait", code=RUN_FAILED))
+        self.assertIn("1 failed", self.out("pipeline", "trigger", "dump", "-p", "region=us", "--wait", code=RUN_FAILED))
         for _ in range(10):
             self.node.clock.step(1)
             self.node.trigger("dump")
@@ -82,7 +82,7 @@ class Pipelines(CtlCase):
         self.job("rates", schedule="0 3 * * *")
         self.job("report", "orders", "rates")
         for job in ("orders", "rates", "report"):
-            self.ctl("pipeline", "backfill", job, "--from", "2034-12-30 00:00", "--to", "2034-12-30 23:00")
+            self.ctl("pipeline", "backfill", job, "--since", "2034-12-30 00:00", "--until", "2034-12-30 23:00")
             self.node.clock.step(5)
         self.assertEqual([run["status"] for run in self.node.executions("report")], ["success"])
 
@@ -90,14 +90,14 @@ class Pipelines(CtlCase):
         self.job("dump", schedule="0 2 * * *")
         self.job("load", "dump")
         self.job("alone")
-        self.assertIn("dump, load", self.out("pipeline", "pause", "load", "--reason", "move").replace(",load", ", load"))
+        self.assertIn("dump, load", self.out("pipeline", "pause", "load", "--comment", "move").replace(",load", ", load"))
         pipeline = json.loads(self.out("pipeline", "get", "dump", "-o", "json"))
         self.assertEqual((pipeline["paused_steps"], pipeline["next_run"]), (2, None))
-        shared = self.out("pause", "set", "load", "alone", "-o", "name").strip()
-        self.assertIn("stays in a pause", self.ctl("pipeline", "unpause", "dump", code=REFUSED)[1])
+        shared = self.out("pause", "create", "load", "alone", "-o", "name").strip()
+        self.assertIn("stays in a pause", self.ctl("pipeline", "resume", "dump", code=REFUSED)[1])
         self.assertIn(" 1 step paused ", self.out("pipeline", "list"))
         self.out("pause", "delete", shared)
-        self.assertIn("is not paused", self.ctl("pipeline", "unpause", "dump")[1])
+        self.assertIn("is not paused", self.ctl("pipeline", "resume", "dump")[1])
 
     def test_a_scoped_token_learns_no_other_name(self):
         self.node.require_token(ROOT_TOKEN)
@@ -117,7 +117,7 @@ class Pipelines(CtlCase):
         self.assertEqual(self.get("jobs?overview=true")["jobs"][0]["pipeline"], {"name": "report", "step_count": 3})
         self.assertEqual((self.listed("q=secret"), self.node.get("/api/v1/pipelines/secret-dump").status), ({}, 404))
         as_tom = {"CHRONOS_TOKEN": token}
-        self.assertIn("outside the scope", self.ctl("pipeline", "run", "report", environment=as_tom, code=REFUSED)[1])
+        self.assertIn("outside the scope", self.ctl("pipeline", "trigger", "report", environment=as_tom, code=REFUSED)[1])
         self.assertIn("leaves out 2 steps", self.ctl("pipeline", "pause", "report", environment=as_tom)[1])
 
 

@@ -341,7 +341,7 @@ class Slips(PlanCase):
             self.node.trigger(name)
         self.node.clock.step(1)
         self.call("POST", "jobs/stopped/disable")
-        self.ctl("pause", "set", "paused", "--for", "3d", "--reason", "repair")
+        self.ctl("pause", "create", "paused", "--for", "3d", "--comment", "repair")
         for name, said in (("idle", "^$"), ("retired", "^$"), ("ran", "^it last ran at 2035-01-01 .* deletes its history$"), ("busy", "^it has 1 open run$"),
                            ("stopped", "^it was disabled by root .* starts enabled$"), ("paused", "^it is paused")):
             self.assertRegex(self.warnings(name), said)
@@ -407,7 +407,7 @@ class Slips(PlanCase):
 
     def test_messages(self):
         self.assertEqual(self.err("job", "diff", "jobs/", code=REFUSED), "chronosctl: to compare a file with the server: chronosctl job diff -f jobs/\n")
-        self.assertIn("this time span is over", self.err("forecast", "--from", "yesterday", code=USAGE))
+        self.assertIn("this time span is over", self.err("forecast", "--since", "yesterday", code=USAGE))
         self.assertRegex(self.out("validate", self.file("a.yaml", "name: a\nschedule: '@daily'\ncommand:\n"), code=REFUSED), "command: is empty; give it a value\n.* 1 error")
 
 

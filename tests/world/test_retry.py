@@ -93,7 +93,7 @@ class OnNodes(RetryCase):
         self.node.create(name="mail", schedule="@manually", params={"to": {}}, command=self.command("$CHRONOS_PARAM_TO"))
         self.fail_for("ana", "bo")
         for name in ("ana", "bo", "cy"):
-            self.say("call", "add", "mail", "--key", name, "-p", f"to={name}")
+            self.say("call", "create", "mail", "--key", name, "-p", f"to={name}")
         wait_for(lambda: [one["count"] for one in self.problems()] == [2], "the failed calls")
         self.fail_for("bo")
         self.assertRegex(self.say("retry", "mail", "--wait", code=4), r"(?s)repeats 2 failed calls.*bo has failed again")
@@ -127,7 +127,7 @@ class OnNodes(RetryCase):
         self.assertNotEqual(self.node.execution(self.trigger("dump"))["round"], broken)
         self.assertEqual(self.say("round", "get", "dump", "-o", "name").strip(), broken)
         self.fail_for("load-us")
-        self.assertIn("later time", self.say("round", "resume", "dump", "--wait", code=4))
+        self.assertIn("later time", self.say("round", "retry", "dump", "--wait", code=4))
         self.trigger("dump", params={"region": "us"})
         self.fail_for()
         self.assertIn("region=us", self.say("job", "trigger", "load", "--wait"))
@@ -147,14 +147,14 @@ class OnNodes(RetryCase):
         self.node.create(name="bf", schedule="@hourly", command=f"sleep 10; T=$(echo $CHRONOS_SCHEDULED_TIME | cut -c12-13); {self.command('$T')}")
         self.fail_for("22", "23", "00")
         for is_retried in (False, True):
-            self.say("job", "backfill", "bf", "--from", first)
+            self.say("job", "backfill", "bf", "--since", first)
             if is_retried:
                 self.assertRegex(self.say("retry", "bf", code=1), "already has this work|backfill will still run")
             self.node.clock.step(60)
             self.assertEqual(self.did(), ["00", "22", "23"])
         self.fail_for()
         self.say("retry", "bf")
-        self.assertIn("still open", self.say("job", "backfill", "bf", "--from", first))
+        self.assertIn("still open", self.say("job", "backfill", "bf", "--since", first))
         self.node.clock.step(60)
         self.assertEqual((self.did(), self.problems()), (["00", "22", "23"], []))
 
@@ -168,7 +168,7 @@ class OnNodes(RetryCase):
         self.node.create(name="rr", schedule="@manually", concurrency="queue", command="sleep 5; false")
         self.trigger("rr")
         self.node.trigger("rr")
-        self.assertIn("already has this work", self.say("problem", "retry", "rr", code=1))
+        self.assertIn("already has this work", self.say("retry", "rr", code=1))
         self.assertRegex(self.say("retry", "rr", "--dry-run"), r"(?s)rr .*runs\n.*needs --force")
 
     def test_a_held_job_points_to_the_nodes(self):
@@ -191,7 +191,7 @@ class OnNodes(RetryCase):
         self.node.create(name="s3", depends_on=["s2"], command=self.command("s3"))
         self.fail_for("s2")
         self.trigger("s1")
-        self.say("pause", "set", "--job", "s3", "--for", "1m")
+        self.say("pause", "create", "--job", "s3", "--for", "1m")
         self.assertIn("s3 is paused", self.say("retry", "s2", "--dry-run"))
         self.assertIn("s3 is paused", self.say("retry", "s3", code=1))
         self.node.clock.step(61)
@@ -271,12 +271,12 @@ class OnHosts(RetryCase):
         self.trigger("migrate")
         self.did()
         self.fail_for("web-3")
-        self.assertIn("on 2 hosts: web-2, web-3", self.say("round", "resume", "migrate", "--dry-run"))
-        self.say("round", "resume", "migrate", "--wait", code=4)
+        self.assertIn("on 2 hosts: web-2, web-3", self.say("round", "retry", "migrate", "--dry-run"))
+        self.say("round", "retry", "migrate", "--wait", code=4)
         self.fail_for()
         self.say("retry", "migrate", "--wait")
         self.assertEqual((self.did(), self.problems()), (["announce", "web-2", "web-3", "web-3"], []))
-        self.assertIn("on all hosts", self.say("round", "resume", "migrate", "--from", "migrate", "--wait"))
+        self.assertIn("on all hosts", self.say("round", "retry", "migrate", "--from", "migrate", "--wait"))
         self.assertEqual(self.did(), ["announce", "web-1", "web-2", "web-3"])
 
     def test_a_step_that_a_host_missed_runs_there_and_its_dependents_do_not_run_again(self):

@@ -96,7 +96,7 @@ class Asking(SetsCase):
         self.assertEqual(json.loads(self.out("job", "trigger", "job", "-p", "region=us", "--wait", "-o", "json"))["params"]["bucket"], "usus")
         self.assertEqual((self.did(), self.subjects()), (["load-us", "us"], []))
         self.fail_for("load-us")
-        self.say("job", "trigger", "job", "-p", "day=monday", "--round", code=4)
+        self.say("job", "trigger", "job", "-p", "day=monday", "--wait-dependents", code=4)
         self.assertEqual(self.did(), ["eu", "load-eu", "load-us", "us"])
         self.assertIn("no set", self.say("job", "trigger", "job", "-p", "region=asia", code=1))
         self.assertIn("no set", self.say("job", "trigger", "job", "-p", "region=asia", "-p", "bucket=b", "--wait"))
@@ -119,7 +119,7 @@ class Asking(SetsCase):
     def test_a_backfill_warns_of_values_that_no_set_has(self):
         self.job()
         for region, flags in ("ue", ["--dry-run"]), ("ue", []), ("eu", []):
-            said = self.say("job", "backfill", "job", "--from", rfc3339(START - HOUR), "-p", f"region={region}", *flags)
+            said = self.say("job", "backfill", "job", "--since", rfc3339(START - HOUR), "-p", f"region={region}", *flags)
             self.assertEqual("no set" in said, region == "ue", said)
 
     def test_each_set_has_its_own_missed_time_and_deadline(self):
@@ -290,7 +290,7 @@ class Retries(SetsCase):
         self.step("load", "job")
 
         def call(key):
-            self.say("call", "add", "job", "--key", key)
+            self.say("call", "create", "job", "--key", key)
             self.node.clock.step(3)
 
         self.fail_for("load-eu")
@@ -329,7 +329,7 @@ class InPipelines(SetsCase):
         self.next_hour()
         self.fail_for()
         self.did()
-        self.say("call", "add", "job", "-p", "region=us")
+        self.say("call", "create", "job", "-p", "region=us")
         self.node.clock.step(3)
         self.assertEqual((self.did(), self.subjects()), (["load-us", "us"], [("work", "job", "us")]))
 

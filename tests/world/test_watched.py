@@ -557,7 +557,7 @@ class Chronosctl(CtlCase):
         self.assertNotIn("replay", self.out("run", "get", self.node.executions(job["name"])[0]["id"]))
         self.assertIn("Hosts have kept 1 output of cron lines, because cron_output", self.err("search", "agent.yaml", code=5))
         self.assertIn(job["name"], self.err("job", "disable", job["name"], code=1))
-        for words in (("pause", "set", "--all"), ("host", "drain", "web-1")):
+        for words in (("pause", "create", "--all"), ("host", "drain", "web-1")):
             self.assertIn("keep running", self.ctl(*words)[1])
         self.assertNotIn("paused", self.out("job", "explain", job["name"]))
         self.assertIn("no pause stops the watched lines", self.out("status"))
@@ -573,7 +573,7 @@ class Chronosctl(CtlCase):
         self.node.clock.step(MINUTE_S)
         listed = self.out("cron", "list")
         self.assertRegex(listed, r"watched +later-\w+ +/opt/later\n.* 1 failed, 2 success +sync-\w+ +/opt/sync\n")
-        self.assertNotIn("/opt/later", self.out("cron", "list", "--failing"))
+        self.assertNotIn("/opt/later", self.out("cron", "list", "--failed"))
         entry, command = listed.splitlines()[-2].split(": chronosctl ")
         self.assertIn("no space left", self.out(*command.split()))
         self.assertRegex(self.out("cron", "get", entry), f"watched on web-2: .*\n  result: failed, due .*\n  output: chronosctl {command}\n")

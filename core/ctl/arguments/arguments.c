@@ -84,18 +84,7 @@ static const struct flag *flag_in(const struct command_set *set, const struct co
     for (const struct flag *flag = table; flag != NULL && flag->name != NULL; flag++)
         if (flag_matches(flag, word, ret_value))
             return flag;
-    for (const struct old_name *name = set->old_names; name->old != NULL; name++)
-        if (name->command == command && old_name_is_flag(name) && name_matches(name->old + 2, word, ret_value))
-            return flag_named(table, name->means + 2);
     return command != NULL ? guessed_flag(command, word, ret_value) : NULL;
-}
-
-const char *arguments_newer_flag(const struct command_set *set, const struct command *command, const char *name)
-{
-    for (const struct old_name *row = set->old_names; row->old != NULL; row++)
-        if (row->command == command && old_name_is_flag(row) && strcmp(row->old + 2, name) == 0)
-            return row->means + 2;
-    return NULL;
 }
 
 const struct flag *arguments_flag(const struct command *command, const char *name)
@@ -104,6 +93,39 @@ const struct flag *arguments_flag(const struct command *command, const char *nam
         if (strcmp(flag->name, name) == 0)
             return flag;
     return NULL;
+}
+
+static enum status unknown_flag(const struct scan *scan, const char *word, struct error *err)
+{
+    char name[NEAREST_FLAG_SIZE];
+    size_t size = strcspn(word, "=");
+    char given[CAUSE_NAME_SIZE];
+    (void)snprintf(given, sizeof given, "%.*s", (int)size, word);
+    const char *near =
+        size < sizeof name && word[1] == '-' ? lookup_nearest_flag(scan->set, scan->command, word, size, name) : NULL;
+    const char *of = scan->command != NULL ? scan->command->name : "";
+    const char *group = scan->command != NULL && scan->command->group != NULL ? scan->command->group : "";
+    const bool is_about_jobs = strcmp(group, "job") == 0 || strcmp(group, "run") == 0;
+    const struct synonym *hint = synonym_next(SYNONYM_FLAG_HINT, of, word[1] == '-' ? given + 2 : given, NULL);
+    if (hint != NULL && is_about_jobs)
+        return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given), "unknown flag %s; %s",
+                               given, hint->meant);
+    const bool is_job_edit = strcmp(group, "job") == 0 && strcmp(of, "edit") == 0;
+    if (near == NULL && is_job_edit)
+        return error_set_cause(
+            err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
+            "unknown flag %s; job edit opens an editor; to set a field with a flag, use %s job update", given,
+            scan->set->program);
+    if (near == NULL && scan->command != NULL && strstr(scan->command->operands, " -- ") != NULL)
+        return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
+                               "unknown flag %.*s; write -- before the command: %s %s %s %s", (int)size, word,
+                               scan->set->program, group, of, scan->command->operands);
+    if (near != NULL)
+        return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
+                               "unknown flag %.*s; did you mean %s?", (int)size, word, near);
+    return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
+                           "unknown flag %.*s; see %s %s%s%s%s--help", (int)size, word, scan->set->program, group,
+                           *group ? " " : "", of, *of ? " " : "");
 }
 
 /* --- first pass: which command --- */
@@ -134,6 +156,13 @@ static enum status skip_early_flag(const struct scan *scan, const char *word, bo
     }
     if (yes > 0 && no > 0)
         return error_set(err, STATUS_INVALID, "%s has different meanings: write it after the command", word);
+
+    /* Otherwise the value of a mistaken global flag would be reported as an unknown command. */
+    char near[NEAREST_FLAG_SIZE];
+    const bool is_unknown = yes + no == 0 && word[1] == '-' && scan->group == NULL;
+    if (is_unknown && lookup_nearest_flag(scan->set, NULL, word, strlen(word), near) != NULL)
+        return unknown_flag(scan, word, err);
+
     *ret_skip = yes > 0;
     return STATUS_OK;
 }
@@ -180,39 +209,6 @@ static enum status find_command(struct scan *scan, struct error *err)
 }
 
 /* --- second pass: flags and operands --- */
-
-static enum status unknown_flag(const struct scan *scan, const char *word, struct error *err)
-{
-    char name[NEAREST_FLAG_SIZE];
-    size_t size = strcspn(word, "=");
-    char given[CAUSE_NAME_SIZE];
-    (void)snprintf(given, sizeof given, "%.*s", (int)size, word);
-    const char *near =
-        size < sizeof name && word[1] == '-' ? lookup_nearest_flag(scan->set, scan->command, word, size, name) : NULL;
-    const char *of = scan->command != NULL ? scan->command->name : "";
-    const char *group = scan->command != NULL && scan->command->group != NULL ? scan->command->group : "";
-    const bool is_about_jobs = strcmp(group, "job") == 0 || strcmp(group, "run") == 0;
-    const struct synonym *hint = synonym_next(SYNONYM_FLAG_HINT, of, word[1] == '-' ? given + 2 : given, NULL);
-    if (hint != NULL && is_about_jobs)
-        return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given), "unknown flag %s; %s",
-                               given, hint->meant);
-    const bool is_job_edit = strcmp(group, "job") == 0 && strcmp(of, "edit") == 0;
-    if (near == NULL && is_job_edit)
-        return error_set_cause(
-            err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
-            "unknown flag %s; job edit opens an editor; to set a field with a flag, use %s job update", given,
-            scan->set->program);
-    if (near == NULL && scan->command != NULL && strstr(scan->command->operands, " -- ") != NULL)
-        return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
-                               "unknown flag %.*s; write -- before the command: %s %s %s %s", (int)size, word,
-                               scan->set->program, group, of, scan->command->operands);
-    if (near != NULL)
-        return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
-                               "unknown flag %.*s; did you mean %s?", (int)size, word, near);
-    return error_set_cause(err, STATUS_INVALID, "unknown_flag", SUBJECT("flag", given),
-                           "unknown flag %.*s; see %s %s%s%s%s--help", (int)size, word, scan->set->program, group,
-                           *group ? " " : "", of, *of ? " " : "");
-}
 
 static enum status check_value(const struct flag *flag, const char *value, struct error *err)
 {
@@ -290,7 +286,7 @@ static enum status take_flag(const struct scan *scan, int *at, struct arguments 
     if (check_value(flag, value, err) != STATUS_OK)
         return err->code;
     if (flag != &job_operand) {
-        arguments->given[arguments->given_count++] = (struct given_flag){flag, value, word};
+        arguments->given[arguments->given_count++] = (struct given_flag){flag, value};
         return STATUS_OK;
     }
     memmove(arguments->operands + 1, arguments->operands, arguments->operand_count++ * sizeof *arguments->operands);
@@ -420,7 +416,7 @@ void arguments_add(const struct command_set *set, struct arguments *arguments, c
         flag = arguments->command != NULL ? arguments_flag(arguments->command, name) : NULL;
 
     if (flag != NULL && last_given(arguments, name) == NULL)
-        arguments->given[arguments->given_count++] = (struct given_flag){flag, value, NULL};
+        arguments->given[arguments->given_count++] = (struct given_flag){flag, value};
 }
 
 /* `given` has an element for every word. */
@@ -428,7 +424,7 @@ void arguments_take_operands(struct arguments *arguments, const char *name)
 {
     const struct flag *flag = flag_named(arguments->command->flags, name);
     for (size_t i = 0; i < arguments->operand_count; i++)
-        arguments->given[arguments->given_count++] = (struct given_flag){flag, arguments->operands[i], NULL};
+        arguments->given[arguments->given_count++] = (struct given_flag){flag, arguments->operands[i]};
     arguments->operand_count = 0;
 }
 

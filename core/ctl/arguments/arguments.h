@@ -2,13 +2,12 @@
  * completion.
  *
  * Flags may stand anywhere. If a flag before the command's words exists both as a global flag and as one of the
- * command, it is the global one (`chronosctl --timeout 5s job create --timeout 10m`). "--" ends the flags.
+ * command, it is the global one. "--" ends the flags.
  *
  * A job may be named in both ways: --job JOB stands for a first operand JOB, RUN, ROUND or PROBLEM, and the reverse
  * holds for a command without operands.
  *
- * Older names of commands and flags still work. Only the end of a command's help shows them. The usual guesses,
- * such as `job run`, work too; lookup.c lists them. */
+ * The usual guesses, such as `job run`, work too; lib/base/text/synonyms.c lists them. */
 #ifndef CHRONOS_CTL_ARGUMENTS_ARGUMENTS_H
 #define CHRONOS_CTL_ARGUMENTS_ARGUMENTS_H
 
@@ -69,16 +68,6 @@ struct group {
     const char *summary;
 };
 
-/* An older name. It is one of:
- * - the words of the command, "host remove". `means` is NULL, unless the command exists only under this name: then it
- *   says what to use instead.
- * - a flag of the command, "--retries". Its value is stored under the flag that it means, "--max-attempts". */
-struct old_name {
-    const struct command *command; /* NULL: the name is that of a global flag */
-    const char *old;               /* NULL ends a list */
-    const char *means;
-};
-
 /* The lines of the program's own help. A NULL in the first member ends a list. */
 struct daily_command {
     const struct command *command;
@@ -96,7 +85,6 @@ struct command_set {
     const struct command *const *commands;
     size_t command_count;
     const struct flag *global_flags;
-    const struct old_name *old_names;
     const struct daily_command *daily;
     const struct heading *headings;
     const char *exit_codes; /* a paragraph of the help */
@@ -105,7 +93,6 @@ struct command_set {
 struct given_flag {
     const struct flag *flag;
     const char *value; /* NULL for a switch without a value */
-    const char *word;  /* as the user wrote it, such as "--retries=3"; NULL: chronosctl has added the flag */
 };
 
 struct arguments {
@@ -131,8 +118,6 @@ void arguments_add(const struct command_set *set, struct arguments *arguments, c
 
 /* The flag of the command with this name; NULL: it has none. */
 const struct flag *arguments_flag(const struct command *command, const char *name);
-/* The present name of a flag of the command, both without "--". NULL: `name` is no older name. */
-const char *arguments_newer_flag(const struct command_set *set, const struct command *command, const char *name);
 bool arguments_take_job_first(const struct command *command); /* as its first operand */
 /* Takes the operands as further values of a flag of the command: a shell makes them of "-f *.yaml". */
 void arguments_take_operands(struct arguments *arguments, const char *name);

@@ -37,29 +37,12 @@ static bool is_of_group(const struct command *command, const struct group *group
     return strcmp(command->group, group->name) == 0;
 }
 
-bool old_name_is_flag(const struct old_name *name)
-{
-    return name->old[0] == '-';
-}
-
-/* `subgroup` ends with its space, or is empty. */
-static const struct command *find_old_command(const struct command_set *set, const char *group, const char *subgroup,
-                                              size_t subgroup_size, const char *word)
-{
-    char words[WORDS_MAX];
-    (void)snprintf(words, sizeof words, "%s %.*s%s", group, (int)subgroup_size, subgroup, word); /* cut: no match */
-    for (const struct old_name *name = set->old_names; name->old != NULL; name++)
-        if (strcmp(name->old, words) == 0)
-            return name->command;
-    return NULL;
-}
-
 static const struct command *find_command(const struct command_set *set, const struct group *group, const char *word)
 {
     for (size_t i = 0; i < set->command_count; i++)
         if (is_of_group(set->commands[i], group) && strcmp(set->commands[i]->name, word) == 0)
             return set->commands[i];
-    return group != NULL ? find_old_command(set, group->name, "", 0, word) : NULL;
+    return NULL;
 }
 
 /* A verb with a certain meaning works in each group that has the command. guess.c has the other guesses. */
@@ -115,14 +98,15 @@ enum status lookup_in_subgroup(const struct command_set *set, const struct comma
         const size_t used = strlen(names);
         (void)snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "", command->name + size + 1);
     }
-    const struct command *old = word != NULL ? find_old_command(set, first->group, first->name, size + 1, word) : NULL;
-    if (old != NULL) {
-        *ret = old;
-        return STATUS_OK;
-    }
     if (word == NULL)
         return error_set(err, STATUS_INVALID, "%s %.*s needs a command: %s", first->group, (int)size, first->name,
                          names);
+
+    char subgroup[WORDS_MAX];
+    (void)snprintf(subgroup, sizeof subgroup, "%.*s", (int)size, first->name);
+    const struct synonym *hint = synonym_next(SYNONYM_COMMAND_HINT, subgroup, word, NULL);
+    if (hint != NULL)
+        return error_set(err, STATUS_INVALID, "unknown command \"%s\"; did you mean %s?", word, hint->meant);
     return error_set(err, STATUS_INVALID, "unknown command \"%s\"; %s %.*s has: %s", word, first->group, (int)size,
                      first->name, names);
 }
@@ -194,12 +178,15 @@ const struct flag *lookup_global_flag(const struct command_set *set, const char 
 const char *lookup_meant_flag(const struct command_set *set, const struct command *command, enum synonym_kind kind,
                               const char *name)
 {
-    for (const struct synonym *row = synonym_next(kind, command->name, name, NULL); row != NULL;
-         row = synonym_next(kind, command->name, name, row)) {
-        const bool is_operand = strcmp(row->meant, "job") == 0 && arguments_take_job_first(command);
+    const char *place = command != NULL ? command->name : "";
+    const struct flag *own = command != NULL ? command->flags : NULL;
+    const bool takes_job = command != NULL && arguments_take_job_first(command);
+    for (const struct synonym *row = synonym_next(kind, place, name, NULL); row != NULL;
+         row = synonym_next(kind, place, name, row)) {
+        const bool is_operand = takes_job && strcmp(row->meant, "job") == 0;
         if (is_operand || row->meant[0] == '\0')
             return row->meant;
-        if (find_flag(command->flags, row->meant) != NULL || find_flag(set->global_flags, row->meant) != NULL)
+        if (find_flag(own, row->meant) != NULL || find_flag(set->global_flags, row->meant) != NULL)
             return row->meant;
     }
     return NULL;
@@ -217,7 +204,7 @@ const char *lookup_nearest_flag(const struct command_set *set, const struct comm
         add_word(&words, flag->name);
     for (const struct flag *flag = set->global_flags; flag->name != NULL; flag++)
         add_word(&words, flag->name);
-    const char *near = command != NULL ? lookup_meant_flag(set, command, SYNONYM_SETTING_HINT, name) : NULL;
+    const char *near = lookup_meant_flag(set, command, SYNONYM_SETTING_HINT, name);
     if (near == NULL)
         near = synonym_find_misspelt(name, words.list);
     if (near == NULL)

@@ -7,7 +7,6 @@
 
 enum { NEAREST_FLAG_SIZE = 48 };
 
-bool old_name_is_flag(const struct old_name *name);
 /* By name or alias; NULL: unknown. */
 const struct group *lookup_group(const struct command_set *set, const char *word);
 /* `group` NULL: a command without a group. NULL if there is none. */
@@ -24,7 +23,8 @@ must_use enum status lookup_unknown(const struct command_set *set, const struct 
                                     struct error *err);
 /* For a word such as "-s" or "--server=x". NULL: it is no global flag. */
 const struct flag *lookup_global_flag(const struct command_set *set, const char *word);
-/* The first meaning of this kind that the command accepts, or NULL. `name` is "label" or "-l". */
+/* The first meaning of this kind that the command accepts, or NULL. `name` is "label" or "-l".
+ * `command` NULL: among the global flags. */
 const char *lookup_meant_flag(const struct command_set *set, const struct command *command, enum synonym_kind kind,
                               const char *name);
 /* Writes "--name" of the nearest flag into `out`, from the command (may be NULL) and the global flags; NULL if none is

@@ -11,18 +11,6 @@ static bool begins_with(const char *word, const char *prefix)
     return word != NULL && strncmp(word, prefix, strlen(prefix)) == 0;
 }
 
-static void explain_retries(const struct arguments *arguments)
-{
-    for (size_t i = 0; i < arguments->given_count; i++) {
-        if (!begins_with(arguments->given[i].word, "--retries"))
-            continue;
-
-        const long count = strtol(arguments->given[i].value, NULL, 10);
-        complain(NULL, "--retries counts attempts, including the first; for %ld %s, write --max-attempts %ld", count,
-                 count == 1 ? "retry" : "retries", count + 1);
-    }
-}
-
 static int refuse_existing(struct invocation *invocation, const char *name)
 {
     const enum kind kind = resource_kind(invocation);
@@ -91,7 +79,6 @@ static int take_job_operands(struct invocation *invocation)
 int aliases_prepare(struct invocation *invocation)
 {
     struct arguments *arguments = &invocation->arguments;
-    explain_retries(arguments);
     if (arguments->command == &command_job_create && !arguments_has(arguments, "file"))
         return take_job_operands(invocation);
 

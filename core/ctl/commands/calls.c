@@ -458,13 +458,13 @@ static int settle(struct invocation *invocation, bool drops)
     return code;
 }
 
-static int run_call_settle(struct invocation *invocation)
+static int run_call_retry(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
     if (arguments_switch(arguments, "all", false) ==
         (arguments->operand_count > 1 || arguments_has(arguments, "group")))
         return complain_usage("name the failed calls by keys or --group, or give --all");
-    return settle(invocation, arguments->command == &command_call_drop);
+    return settle(invocation, false);
 }
 
 static int run_call_delete(struct invocation *invocation)
@@ -495,7 +495,7 @@ static const struct flag list_flags[] = {
     {"limit", 0, FLAG_NUMBER, "N", "show at most N calls (default 50)"},
     END_OF_FLAGS,
 };
-static const struct flag settle_flags[] = {
+static const struct flag retry_flags[] = {
     {"group", 0, FLAG_TEXT, "GROUP", "the failed calls of this group"},
     {"all", 0, FLAG_SWITCH, NULL, "all failed calls of the job"},
     END_OF_FLAGS,
@@ -541,15 +541,8 @@ const struct command command_call_delete = {
 };
 const struct command command_call_retry = {
     CALL_COMMAND("retry", "JOB [KEY...]", 1, 1 + CALLS_PER_REQUEST_MAX),
-    .flags = settle_flags,
-    .run = run_call_settle,
+    .flags = retry_flags,
+    .run = run_call_retry,
     .summary = "Run failed calls again, with the same idempotency keys",
     .examples = "chronosctl call retry remind --all\n",
-};
-const struct command command_call_drop = {
-    CALL_COMMAND("drop", "JOB [KEY...]", 1, 1 + CALLS_PER_REQUEST_MAX),
-    .flags = settle_flags,
-    .run = run_call_settle,
-    .summary = "Delete failed calls",
-    .examples = "chronosctl call drop remind --group acme\n",
 };

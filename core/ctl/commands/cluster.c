@@ -198,7 +198,7 @@ static int show_nodes(struct invocation *invocation, const cJSON *nodes)
     return listing_show(invocation, (struct layout){.columns = columns}, nodes);
 }
 
-static int list_nodes(struct invocation *invocation, bool is_bare)
+static int run_node_list(struct invocation *invocation)
 {
     cJSON *answer = NULL;
     int code =
@@ -207,24 +207,13 @@ static int list_nodes(struct invocation *invocation, bool is_bare)
         return code;
     const cJSON *nodes = json_get(answer, "nodes");
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
-        code = invocation_show(invocation, is_bare ? nodes : answer);
+        code = invocation_show(invocation, answer);
     else if (invocation->format == FORMAT_NAME)
         append_names(invocation, nodes);
     else
         code = show_nodes(invocation, nodes);
     cJSON_Delete(answer);
     return code;
-}
-
-static int run_node_list(struct invocation *invocation)
-{
-    return list_nodes(invocation, false);
-}
-
-/* Prints the format of version 0.1, because scripts read the bare list. */
-static int run_cluster_nodes(struct invocation *invocation)
-{
-    return list_nodes(invocation, true);
 }
 
 /* --- changing --- */
@@ -530,13 +519,4 @@ const struct command command_node_list = {
     .summary = "List the nodes with their executors, tags and capacity",
     .examples = "chronosctl node list -o name\n",
     .details = "CAPACITY is the maximum number of concurrent runs on a node. A node that starts or stops has 0.\n",
-};
-
-const struct command command_cluster_nodes = {
-    .group = "cluster",
-    .name = "nodes",
-    .operands = "",
-    .run = run_cluster_nodes,
-    .summary = "List the nodes; -o json prints the list alone",
-    .examples = "chronosctl cluster nodes -o json\n",
 };

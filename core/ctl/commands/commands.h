@@ -6,7 +6,7 @@
 #include "ctl/client/invocation.h"
 
 extern const struct command command_call_create, command_call_list, command_call_get, command_call_delete,
-    command_call_retry, command_call_drop;
+    command_call_retry;
 extern const struct command_set chronosctl_commands;
 /* Only `import-cron`, which chronos-setup starts. The help and the completion of chronosctl do not have it. */
 extern const struct command_set setup_commands;
@@ -38,7 +38,7 @@ extern const struct command command_mute_list, command_mute_create, command_mute
 extern const struct command command_node_join, command_node_token_create, command_node_token_list,
     command_node_token_delete, command_node_key_list, command_node_key_rotate;
 extern const struct command command_cluster_status, command_cluster_join, command_cluster_transfer_leadership,
-    command_cluster_settings, command_cluster_snapshot, command_cluster_restore, command_cluster_nodes;
+    command_cluster_settings, command_cluster_snapshot, command_cluster_restore;
 extern const struct command command_node_list, command_node_drain, command_node_delete;
 extern const struct command command_executor_list, command_executor_get, command_executor_release;
 extern const struct command command_plugin_check, command_plugin_list;

@@ -258,15 +258,32 @@ static bool add_word(struct mcp_command *command, const char *format, ...)
     return done;
 }
 
+/* Returns the flag for a parameter, which usually has the same name. `command` has its first word already. */
+static const char *flag_of(const struct mcp_command *command, const struct parameter *parameter)
+{
+    static const struct {
+        const char *word, *parameter, *flag;
+    } others[] = {{"forecast", "from", "since"},
+                  {"forecast", "host", "hosts"},
+                  {"search", "host", "hosts"},
+                  {"job", "status", "last-status"}};
+
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        if (strcmp(others[i].word, command->words[1]) == 0 && strcmp(others[i].parameter, parameter->name) == 0)
+            return others[i].flag;
+    return parameter->name;
+}
+
 static bool add_flag(struct mcp_command *command, const struct parameter *parameter, const cJSON *value)
 {
+    const char *flag = flag_of(command, parameter);
     const cJSON *pair;
     if (parameter->type == TYPE_TEXT)
-        return add_word(command, "--%s=%s", parameter->name, value->valuestring);
+        return add_word(command, "--%s=%s", flag, value->valuestring);
     if (parameter->type == TYPE_COUNT)
-        return add_word(command, "--%s=%d", parameter->name, value->valueint);
+        return add_word(command, "--%s=%d", flag, value->valueint);
     cJSON_ArrayForEach(pair, value)
-        if (!add_word(command, "--%s=%s=%s", parameter->name, pair->string, pair->valuestring))
+        if (!add_word(command, "--%s=%s=%s", flag, pair->string, pair->valuestring))
             return false;
     return true;
 }

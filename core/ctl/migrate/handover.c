@@ -215,7 +215,7 @@ enum handover_result handover_suspend(struct handover *h)
     if (due_after(h, last_ms, last_ms > h->deadline_ms ? last_ms : h->deadline_ms) < begin_ms)
         return say(h, HANDOVER_FAILED,
                    "stays: it has due times before the job starts at %s; repeat this shortly before, "
-                   "or give a longer --wait",
+                   "or give a longer --wait-timeout",
                    time_text(begin_ms).text);
     h->wake_ms = owed_ms;
     if (owed_ms < begin_ms)

@@ -207,12 +207,23 @@ static const char *behind(const char *field, const char *beginning)
     return strncmp(field, beginning, size) == 0 && (field[size] == '/' || field[size] == '\0') ? field + size : NULL;
 }
 
-/* The API keeps the older names of flags: returns "since" for "from". NULL: `name` is no older name. */
-static const char *newer_flag(const struct arguments *arguments, const char *name, size_t size)
+/* Returns the command's flag for a field or parameter that has another name in the API: "since" for "from". NULL: the
+ * command has no such flag. */
+static const char *renamed_flag(const struct arguments *arguments, struct bytes name)
 {
-    char old[JOB_FLAG_FIELD_SIZE];
-    (void)snprintf(old, sizeof old, "%.*s", (int)size, name);
-    return arguments != NULL ? arguments_newer_flag(&chronosctl_commands, arguments->command, old) : NULL;
+    static const struct {
+        const char *in_api, *flag;
+    } names[] = {{"from", "since"}, {"to", "until"}, {"reason", "comment"}, {"for", "scope"}, {"host", "hosts"}};
+
+    for (size_t i = 0; arguments != NULL && i < sizeof names / sizeof *names; i++) {
+        const bool is_named =
+            strlen(names[i].in_api) == name.size && memcmp(names[i].in_api, name.data, name.size) == 0;
+        if (!is_named || arguments_flag(arguments->command, names[i].in_api) != NULL)
+            continue;
+        if (arguments_flag(arguments->command, names[i].flag) != NULL)
+            return names[i].flag;
+    }
+    return NULL;
 }
 
 /* Returns the given flag that sets `field` or a part above it, and the text after that part. NULL: none. */
@@ -231,10 +242,11 @@ static const char *find_flag(const struct arguments *arguments, const char *fiel
         *ret_rest = rest;
     }
     const size_t size = strcspn(field + 1, "/");
-    const char *newer = found == NULL && field[0] == '/' ? newer_flag(arguments, field + 1, size) : NULL;
-    if (newer != NULL && arguments_has(arguments, newer)) {
+    const char *renamed =
+        found == NULL && field[0] == '/' ? renamed_flag(arguments, (struct bytes){field + 1, size}) : NULL;
+    if (renamed != NULL && arguments_has(arguments, renamed)) {
         *ret_rest = field + 1 + size;
-        return newer;
+        return renamed;
     }
     if (found != NULL || (*ret_rest = behind(field, "/config")) == NULL)
         return found;
@@ -267,9 +279,9 @@ static size_t append_flag(struct buffer *out, const struct arguments *arguments,
         return 0;
 
     const char *name = parameter.data;
-    const char *newer = newer_flag(arguments, name, parameter.size);
-    buffer_appendf(out, "--%s", newer != NULL ? newer : "");
-    for (size_t i = 0; i < parameter.size && newer == NULL; i++)
+    const char *renamed = renamed_flag(arguments, parameter);
+    buffer_appendf(out, "--%s", renamed != NULL ? renamed : "");
+    for (size_t i = 0; i < parameter.size && renamed == NULL; i++)
         buffer_append_char(out, name[i] == '_' ? '-' : name[i]);
     return size;
 }

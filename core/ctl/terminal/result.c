@@ -1,4 +1,5 @@
-/* Takes the words from the response. Only an overview has them; for other responses, the node's own function supplies them. */
+/* Takes the words from the response. Only an overview has them; for other responses, the node's own function supplies
+ * them. */
 #include "ctl/terminal/result.h"
 
 #include "lib/base/cleanup.h"

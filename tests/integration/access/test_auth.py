@@ -345,7 +345,7 @@ class Issued(AuthCase):
         out, err = ctl(node, "token", "list", environment=admin)
         self.assertRegex(out, r"(?m)^ed +editor +team=a +valid +ci +in \d+d +\S")
         self.assertRegex(out, r"(?m)^eve +viewer +all +valid +ci +- +\S")
-        self.assertEqual(ctl(node, "token", "revoke", "eve", environment=admin), ('token "eve" revoked\n', ""))
+        self.assertEqual(ctl(node, "token", "delete", "eve", environment=admin), ('token "eve" revoked\n', ""))
         self.assertRegex(ctl(node, "token", "list", environment=admin)[0], r"(?m)^eve .* revoked ")
         self.refused(node.get("/api/v1/jobs", headers=viewer), "does not know the token")
         out, err = ctl(node, "token", "create", "eve", "--role", "viewer", code=REFUSED, environment=admin)
@@ -418,7 +418,7 @@ class Cluster(AuthCase):
         self.assertEqual(nodes[0].delete("/api/v1/tokens/eve").status, 204)
         for node in nodes:
             wait_for(lambda: node.get("/api/v1/jobs", headers=viewer).status == 401, "the withdrawal on each node")
-        out, err = ctl(follower, "cluster", "nodes", "-o", "name", environment={"CHRONOS_TOKEN": token(1)})
+        out, err = ctl(follower, "node", "list", "-o", "name", environment={"CHRONOS_TOKEN": token(1)})
         self.assertEqual(sorted(out.split()), ["chronos-1", "chronos-2", "chronos-3"])
 
 

@@ -304,8 +304,8 @@ class Owners(CtlCase):
         create = ("job", "create", "--name", "one", "--schedule", "@manually", "--command", "true")
         self.assertIn("(--tag team=a --tag stage=prod)", self.by("a-prod", *create, code=REFUSED)[1])
         self.assertNotIn("--tag", self.by("prefix", *create, code=REFUSED)[1])
-        self.assertIn("--tag team=a pauses all", self.by("a", "pause", "set", "--all", code=REFUSED)[1])
-        self.assertIn("still valid, because it is in auth.tokens_file", self.by("root", "token", "revoke", "root", code=NOT_FOUND)[1])
+        self.assertIn("--tag team=a pauses all", self.by("a", "pause", "create", "--all", code=REFUSED)[1])
+        self.assertIn("still valid, because it is in auth.tokens_file", self.by("root", "token", "delete", "root", code=NOT_FOUND)[1])
         self.assertIn("the real request fails", self.by("root", *create, "--env", "P=${var:none}", "--dry-run")[1])
 
     def test_warnings(self):

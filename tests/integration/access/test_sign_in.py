@@ -149,11 +149,11 @@ class Cluster(TestCase):
         self.problem(first.get("/api/v1/sessions", headers=bearer(tokens[0])), 403, "FORBIDDEN")
         self.problem(first.delete(f"/api/v1/sessions/{ids[2]}", headers=bearer(tokens[0])), 403, "FORBIDDEN")
         self.assertRegex(ctl("session", "list").stdout, rf"{ids[2][:12]} +bob +password +valid")
-        self.assertRegex(ctl("session", "end", "ana", ids[2][:12]).stdout, r"ana: \d+ sessions ended\n\w+: 1 session ended\n")
+        self.assertRegex(ctl("session", "delete", "ana", ids[2][:12]).stdout, r"ana: \d+ sessions ended\n\w+: 1 session ended\n")
         for token in tokens[:3]:
             self.refused_everywhere(bearer(token))
         self.assertEqual(first.get(SESSION, headers=bearer(tokens[3])).status, 200)
-        self.assertIn('no session has the name or id "ana"', ctl("session", "end", "ana").stderr)
+        self.assertIn('no session has the name or id "ana"', ctl("session", "delete", "ana").stderr)
         entry = first.get("/api/v1/audit?action=session.delete").json["entries"][0]
         self.assertEqual((entry["principal"], entry["before"]["name"]), ("root", "bob"))
 

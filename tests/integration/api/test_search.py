@@ -139,8 +139,8 @@ class SearchTest(TestCase):
                          [("one", "web-1", "success", 1), ("all", "web-1", "success", 1), ("all", "web-2", "failed", 40001)])
         self.assertEqual(found(self.node, "I am", "text", host="web-2"), [("I am web-2",)])
         self.assertEqual([search(self.node, "I am", host=hosts)[1]["runs"] for hosts in ("web-*", "db-1,web-2", "web1")], [2, 1, 0])
-        self.assertEqual(ctl(self.node, "I am", "--host", "w*-2", "--host", "db-1", "-o", "json")[1].count("\n"), 1)
-        self.assertEqual(ctl(self.node, "absent", "--host", "web-2", "--node", "node-1"), (5, "", "chronosctl: no match in the output of 1 run\n"))
+        self.assertEqual(ctl(self.node, "I am", "--hosts", "w*-2", "--hosts", "db-1", "-o", "json")[1].count("\n"), 1)
+        self.assertEqual(ctl(self.node, "absent", "--hosts", "web-2", "--node", "node-1"), (5, "", "chronosctl: no match in the output of 1 run\n"))
         self.assertEqual(gaps(self.node, "I am", job="all") + gaps(self.node, "I am", job="one"), [])
 
     def test_chronosctl(self):
@@ -153,7 +153,7 @@ class SearchTest(TestCase):
         self.assertIn("Raise --limit", err)
         self.assertEqual(ctl(self.node, "absent", "--job", "long"), (5, "", "chronosctl: no match in the output of 1 run\n"))
         self.assertIn("there is no job", ctl(self.node, "a", "--job", "none")[2])
-        self.assertRegex(ctl(self.node, "a", "--host", "web1")[2], 'of 0 runs\n.*no host matches "web1"')
+        self.assertRegex(ctl(self.node, "a", "--hosts", "web1")[2], 'of 0 runs\n.*no host matches "web1"')
         self.assertRegex(ctl(self.node, "a", "--node", "n9")[2], 'of 0 runs\n.*no node "n9"')
         self.assertEqual(ctl(self.node, "Disk full", "--status", "failed", "--status", "timeout", "-o", "name")[:2], (0, self.long["id"] + "\n"))
         self.assertIn("takes one --job", ctl(self.node, "a", "-j", "long", "-j", "a-short")[2])

@@ -127,7 +127,7 @@ class Join(JoinCase):
                 first.spawn()
             wait_for(lambda: is_without_quorum(first), "the loss of the quorum")
             for words in (("delete", "node-2"), ("token", "create", "--replace", "node-2")):
-                self.assertIn("docs/operation/storage.md#a-majority-of-disks-is-lost", first.ctl("node", *words, "--timeout", "1s", code=1))
+                self.assertIn("docs/operation/storage.md#a-majority-of-disks-is-lost", first.ctl("node", *words, "--request-timeout", "1s", code=1))
 
     def test_a_refusal_changes_nothing(self):
         first, other = self.machine("scheduler: {timezone: Europe/Berlin, grace: 7s}\n").start(), self.machine()

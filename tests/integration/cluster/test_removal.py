@@ -217,7 +217,7 @@ class Removal(TestCase):
             self.assertTrue(self.is_member(leader, node))
 
     def ctl(self, node, *arguments):
-        return subprocess.Popen([BUILD / "bin" / "chronosctl", "--server", f"127.0.0.1:{node.port}", "cluster", "remove", *arguments],
+        return subprocess.Popen([BUILD / "bin" / "chronosctl", "--server", f"127.0.0.1:{node.port}", "node", "delete", *arguments],
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def test_chronosctl_waits_for_it(self):

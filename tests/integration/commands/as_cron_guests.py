@@ -130,7 +130,7 @@ class Packages(NodeCase):
         end_runs = self.shell("systemctl cat chronos-commands@.service | grep ^ExecStopPost=")
         self.shell(f"""printf '[Service]\\nExecStopPost=\\nExecStopPost=/bin/sleep 4\\n{end_runs}' |
             install -D -m 0644 /dev/stdin /etc/systemd/system/chronos-commands@.service.d/slow.conf; systemctl daemon-reload""")
-        self.begin_count("--retries 2")
+        self.begin_count("--max-attempts 2")
         server = self.node.output_of("server", "sleep 1000 >/dev/null 2>&1 & echo $!", "--user root").strip()
         self.shell(f"kill -s KILL $(systemctl show -P MainPID $({INSTANCES}))")
         self.node.wait_until("test $(wc -l </srv/starts) = 2")

@@ -83,7 +83,7 @@ class Check(CtlCase):
     def test_a_pause_of_all_jobs(self):
         job = "{name: a, schedule: '@manually', command: 'true'}"
         self.assertEqual(self.out("job", "check", "-f", "-", stdin=job), 'job "a" can start\n  warning: it runs only when you trigger it\n')
-        self.out("pause", "set", "--all", "--for", "1h")
+        self.out("pause", "create", "--all", "--for", "1h")
         self.assertEqual(self.out("job", "check", "-f", "-", "-o", "name", stdin=job, code=REFUSED), "a\n")
         self.out("pause", "delete", *self.out("pause", "list", "-o", "name").split())
 

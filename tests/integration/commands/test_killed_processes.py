@@ -110,11 +110,11 @@ class Case(InstalledCase):
     def check_sessions_close(self, flags):
         """After a timeout, and after a cancellation. The command ignores SIGTERM."""
         self.shell(NOTE_SESSION)
-        self.node.create("stubborn", "trap '' TERM; touch /srv/begun; sleep 1000", f"--timeout 1s {flags}")
+        self.node.create("stubborn", "trap '' TERM; touch /srv/begun; sleep 1000", f"--run-timeout 1s {flags}")
         self.shell("rm -f /srv/sessions; chronosctl job trigger stubborn")  # the check at the save has a session, too
         self.assertEqual(self.node.ended("stubborn")["status"], "timeout")
 
-        self.shell("rm -f /srv/begun; chronosctl job update stubborn --timeout 1h; chronosctl job trigger stubborn")
+        self.shell("rm -f /srv/begun; chronosctl job update stubborn --run-timeout 1h; chronosctl job trigger stubborn")
         self.node.wait_until("test -e /srv/begun")
         self.shell(f"chronosctl run cancel {self.node.runs('stubborn')[0]['id']}")
         self.assertEqual(self.node.ended("stubborn")["status"], "cancelled")

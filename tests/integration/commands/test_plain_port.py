@@ -11,7 +11,7 @@ from support.manual import TICK, ManualCase, Page
 
 STEPS = Page("operation/security.md")["Add TLS to a running cluster"]
 CERTIFICATES = Page("operation/tls.md")["2. Make certificates and copy them"]["openssl"]
-CREATE = "chronosctl job create mark --schedule @manually --user root --command 'touch /etc/marked' --retries 1"
+CREATE = "chronosctl job create mark --schedule @manually --user root --command 'touch /etc/marked' --max-attempts 1"
 TRIGGER = "chronosctl job trigger mark --wait && test -e /etc/marked"
 GO = "/var/lib/chronos-jobs/go"
 

@@ -168,7 +168,7 @@ class Fleet(CtlCase):
         host, path = self.web[0], self.web[0].root / "etc/cron.d/backup"
         original, name = path.read_text(), self.entries("search=backup")[0]["job"]["name"]
         self.assertNotIn("edited", self.out("cron", "list") + self.out("status"))
-        self.ctl("job", "update", name, "--timeout", "1h")  # so that the edited line stays a comment
+        self.ctl("job", "update", name, "--run-timeout", "1h")  # so that the edited line stays a comment
         wait_for(lambda: any(job["name"] == name and job["version"] == 2 for job in host.status()["autonomous"]["jobs"]), "the edit of the job")
         path.write_text(original.replace(": 0 4", ": 0 6"))
         host.write("more", f"0 */1 * * * {USER} /usr/local/bin/clean\n0 0 * * * {USER} tar c x-$(date +%F)\n#chronos:job_{'0' * 25}1: 0 2 * * * {USER} stray\n")
@@ -266,7 +266,7 @@ class Fleet(CtlCase):
         self.node.delete(f"/api/v1/jobs/{second}")
         edited.process.send_signal(signal.SIGSTOP)  # so that it does not see the edit before the order
         edited.write("gone", "# edited\n0 1 * * * {user} gone\n")
-        self.assertIn("have the order", self.out("cron", "adopt", entry["id"], "--yes", "--wait", "0s"))
+        self.assertIn("have the order", self.out("cron", "adopt", entry["id"], "--yes", "--wait-timeout", "0s"))
         edited.process.send_signal(signal.SIGCONT)
         out, err = self.ctl("cron", "adopt", entry["id"], "--hosts", "away", code=REFUSED)
         self.assertIn("Adopted 0 of 1 line.", out)

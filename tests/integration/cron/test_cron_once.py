@@ -65,7 +65,7 @@ class Adoption(CtlCase):
         self.assertIn("masked secrets", self.ctl("cron", "adopt", secret, "--once", code=REFUSED)[1])
         self.ctl("cron", "adopt", "--all", "--once", code=USAGE)
         hosts[0].process.send_signal(signal.SIGSTOP)
-        self.assertIn("runs once, on any of these hosts, and needs the cluster", self.out("cron", "adopt", entry, "--once", "--yes", "--wait", "0s"))
+        self.assertIn("runs once, on any of these hosts, and needs the cluster", self.out("cron", "adopt", entry, "--once", "--yes", "--wait-timeout", "0s"))
         self.assertEqual(self.statuses(), {"a": ("adopting", None), "b": ("adopting", "last_host")})
         name = self.entries("search=once")[0]["job"]["name"]
         job = self.node.get(f"/api/v1/jobs/{name}").json
@@ -81,7 +81,7 @@ class Adoption(CtlCase):
         self.assertEqual((len(ran), set(ran)), (4, {"a", "b"}))
         self.assertIn("runs more than once", self.out("cron", "release", name, "--hosts", "a", "--dry-run"))
         hosts[0].process.send_signal(signal.SIGSTOP)
-        self.out("cron", "release", name, "--yes", "--wait", "0s")
+        self.out("cron", "release", name, "--yes", "--wait-timeout", "0s")
         self.in_handover(lambda: self.node.get(f"/api/v1/jobs/{name}").status == 404, "the job to end with the first line that cron has")
         hosts[0].process.send_signal(signal.SIGCONT)
         self.in_handover(lambda: not any(host.markers() for host in hosts), "the release")
@@ -93,7 +93,7 @@ class Adoption(CtlCase):
         hosts = [self.add(name, ["true"]) for name in ("a", "b")]
         line = hosts[1].tab.read_text()
         hosts[0].stop()
-        self.out("cron", "adopt", self.entries("")[0]["id"], "--once", "--yes", "--wait", "0s")
+        self.out("cron", "adopt", self.entries("")[0]["id"], "--once", "--yes", "--wait-timeout", "0s")
         begun = self.clock.now()
         self.clock.step_until(lambda: self.node.get("/api/v1/jobs").json["jobs"][0]["health"]["state"] == "held", "the hold", step_s=10)
         self.assertGreater(self.clock.now() - begun, 90)
@@ -104,13 +104,13 @@ class Adoption(CtlCase):
         problem, = wait_for(lambda: self.causes("cron_lines"), "the problem")
         self.assertRegex(problem["cause"], "the work is done twice.*delete the line or adopt it again")
         wait_for(lambda: self.entries("adoptable=true") and "stood_down" in str(self.entries("")), "the entry")
-        self.out(*problem["command"].split()[1:], "--yes", "--wait", "0s")
+        self.out(*problem["command"].split()[1:], "--yes", "--wait-timeout", "0s")
         self.in_handover(lambda: hosts[1].markers() == 1 and not self.causes("cron_lines"), "the new mark")
 
     def test_a_host_that_is_cut_off_gives_only_plain_lines_back(self):
         hosts = [self.add(name, ["echo once", "echo off", "echo plain"]) for name in ("a", "b")]
-        self.out("cron", "adopt", self.entries("search=once")[0]["id"], "--once", "--yes", "--wait", "0s")
-        self.out("cron", "adopt", "--all", "--yes", "--wait", "0s")
+        self.out("cron", "adopt", self.entries("search=once")[0]["id"], "--once", "--yes", "--wait-timeout", "0s")
+        self.out("cron", "adopt", "--all", "--yes", "--wait-timeout", "0s")
         self.in_handover(lambda: [group["status"] for entry in self.entries("") for group in entry["groups"]] == ["adopted"] * 3, "the marks")
         self.out("job", "disable", self.entries("search=off")[0]["job"]["name"])
         wait_for(lambda: all(any(job["version"] == 2 for job in host.status()["autonomous"]["jobs"]) for host in hosts), "the edit")
@@ -144,7 +144,7 @@ class Adoption(CtlCase):
         hosts = [self.add(name, [f"echo $CHRONOS_SCHEDULED_TIME >>{notes}"]) for name in ("a", "b")]
         before = self.snapshot("before")
         hosts[0].stop()
-        self.out("cron", "adopt", self.entries("")[0]["id"], "--once", "--yes", "--wait", "0s")
+        self.out("cron", "adopt", self.entries("")[0]["id"], "--once", "--yes", "--wait-timeout", "0s")
         during = self.snapshot("during")
         self.restart()
         hosts[0].spawn()
@@ -165,7 +165,7 @@ class Adoption(CtlCase):
     def test_guards_on_a_host_whose_cron_is_stopped(self):
         host = self.add("standby", ["[ -e /none ] && quiet", "[ -e / ] && echo loud && false", "[ -e / ] && false hidden 2>/dev/null"], "cron_running: false\n")
         self.assertRegex(self.out("cron", "adopt", "--all", "--yes"), "(?s)Not adopted: cron is not running.*--force.*nothing to adopt")
-        self.assertRegex(self.out("cron", "adopt", "--all", "--force", "--yes", "--wait", "0s"),
+        self.assertRegex(self.out("cron", "adopt", "--all", "--force", "--yes", "--wait-timeout", "0s"),
                          "(?s)systemctl stop cron will not.*redirects its errors.*exit code 1 without output.*Warning: standby: cron is not running")
         self.in_handover(lambda: [group["status"] for entry in self.entries("") for group in entry["groups"]] == ["adopted"] * 3, "the marks")
         for text, status in (("quiet", "success"), ("loud", "failed"), ("hidden", "failed")):

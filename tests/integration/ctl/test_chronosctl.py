@@ -15,8 +15,8 @@ from support.harness import DEADLINE_S, Node, wait_for
 class Jobs(CtlCase):
     def test_create_a_command(self):
         out = self.out("job", "create", "--name", "report", "--schedule", "0 9 * * 1-5", "--schedule", "@daily", "--timezone",
-                       "Europe/Berlin", "--command", "make report", "--env", "A=1", "--env", "B=x=y", "--timeout", "10m",
-                       "--retries", "3", "--retry-interval", "2s", "--tag", "team=be", "--description", "d",
+                       "Europe/Berlin", "--command", "make report", "--env", "A=1", "--env", "B=x=y", "--run-timeout", "10m",
+                       "--max-attempts", "3", "--retry-interval", "2s", "--tag", "team=be", "--description", "d",
                        "--concurrency", "allow", "--max-concurrent", "4", "--missed-run-policy", "ignore", "--disabled",
                        "--placement-tag", "disk=ssd", "--placement-tag", "zone=a")
         job = self.job("report")
@@ -104,7 +104,7 @@ class Jobs(CtlCase):
     def test_update_changes_only_what_is_given(self):
         self.node.create(name="x", schedule="@daily", command={"command": "old", "env": {"A": "1"}}, tags={"a": "1"})
         before = self.job("x")
-        self.out("job", "update", "x", "--timeout", "7m", "--tag", "b=2", "--env", "B=2")
+        self.out("job", "update", "x", "--run-timeout", "7m", "--tag", "b=2", "--env", "B=2")
         after = self.job("x")
         self.assertEqual(after["config"], {"command": "old", "env": {"A": "1", "B": "2"}})
         self.assertEqual((after["timeout"], after["tags"], after["schedule"]), ("7m", {"a": "1", "b": "2"}, "@daily"))
@@ -140,7 +140,7 @@ class Jobs(CtlCase):
         self.assertEqual(self.out("job", "list", "--disabled", "-o", "name"), "beta\n")
         self.assertEqual(self.out("job", "list", "--enabled", "-o", "name"), "alpha\n")
         self.assertEqual(self.out("job", "list", "--executor", "http", "-o", "name"), "beta\n")
-        self.assertEqual(self.out("jobs", "list", "--name", "al", "-o", "name"), "alpha\n")
+        self.assertEqual(self.out("jobs", "list", "--name-prefix", "al", "-o", "name"), "alpha\n")
         self.assertIn(self.job("alpha")["id"], self.out("job", "list", "--wide"))
         self.assertEqual([j["name"] for j in json.loads(self.out("job", "list", "-o", "json"))["jobs"]], ["alpha", "beta"])
 
@@ -194,11 +194,11 @@ class Jobs(CtlCase):
 
     def test_upcoming(self):
         self.node.create(name="x", schedule="0 0 * * *", command="true")
-        out = self.out("job", "upcoming", "x", "--count", "3", "--from", "2030-01-01T00:00:00Z")
+        out = self.out("job", "upcoming", "x", "--count", "3", "--since", "2030-01-01T00:00:00Z")
         self.assertEqual([line.split()[0] for line in out.splitlines()],
                          ["2030-01-02T00:00:00.000Z", "2030-01-03T00:00:00.000Z", "2030-01-04T00:00:00.000Z"])
         self.node.create(name="b", schedule="0 2 * * *", timezone="Europe/Berlin", command="true")
-        out = self.out("job", "upcoming", "b", "--count", "2", "--from", "2026-10-24T12:00:00Z")
+        out = self.out("job", "upcoming", "b", "--count", "2", "--since", "2026-10-24T12:00:00Z")
         self.assertRegex(out, r"^  2026-10-25T00:00:00\.000Z  2026-10-25 02:00:00 \+02:00 Europe/Berlin  \w[^\n]*\n"
                               r"  2026-10-26T01:00:00\.000Z  2026-10-26 02:00:00 \+01:00 Europe/Berlin  \w[^\n]*\n$")
         self.node.create(name="m", schedule="@manually", command="true")

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 # ctest: tier=ci once
-"""chronosctl covers the API: it has a flag for each field of a job, and commands for missed slots, nodes and executors. Scripts with
-older names still work."""
+"""chronosctl covers the API: it has a flag for each field of a job, and commands for missed slots, nodes and executors."""
 import json
 import unittest
 
@@ -42,11 +41,9 @@ class Flags(CtlCase):
 
     def test_a_timeout_alone_is_a_change(self):
         self.out("job", "create", "--name", "slow", *MADE)
-        for flag, limit in (("--timeout", "1m"), ("--run-timeout", "2m")):
-            self.out("job", "update", "slow", flag, limit)
-            self.assertEqual(self.job("slow")["timeout"], limit)
-        for words in (["--timeout", "5s", "job", "update", "slow"], ["job", "update", "slow", "--request-timeout", "5s"]):
-            self.assertIn("needs a field to change", self.err(*words, code=USAGE))
+        self.out("job", "update", "slow", "--run-timeout", "2m")
+        self.assertEqual(self.job("slow")["timeout"], "2m")
+        self.assertIn("needs a field to change", self.err("job", "update", "slow", "--request-timeout", "5s", code=USAGE))
 
     def test_flags_of_every_command_go_with_a_file(self):
         token = self.file("token", "x" * 40)
@@ -54,19 +51,8 @@ class Flags(CtlCase):
         self.out("job", "create", "-f", job, "--token-file", token, "--request-timeout", "9s")
         self.assertEqual(self.job("filed")["timeout"], "1h")
 
-    def test_older_names(self):
-        self.out("job", "create", "--name", "old", *MADE, "--retries", "4", "--timeout", "3m")
-        job = self.job("old")
-        self.assertEqual((job["retry_policy"]["max_attempts"], job["timeout"]), (4, "3m"))
-        out, err = self.ctl("cluster", "nodes", "-o", "json", "--timeout", "5s")
-        nodes = json.loads(out)
-        self.assertEqual(([n["id"] for n in nodes], err), (["node-1"], ""))
-        listed = json.loads(self.out("node", "list", "-o", "json"))
-        for node in (*nodes, *listed["nodes"]):
-            del node["match_index"]  # the node itself writes between two calls
-        self.assertEqual(listed, {"nodes": nodes, "next_cursor": None})
-        for command in ("transfer", "transfer-leadership"):
-            self.assertIn("no other node", self.err("cluster", command, code=REFUSED))
+    def test_a_single_node_has_no_successor(self):
+        self.assertIn("no other node", self.err("cluster", "transfer-leadership", code=REFUSED))
 
     def test_day_match_of_a_schedule(self):
         schedule = ("job", "validate-schedule", "0 0 1 * 1", "--count", "1", "-o", "json")

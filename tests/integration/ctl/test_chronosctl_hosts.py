@@ -149,11 +149,11 @@ class HostsTest(CtlCase):
         editor = call(secret, "token", "create", "ann", "--role", "editor", "--tag", "team=web", "--name-prefix", "web-")
         with Agent("web-1").join(call(secret, "host", "token", "create", "web", "-o", "name")):
             call(editor, "host", "run", "*", "--", "true", code=NOT_FOUND)
-            call(secret, "host", "edit", "web-1", "--for", "team=web")
+            call(secret, "host", "update", "web-1", "--scope", "team=web")
             self.assertEqual(call(editor, "host", "run", "*", "--", "echo", "mine"), "web-1: success\n  mine")
             unscoped = call(secret, "token", "create", "bob", "--role", "editor")
             call(unscoped, "host", "run", "*", "--", "true", code=REFUSED)
-            self.assertEqual(call(unscoped, "host", "run", "*", "--for", "team=web", "--", "true"), "web-1: success")
+            self.assertEqual(call(unscoped, "host", "run", "*", "--scope", "team=web", "--", "true"), "web-1: success")
         self.assertEqual(call(secret, "job", "list", "-o", "name"), "")
 
     def test_host_run_sends_no_notification(self):
@@ -208,7 +208,7 @@ class HostsTest(CtlCase):
         self.out("job", "create", "--name", "held", "--schedule", "* * * * * *", "--max-runs", "1", "--hosts", "web-*", "--placement", "all",
                  "--at-once", "1", "--command", f"until [ -e {gate} ]; do sleep 0.05; done")
         run = wait_for(lambda: self.out("run", "list", "--job", "held", "--status", "running", "-o", "name").strip(), "the run")
-        self.out("pause", "set", "held")
+        self.out("pause", "create", "held")
         gate.touch()
         wait_for(lambda: self.node.execution(run)["hosts"]["paused"], "the pause to hold the rollout")
         self.assertIn("A pause of the job holds", self.out("run", "get", run))
@@ -222,7 +222,7 @@ class HostsTest(CtlCase):
         run = self.trigger("steps")
         first = wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name").strip(), "the first host")
         file = self.file("steps.yaml", self.out("job", "get", "steps", "-o", "yaml"))
-        for change in ("pause set steps", "job disable steps", "job update steps --command true", f"job apply -f {file}"):
+        for change in ("pause create steps", "job disable steps", "job update steps --command true", f"job apply -f {file}"):
             self.assertIn(f"2 more hosts can start, unless the job no longer names them; to stop that: chronosctl run pause {run}", self.ctl(*change.split())[1])
         self.out("pause", "delete", "--all")
         self.assertIn("; paused", self.out(*from_guide("run pause", RUN=run)))
@@ -256,18 +256,18 @@ class HostsTest(CtlCase):
         wait_for(lambda: self.node.get(f"/api/v1/rounds/{hasty}").json["completed_at"], "the end of the round")
         self.assertRegex(self.out("retry", hasty, "--dry-run"), r":\n  hasty .* runs on 1 host: web-25\n$")
         self.out("job", "update", "hasty", "--schedule", "@yearly")
-        self.assertIn("counts as done", self.ctl("job", "backfill", "hasty", "--from", "2026-02-01", "--to", "2026-02-02", "--dry-run")[1])
+        self.assertIn("counts as done", self.ctl("job", "backfill", "hasty", "--since", "2026-02-01", "--until", "2026-02-02", "--dry-run")[1])
         self.create("waits", "true")
         checked = self.out("job", "check", "-f", self.file("waits.yaml", self.out("job", "get", "waits", "-o", "yaml")))
         self.assertIn("on web-25: the host is not connected", checked)
         self.assertNotIn("agent.yaml", checked)
         run = self.trigger("waits")
         wait_for(lambda: self.node.execution(run)["hosts"]["success"] == 3, "the other hosts")
-        self.assertIn("web-25: warning: 1 open run will get no result", self.err("host", "remove", "web-2*", code=USAGE))
+        self.assertIn("web-25: warning: 1 open run will get no result", self.err("host", "delete", "web-2*", code=USAGE))
         self.out(*from_guide("run give-up", RUN=run))
         self.assertEqual(self.node.ended(run)["hosts"]["pending"], 0)
         self.assertRegex(self.out(*from_guide("host replace", **{"web-07": "web-25"})), r"^sudo chronos agent join \S+\n$")
-        self.assertIn('--yes removes host "web-25"', self.err("host", "remove", "*", "--status", "lost", code=USAGE))
+        self.assertIn('--yes removes host "web-25"', self.err("host", "delete", "*", "--status", "lost", code=USAGE))
         self.assertEqual(self.out(*from_guide("host delete", **{"web-07": "web-25"})), 'host "web-25" removed\n')
         self.err("host", "get", "web-25", code=NOT_FOUND)
 
@@ -281,8 +281,8 @@ class HostsTest(CtlCase):
     def test_edit_and_drain(self):
         self.assertEqual(self.out(*from_guide("host update")), "3 hosts (web-[06-08]) updated\n")
         self.assertRegex(self.out(*from_guide("host list")), r"\nweb-07 +up .*dc=berlin.* team=web ")
-        self.assertEqual(self.ctl("host", "edit", "web-07", "--for", "team=web")[1], "")
-        self.assertIn("--scope replaced team=web on 3 hosts (web-[06-08])", self.ctl("host", "edit", "web-[06-08]", "--remove-tag", "dc", "--for", "")[1])
+        self.assertEqual(self.ctl("host", "update", "web-07", "--scope", "team=web")[1], "")
+        self.assertIn("--scope replaced team=web on 3 hosts (web-[06-08])", self.ctl("host", "update", "web-[06-08]", "--remove-tag", "dc", "--scope", "")[1])
         self.assertRegex(self.out("host", "get", "web-07"), r"\ntags: +role=web\nfor: +-\n")
         self.out(*from_guide("web-07 --wait"))
         self.assertEqual(self.out("host", "list", "--status", "draining", "-o", "name"), "web-07\n")

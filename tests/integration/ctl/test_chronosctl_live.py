@@ -93,8 +93,8 @@ class Daily(CtlCase):
         self.assertEqual(self.names("run", "list", "backup", "--status", "failed,lost", "--status", "success"), [good, bad])
         self.assertEqual(self.names("run", "list", "--status", "failed,running", "--job", "backup"), [bad])
         self.assertIn("--status is one of", self.err("run", "list", "--status", "failed,bad", code=USAGE))
-        self.assertEqual(self.names("job", "list", "--status", "lost,success"), ["backup"])
-        self.assertEqual(self.names("job", "list", "--status", "lost,failed"), [])
+        self.assertEqual(self.names("job", "list", "--last-status", "lost,success"), ["backup"])
+        self.assertEqual(self.names("job", "list", "--last-status", "lost,failed"), [])
         self.assertIn("running or waiting", self.err("run", "cancel", "backup", code=NOT_FOUND))
         self.assertTrue(self.out("run", "replay", "backup", "--wait").endswith("1\n2\n3\n"))
 
@@ -125,8 +125,8 @@ class Daily(CtlCase):
 
     def test_calls_of_several_statuses(self):
         self.create("remind", "false")
-        self.out("call", "add", "remind", "--key", "later", "--at", "in 2h")
-        self.out("call", "add", "remind", "--key", "now")
+        self.out("call", "create", "remind", "--key", "later", "--at", "in 2h")
+        self.out("call", "create", "remind", "--key", "now")
         wait_for(lambda: self.names("call", "list", "remind", "--status", "failed"), "the failure")
         self.assertEqual(self.names("call", "list", "remind", "--status", "failed,running,waiting"), ["now", "later"])
 
@@ -158,7 +158,7 @@ class Daily(CtlCase):
         self.err("run", "cancel", "--tag", "team=b", code=NOT_FOUND)
         self.assertEqual(self.names("run", "refuse", *tag), waiting)
 
-        pause = self.names("pause", "set", *tag)
+        pause = self.names("pause", "create", *tag)
         self.err("pause", "delete", "--tag", "team=b", code=NOT_FOUND)
         self.assertEqual(self.names("pause", "delete", *tag), pause)
         self.assertIn("--yes deletes 2 jobs", self.err("job", "delete", *tag, code=USAGE))
@@ -187,7 +187,7 @@ class Daily(CtlCase):
 
     def test_logs_name_a_backfill_and_a_replay(self):
         self.create("old", schedule="0 0 1 1 *")
-        self.ctl("job", "backfill", "old", "--from", "2025-12-30", "--to", "2026-01-03")
+        self.ctl("job", "backfill", "old", "--since", "2025-12-30", "--until", "2026-01-03")
         run = wait_for(lambda: self.names("run", "list", "old", "--status", "success"), "the backfill")[0]
         self.assertIn(f"{run} (backfill, due 2026-01-01T00:00:00Z) started", self.ctl("job", "logs", "old")[1])
         self.ctl("run", "replay", run, "--wait")

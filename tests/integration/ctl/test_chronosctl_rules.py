@@ -129,15 +129,15 @@ class Resources(ResourcesCase):
 class Pauses(ResourcesCase):
     def test_one_job(self):
         self.create("nightly")
-        self.assertRegex(self.out("pause", "set", "nightly"),
+        self.assertRegex(self.out("pause", "create", "nightly"),
                          r"^pause pause_\w{26} created: nightly, until `chronosctl pause delete` ends it\n$")
         self.assertRegex(self.out("pause", "list"), r"(?m)^pause_\w+ +active +nightly ")
         self.assertRegex(self.out("pause", "delete", "nightly"), r'^pause "pause_\w+" ended\n$')
         self.assertIn("no pause is for the job", self.err("pause", "delete", "nightly", code=NOT_FOUND))
-        self.assertIn('there is no job "nigthly"', self.err("pause", "set", "nigthly", code=REFUSED))
+        self.assertIn('there is no job "nigthly"', self.err("pause", "create", "nigthly", code=REFUSED))
 
     def test_all_jobs_until_a_local_time(self):
-        out = self.out("pause", "set", "--until", "18:00", "--reason", "storage move", environment={"TZ": "Asia/Tokyo"})
+        out = self.out("pause", "create", "--until", "18:00", "--comment", "storage move", environment={"TZ": "Asia/Tokyo"})
         until = re.fullmatch(r"pause (pause_\w+) created: all jobs, until (\S+)Z \(in \w+\)\n", out)
         self.assertIsNotNone(until, out)
         local = datetime.fromisoformat(until[2]).replace(tzinfo=timezone.utc).astimezone(timezone(timedelta(hours=9)))
@@ -148,10 +148,10 @@ class Pauses(ResourcesCase):
         self.assertEqual([p["state"] for p in self.json("pause", "list")["pauses"] if p["id"] == until[1]], ["ended"])
 
     def test_a_bare_pause_stops_nothing(self):
-        self.assertIn("needs the jobs to pause", self.err("pause", "set", code=USAGE))
-        self.assertIn("is not a time", self.err("pause", "set", "--until", "soon", code=USAGE))
-        self.assertIn("exclude each other", self.err("pause", "set", "--until", "18:00", "--for", "2h", code=USAGE))
-        self.assertIn("planned", self.out("pause", "set", "--all", "--from", "in 1h", "--for", "1h", "-o", "json"))
+        self.assertIn("needs the jobs to pause", self.err("pause", "create", code=USAGE))
+        self.assertIn("is not a time", self.err("pause", "create", "--until", "soon", code=USAGE))
+        self.assertIn("exclude each other", self.err("pause", "create", "--until", "18:00", "--for", "2h", code=USAGE))
+        self.assertIn("planned", self.out("pause", "create", "--all", "--since", "in 1h", "--for", "1h", "-o", "json"))
 
 
 class History(RulesCase):
@@ -190,10 +190,10 @@ class History(RulesCase):
 
     def test_backfill(self):
         self.out("job", "create", "--name", "x", "--schedule", "0 * * * *", "--timezone", "Asia/Tokyo", "--command", "true")
-        plan = self.out("job", "backfill", "x", "--from", "yesterday 00:00", "--to", "yesterday 03:00", "--dry-run")
+        plan = self.out("job", "backfill", "x", "--since", "yesterday 00:00", "--until", "yesterday 03:00", "--dry-run")
         self.assertRegex(plan, r"^4 runs would start\n  \d{4}-\d\d-\d\d 00:00:00 \+09:00 Asia/Tokyo \(\w+ ago\)\n")
         self.assertEqual(self.json("execution", "list", "--job", "x")["executions"], [])
-        self.assertRegex(self.out("job", "backfill", "x", "--from", "yesterday 00:00", "--to", "yesterday 03:00"),
+        self.assertRegex(self.out("job", "backfill", "x", "--since", "yesterday 00:00", "--until", "yesterday 03:00"),
                          r"^backfill_\w{26} began: 4 runs; ")
         wait_for(lambda: len(self.json("execution", "list", "--job", "x", "--status", "success")["executions"]) == 4, "four runs")
         wait_for(lambda: "no active backfill" in self.ctl("job", "backfill", "x")[1], "the end of the backfill")
@@ -241,7 +241,7 @@ notifiers: [{name: ops, "on": [failed], command: "true"}]
                       self.out("job", "import", "-f", export, "--dry-run"))
         self.assertIn("1 calendar, 1 lock, 1 notifier, 2 jobs: 5 created", self.out("job", "import", "-f", export))
         self.assertEqual([d if isinstance(d, str) else d["job"] for d in self.job("child")["depends_on"]], ["parent"])
-        part = self.out("job", "export", "--name", "chi")
+        part = self.out("job", "export", "--name-prefix", "chi")
         self.assertNotIn("holidays", part)
 
     def test_secrets_of_notifiers(self):

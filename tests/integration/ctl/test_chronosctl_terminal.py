@@ -18,7 +18,7 @@ class Terminal(CtlCase):
         run = self.node.trigger("a")["id"]
         self.node.ended(run)
         self.out("variable", "set", "V", TEXT)
-        self.out("pause", "set", "a", "--reason", mark)
+        self.out("pause", "create", "a", "--comment", mark)
         self.out("notifier", "set", "n", "--description", mark, "--command", "true")
         commands = ["job get a", "job list", "job export", "job versions a", "job explain a", "audit list", "audit export", "status", "pause list",
                     "variable get V", "notifier get n", "execution list", f"execution get {run}", f"execution output {run}"]

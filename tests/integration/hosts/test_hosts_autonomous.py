@@ -178,7 +178,7 @@ class AutonomousTest(CtlCase):
         self.assertIn("unchanged", self.out("job", "apply", "-f", exported))
         self.assertIn("unchanged", self.out("job", "apply", "-f", self.file("job.yaml", self.out("job", "get", "trim", "-o", "yaml"))))
         self.go_away()
-        for words in (("pause", "set", "trim"), ("job", "disable", "trim"), ("job", "enable", "trim"), ("job", "update", "trim", "--name", "cut"),
+        for words in (("pause", "create", "trim"), ("job", "disable", "trim"), ("job", "enable", "trim"), ("job", "update", "trim", "--name", "cut"),
                       ("job", "rollback", "cut", "1")):
             self.assertRegex(self.ctl(*words)[1], "offline hosts .* back: far\n")
         wait_for(lambda: self.stages("lagging=true") == {("trim", "far"): "active"}, "only the absent host to lag")

@@ -60,7 +60,7 @@ class TwoTeams(ManualCase):
         stolen = says("data", "rev", stdin="${var:WEB_PASSWORD}")
         self.assertIn("WEB_PASSWORD", stolen)
         self.assertNotIn(SECRET[::-1], stolen)
-        ctl("data", "pause set web-report", REFUSED)
+        ctl("data", "pause create web-report", REFUSED)
 
         ctl("web", "job update web-report --command false --lock '' --concurrency allow")
         ctl("web", "job trigger web-report --wait", RUN_FAILED)

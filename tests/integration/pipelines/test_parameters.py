@@ -239,7 +239,7 @@ class Parameters(CtlCase):
     def test_a_backfill_gives_parameters(self):
         self.make("filled", schedule="0 * * * *", enabled=False, params={"region": {"choices": ["eu", "us"], "default": "eu"}})
         now = time.time() // 3600 * 3600
-        fill = ("job", "backfill", "filled", "--from", rfc3339(now - 7200), "--to", rfc3339(now - 3600), "-p")
+        fill = ("job", "backfill", "filled", "--since", rfc3339(now - 7200), "--until", rfc3339(now - 3600), "-p")
         self.assertIn("must be one of", self.err(*fill, "region=mars", code=REFUSED))
         self.ctl(*fill, "region=us")
         self.newest("filled", 2)
@@ -263,7 +263,7 @@ class Parameters(CtlCase):
         self.newest("mended-next")
         self.assertEqual(self.node.get("/api/v1/jobs/mended-next").json["health"]["state"], "blocked")
         self.edit("mended", config={"command": "true"})
-        self.ctl("round", "resume", "mended")
+        self.ctl("round", "retry", "mended")
         wait_for(lambda: any(run["reason"] == "approval" for run in self.node.executions("mended-next")), "the wait for approval")
         self.assertEqual(self.node.get("/api/v1/jobs/mended-next").json["health"]["state"], "ok")
 

@@ -131,7 +131,7 @@ class Pipelines(CtlCase):
         self.node.create(name="wide", schedule="@manually", command="true")  # these jobs stay; deleting them would take long
         below = [{"name": f"s-{i}", "command": "true", "depends_on": [{"job": "wide", "on": "failed"}]} for i in range(1000)]
         self.out("job", "import", "-f", self.file("wide.json", json.dumps({"jobs": below})))
-        self.assertRegex(self.out("job", "trigger", "wide", "--round"), r"997 more \(997 not_planned\): s-\[2-998\]")
+        self.assertRegex(self.out("job", "trigger", "wide", "--wait-dependents"), r"997 more \(997 not_planned\): s-\[2-998\]")
         listed, = self.api("GET", "/rounds?job=wide&steps=true")["rounds"]
         self.assertEqual((len(listed["steps"]), listed["is_truncated"], listed["counts"]), (1000, True, {"success": 1, "not_planned": 1000}))
 
@@ -177,14 +177,14 @@ class Pipelines(CtlCase):
             self.assertEqual(self.api("GET", "/audit?action=round.cancel&limit=1")["entries"][0]["target"]["id"], first)
             self.assertIn("ended", self.err("round", "cancel", first, code=REFUSED))
             self.set()
-            self.assertIn("5 success", self.out("round", "resume", first, "--wait"))
+            self.assertIn("5 success", self.out("round", "retry", first, "--wait"))
 
     def test_resume_keeps_values_and_is_audited(self):
         self.add("top", params={"p": {"default": "default"}}, outputs=["o"], then='printf "o<<END\\n%s\\nEND\\n" "$CHRONOS_PARAM_P" >>"$CHRONOS_OUTPUTS"')
         self.add("a.b", "top", outputs=["n"], then='echo n=1 >>"$CHRONOS_OUTPUTS"')
         self.add("last", "a.b", env={"O": "${output:top.o}", "N": "${output:a.b.n}"}, then='printf %s "$O|$N|$CHRONOS_PARAM_P"')
         self.set("a.b.fail")
-        picture = self.out("job", "trigger", "top", "-p", f"p={HOSTILE}", "--wait", "--round", code=RUN_FAILED)
+        picture = self.out("job", "trigger", "top", "-p", f"p={HOSTILE}", "--wait", "--wait-dependents", code=RUN_FAILED)
         first = re.search(r"chronosctl retry (\S+)", picture)[1]
         described = self.out("run", "get", first)
         self.assertNotIn("\x1b", picture + described)
@@ -194,7 +194,7 @@ class Pipelines(CtlCase):
         def printed():
             self.assertEqual(self.ended(first)["status"], "success")
             return self.node.executions("last")[0]["output"]
-        self.out("round", "resume", "last", "--mark-done", "a.b", "--with-output", "a.b.n=x=y", "--comment", "by hand")
+        self.out("round", "retry", "last", "--mark-done", "a.b", "--with-output", "a.b.n=x=y", "--comment", "by hand")
         self.assertEqual(printed(), f"{HOSTILE}|x=y|{HOSTILE}")
         self.assertRegex(self.out("round", "get", "top"), r"a\.b +success .*marked as done; n=x=y")
         entry = self.api("GET", "/audit?action=round.resume&limit=1")["entries"][0]
@@ -226,11 +226,11 @@ class Pipelines(CtlCase):
             with self.subTest(body=str(body)[:80]):
                 self.api("POST", f"/rounds/{first}/resume", body, 422)
         self.assertEqual(self.round(first)["resumes"], 0)
-        self.assertIn("JOB.NAME=VALUE", self.err("round", "resume", first, "--with-output", "x=1", code=USAGE))
-        self.assertRegex(self.err("round", "resume", first, "--from", "last", code=REFUSED), "its parent left failed.*--mark-done")
+        self.assertIn("JOB.NAME=VALUE", self.err("round", "retry", first, "--with-output", "x=1", code=USAGE))
+        self.assertRegex(self.err("round", "retry", first, "--from", "last", code=REFUSED), "its parent left failed.*--mark-done")
         self.assertIn("has no round", self.err("round", "get", "alone", code=NOT_FOUND))
         self.set()
-        self.assertIn("no step", self.err("round", "resume", self.run_round()["id"], code=REFUSED))
+        self.assertIn("no step", self.err("round", "retry", self.run_round()["id"], code=REFUSED))
 
     def test_a_single_run_is_a_round(self):
         self.add("alone", outputs=["o"], then='echo o=1 >>"$CHRONOS_OUTPUTS"')
@@ -240,7 +240,7 @@ class Pipelines(CtlCase):
         self.api("POST", f"/rounds/{first}/cancel")
         self.assertEqual(self.ended(first)["counts"], {"cancelled": 1})
         self.set()
-        self.assertIn("1 step: 1 success", self.out("round", "resume", "alone", "--wait"))
+        self.assertIn("1 step: 1 success", self.out("round", "retry", "alone", "--wait"))
         self.assertEqual(self.listed("job=alone"), [first])
         self.assertEqual(self.run_round("alone")["steps"][0]["outputs"], {"o": "1"})
 
@@ -320,7 +320,7 @@ class Pipelines(CtlCase):
                 self.ended(done["id"])
                 self.assertIn(words, self.api("POST", f"/executions/{failed}/replay", None, 202)["warnings"][0])
                 continue
-            self.out("round", "resume", done["id"], *repair, "--wait")
+            self.out("round", "retry", done["id"], *repair, "--wait")
             self.assertRegex(self.err("run", "replay", failed, code=REFUSED), words + ".*--force")
             self.out("run", "replay", failed, "--force", "--wait")
 
@@ -336,9 +336,9 @@ class Pipelines(CtlCase):
         self.api("POST", "/jobs/top/backfill", {**span, "params": {"p": "us"}}, 202)
         failed = wait_for(lambda: len(ids := self.listed("job=top&status=failed")) == 2 and ids[::-1], "two failed rounds")
         self.assertEqual([preview(), preview(params={"p": "eu"}), preview(params={"p": "us"})], [(2, []), (2, []), (0, failed)])
-        self.assertIn("round retry " + " ".join(failed), self.ctl("job", "backfill", "top", "--from", span["from"], "--to", span["to"], "-p", "p=us")[1])
+        self.assertIn("round retry " + " ".join(failed), self.ctl("job", "backfill", "top", "--since", span["from"], "--until", span["to"], "-p", "p=us")[1])
         self.set()
-        self.assertEqual(self.out("round", "resume", *failed, "--wait").count("2 steps: 2 success"), 2)
+        self.assertEqual(self.out("round", "retry", *failed, "--wait").count("2 steps: 2 success"), 2)
         self.assertEqual(preview(params={"p": "us"}), (0, []))
 
     def test_steps_of_deleted_jobs(self):
@@ -349,10 +349,10 @@ class Pipelines(CtlCase):
         first, second = self.run_round()["id"], self.run_round(config={"command": "true"})["id"]
         self.node.delete("/api/v1/jobs/last")
         self.set()
-        self.assertRegex(self.out("round", "resume", first, "--wait"), "last +not_planned +the job is deleted")
+        self.assertRegex(self.out("round", "retry", first, "--wait"), "last +not_planned +the job is deleted")
         self.node.delete("/api/v1/jobs/middle")
         self.assertNotIn("chronosctl retry", self.out("round", "get", second))
-        self.assertIn("middle was deleted", self.err("round", "resume", second, code=REFUSED))
+        self.assertIn("middle was deleted", self.err("round", "retry", second, code=REFUSED))
 
     def test_a_resume_gives_an_output_that_the_round_lacks(self):
         self.add("top", outputs=["old"], then='printf "old=1\nnew=2" >>"$CHRONOS_OUTPUTS"')
@@ -363,11 +363,11 @@ class Pipelines(CtlCase):
         self.api("PATCH", "/jobs/top", {"outputs": ["old", "new"]})
         self.api("PATCH", "/jobs/last", {"config": {"env": {"O": "${output:top.old} ${output:top.new}"}}})
         self.run_round()
-        self.assertRegex(self.out("round", "resume", first, "--dry-run"), "last +runs now .*succeeded for a later time; would fail without --with-output top.new=VALUE\n")
-        self.assertNotIn("would fail", self.out("round", "resume", first, "--dry-run", "--with-output", "top.new=x"))
+        self.assertRegex(self.out("round", "retry", first, "--dry-run"), "last +runs now .*succeeded for a later time; would fail without --with-output top.new=VALUE\n")
+        self.assertNotIn("would fail", self.out("round", "retry", first, "--dry-run", "--with-output", "top.new=x"))
         for body in ({"outputs": {"top.old": "x"}}, {"outputs": {"top.other": "x"}}, {"outputs": {"new": "x"}}, {"outputs": []}, {"outputs": {"top.new": "x"}, "from": ["top"]}):
             self.api("POST", f"/rounds/{first}/resume", body, 422)
-        self.out("round", "resume", first, "--with-output", "top.new=x", "--wait")
+        self.out("round", "retry", first, "--with-output", "top.new=x", "--wait")
         self.assertEqual(self.node.executions("last")[0]["output"], "1 x")
 
     def test_a_step_that_a_resume_leaves_out_names_its_earlier_run(self):
@@ -376,7 +376,7 @@ class Pipelines(CtlCase):
         done = self.run_round()
         self.set("nothing")
         for _ in range(2):
-            self.assertIn(f"ran before the resume: {done['steps'][1]['execution_id']}", self.out("round", "resume", done["id"], "--from", "top", "--wait"))
+            self.assertIn(f"ran before the resume: {done['steps'][1]['execution_id']}", self.out("round", "retry", done["id"], "--from", "top", "--wait"))
 
     # --- other views ---
 
@@ -410,7 +410,7 @@ class Pipelines(CtlCase):
     def test_a_terminal_shows_the_round_live(self):
         self.add("top", then="sleep 0.5")
         self.add("below", "top")
-        screen = self.on_a_terminal("job", "trigger", "top", "--wait", "--round", environment={"CHRONOS_TOKEN": ROOT_TOKEN}).decode()
+        screen = self.on_a_terminal("job", "trigger", "top", "--wait", "--wait-dependents", environment={"CHRONOS_TOKEN": ROOT_TOKEN}).decode()
         self.assertIn("2 steps: 2 success", screen.rpartition("\x1b[?1049l")[2])
         self.assertEqual(screen.count("\x1b[?1049h"), screen.count("\x1b[?1049l"))
 

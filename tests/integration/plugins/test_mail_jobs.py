@@ -143,7 +143,7 @@ class Retries(MailCase):
         self.assertIn("it may be delivered", run["error"])
 
         def retry(*flags):
-            return ctl("--server", f"127.0.0.1:{self.node.port}", "problem", "retry", "report", *flags)
+            return ctl("--server", f"127.0.0.1:{self.node.port}", "retry", "report", *flags)
 
         done = retry()
         self.assertIn("--include-lost", done.stdout + done.stderr)

@@ -57,7 +57,7 @@ class Warnings(CtlCase):
                          ["2031-05-05T12:00:00.000+02:00", "2031-05-06T09:00:00.000+02:00"])
         self.assertEqual(self.node.post(VALIDATE, {**ask, "from": "2021-01-01T08:00:00Z"}).json["next"][0], "2021-01-02T08:00:00.000Z")
         self.assertIn("2031-05-06T07:00:00.000Z", self.out("job", "validate-schedule", "0 9 * * *", "--timezone", "Europe/Berlin",
-                                                           "--from", "2031-05-05T10:00:00Z"))
+                                                           "--since", "2031-05-05T10:00:00Z"))
         for wrong in ("tomorrow", 5, ""):
             with self.subTest(wrong=wrong):
                 self.problem(self.node.post(VALIDATE, {**ask, "from": wrong}), 422, "INVALID", field="/from")

@@ -170,28 +170,8 @@ static void test_global_flags(void **state)
     document_check("man/chronosctl.1", "flags", &flags);
 }
 
-static void test_old_names(void **state)
-{
-    struct buffer rows;
-    (void)state;
-    buffer_init(&rows, SECTION_SIZE_MAX);
-    buffer_append_string(&rows, "| older name | use |\n|---|---|\n");
-    for (const struct old_name *name = chronosctl_commands.old_names; name->old != NULL; name++) {
-        const struct command *command = name->command;
-        char words[NAME_SIZE] = "";
-        if (command != NULL)
-            (void)snprintf(words, sizeof words, "%s%s%s", command->group != NULL ? command->group : "",
-                           command->group != NULL ? " " : "", command->name);
-        const bool is_of_command = name->old[0] == '-' && command != NULL;
-        buffer_appendf(&rows, "| `%s%s%s` | `%s` |\n", is_of_command ? words : "", is_of_command ? " " : "", name->old,
-                       name->means != NULL ? name->means : words);
-    }
-    document_check("reference/chronosctl.md", "older names", &rows);
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_commands), cmocka_unit_test(test_global_flags),
-                                       cmocka_unit_test(test_old_names)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_commands), cmocka_unit_test(test_global_flags)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

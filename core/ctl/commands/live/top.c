@@ -62,7 +62,7 @@ static void read_page(struct top *top)
                                     : top->view == VIEW_ROUND ? &command_round_get
                                     : run_is_id(top->name)    ? &command_run_get
                                                               : &command_job_get;
-    struct given_flag tail = {arguments_flag(command, "tail"), "5000", NULL};
+    struct given_flag tail = {arguments_flag(command, "tail"), "5000"};
     const char *operand = top->name;
     invocation->arguments = (struct arguments){
         .command = command, .given = &tail, .given_count = tail.flag != NULL, .operands = &operand, .operand_count = 1};

@@ -117,9 +117,8 @@ enum status resource_answer(struct change *change, struct state_view *view, stru
 {
     struct resource_edit *edit = edit_of(change);
     struct resource resource = {.row = {.version = 0}};
-    const struct resource_reader reader = {.plugin = PLUGIN_READER_KNOWN,
-                                           .scope = change->caller->scope,
-                                           .now_ms = change->now_ms};
+    const struct resource_reader reader = {
+        .plugin = PLUGIN_READER_KNOWN, .scope = change->caller->scope, .now_ms = change->now_ms};
     enum status status =
         change->is_replay ? read_replayed(edit, view, &resource, err) : read_written(edit, view, &resource, err);
     if (change->http_status == 201)

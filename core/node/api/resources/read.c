@@ -89,9 +89,8 @@ enum status resource_write(const struct api *api, struct state_view *view, const
 
 static struct resource_reader resource_reader(const struct api *api)
 {
-    return (struct resource_reader){.plugin = job_reader(&api->caller),
-                                    .scope = api->caller.scope,
-                                    .now_ms = cluster_wall_ms(api->config.cluster)};
+    return (struct resource_reader){
+        .plugin = job_reader(&api->caller), .scope = api->caller.scope, .now_ms = cluster_wall_ms(api->config.cluster)};
 }
 
 /* Free uses->items. */

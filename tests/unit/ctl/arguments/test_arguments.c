@@ -62,7 +62,7 @@ static void test_commands(void **state)
         {"version", &command_version},
         {"help|job|list", &command_help},
         {"--server|job|job|list", &command_job_list},
-        {"job|--name|create|list", &command_job_list},
+        {"job|--name-prefix|create|list", &command_job_list},
         {"job|--wait|trigger|x", &command_job_trigger},
         {"-o|json|job|get|x", &command_job_get},
         {"--tag|a=b|job|list", &command_job_list},
@@ -82,7 +82,7 @@ static void test_flags(void **state)
     (void)state;
     struct arguments a = parsed("job|create|--name|x|--schedule=0 9 * * *|--schedule|@daily|-fa.yaml|-f|b.yaml|-f=c|"
                                 "--disabled|"
-                                "--retries|3|--timeout|1m30s|--name|y|-ojson|--command|-x|--enabled=false");
+                                "--max-attempts|3|--run-timeout|1m30s|--name|y|-ojson|--command|-x|--enabled=false");
     size_t cursor = 0;
     assert_string_equal(arguments_text(&a, "name"), "y");
     assert_string_equal(arguments_next(&a, "schedule", &cursor), "0 9 * * *");
@@ -120,11 +120,6 @@ static void test_operands(void **state)
     arguments_deinit(&a);
 }
 
-static void words_of(const struct command *command, char out[LINE_SIZE])
-{
-    (void)snprintf(out, LINE_SIZE, "%s %s", command->group != NULL ? command->group : "", command->name);
-}
-
 /* Splits `line` as a shell does, from the word chronosctl to the next pipe, redirection or "&&", and parses that. */
 static struct arguments parsed_as_shell(const char *line)
 {
@@ -147,52 +142,6 @@ static struct arguments parsed_as_shell(const char *line)
     return arguments;
 }
 
-/* Each leads to its command or flag, and stands last in the command's help. */
-static void test_old_names(void **state)
-{
-    (void)state;
-    const struct command_set *set = &chronosctl_commands;
-    for (const struct old_name *name = set->old_names; name->old != NULL; name++) {
-        const struct command *command = name->command != NULL ? name->command : &command_status;
-        const bool is_flag = name->old[0] == '-';
-        char words[LINE_SIZE], line[2 * LINE_SIZE], flag_name[LINE_SIZE] = "";
-        struct buffer help;
-        words_of(command, words);
-        if (is_flag)
-            assert_int_equal(sscanf(name->means, "--%99s", flag_name), 1);
-        const struct flag *flag = arguments_flag(command, flag_name);
-        const bool needs_value =
-            is_flag && strchr(name->old, ' ') == NULL && (flag == NULL || flag->kind != FLAG_SWITCH);
-        (void)snprintf(line, sizeof line, "chronosctl %s %s %s --help", is_flag ? words : "", name->old,
-                       !needs_value                                ? ""
-                       : flag != NULL && flag->kind == FLAG_NUMBER ? "3"
-                                                                   : "3s");
-        struct arguments a = parsed_as_shell(line);
-        assert_ptr_equal(a.command, command);
-        assert_true(!is_flag || arguments_has(&a, flag_name));
-        arguments_deinit(&a);
-        buffer_init(&help, 1 << 20);
-        if (name->command != NULL)
-            help_command(set, command, &help);
-        else
-            help_all(set, &help);
-        const char *last = strstr(help.data, "\nOlder names:\n");
-        assert_non_null(last);
-        assert_contains(last, name->old);
-        assert_null(strstr(last, "\n\n"));
-        buffer_deinit(&help);
-    }
-}
-
-static void assert_no_old_name(const char *line, const struct command *command)
-{
-    for (const struct old_name *name = chronosctl_commands.old_names; name->old != NULL; name++) {
-        const char *at = name->old[0] != '-' || name->command == command ? strstr(line, name->old) : NULL;
-        if (at != NULL && at < strchr(line, '\n') && strchr(" \n", at[strlen(name->old)]) != NULL)
-            fail_msg("%s is an older name: %s", name->old, line);
-    }
-}
-
 static void test_examples(void **state)
 {
     (void)state;
@@ -203,7 +152,6 @@ static void test_examples(void **state)
         for (const char *at = command->examples; at != NULL && (at = strstr(at, "chronosctl ")) != NULL; at++) {
             struct arguments a = parsed_as_shell(at);
             shows_command |= a.command == command;
-            assert_no_old_name(at, a.command);
             arguments_deinit(&a);
         }
         if (!shows_command)
@@ -230,20 +178,87 @@ static void test_one_meaning(void **state)
             }
 }
 
-/* Before the command --timeout limits the request, after it the job. */
-static void test_two_timeouts(void **state)
+/* 0.9.0 accepted these names. Each is either a guess that runs the right command, or its error names what to write. */
+static void test_names_of_0_9_lead_to_the_right_ones(void **state)
 {
     (void)state;
-    struct arguments a = parsed("--timeout|5s|job|create|--timeout|10m");
-    assert_int_equal(a.given_count, 2);
-    assert_ptr_not_equal(a.given[0].flag, a.given[1].flag);
-    assert_string_equal(a.given[0].value, "5s");
-    assert_string_equal(a.given[1].value, "10m");
-    const struct flag *global = a.given[0].flag;
-    arguments_deinit(&a);
-    a = parsed("job|list|--timeout|5s");
-    assert_ptr_equal(a.given[0].flag, global);
-    arguments_deinit(&a);
+    static const char *const cases[][2] = {
+        {"call|add|a", "call create"},
+        {"call|repeat|a", "call retry"},
+        {"call|drop|a", "call delete --failed"},
+        {"cluster|nodes", "node list"},
+        {"cluster|transfer|a", "transfer-leadership"},
+        {"host|edit|a", "host update"},
+        {"host|remove|a", "host delete"},
+        {"host|token|revoke|a", "\"delete\""},
+        {"cluster|remove|a", "node delete"},
+        {"pause|set|a", "pause create"},
+        {"pipeline|run|a", "pipeline trigger"},
+        {"pipeline|unpause|a", "pipeline resume"},
+        {"problem|retry|a", "retry"},
+        {"round|resume|a", "round retry"},
+        {"session|end|a", "\"delete\""},
+        {"token|revoke|a", "\"delete\""},
+        {"--timeout|5s|job|list", "--request-timeout"},
+        {"job|list|--name|3", "--name-prefix"},
+        {"job|list|--status|3", "--last-status"},
+        {"job|create|a|--timeout|1h", "--run-timeout"},
+        {"job|create|a|--retries|3", "--max-attempts"},
+        {"job|create|a|--for|3", "--scope"},
+        {"job|update|a|--timeout|1h", "--run-timeout"},
+        {"job|update|a|--retries|3", "--max-attempts"},
+        {"job|update|a|--for|3", "--scope"},
+        {"job|update|a|--remove-for|3", "--remove-scope"},
+        {"job|export|--name|3", "--name-prefix"},
+        {"job|trigger|a|--round", "--wait-dependents"},
+        {"job|upcoming|a|--from|3", "--since"},
+        {"job|backfill|a|--from|3", "--since"},
+        {"job|backfill|a|--to|3", "--until"},
+        {"job|validate-schedule|a|--from|3", "--since"},
+        {"run|replay|a|--round", "--wait-dependents"},
+        {"pipeline|pause|a|--from|3", "--since"},
+        {"pipeline|pause|a|--reason|3", "--comment"},
+        {"pipeline|backfill|a|--from|3", "--since"},
+        {"pipeline|backfill|a|--to|3", "--until"},
+        {"host|run|a|--for|3", "--scope"},
+        {"host|update|a|--for|3", "--scope"},
+        {"host|token|create|a|--for|3", "--scope"},
+        {"host|token|delete|a|--remove-hosts", "--delete-hosts"},
+        {"cron|list|--failing", "--failed"},
+        {"cron|adopt|a|--wait|1h", "--wait-timeout"},
+        {"cron|release|a|--wait|1h", "--wait-timeout"},
+        {"pause|create|a|--from|3", "--since"},
+        {"pause|create|a|--reason|3", "--comment"},
+        {"plugin|check|a|--job|3", "--config"},
+        {"migrate|suspend|a|--wait|1h", "--wait-timeout"},
+        {"forecast|--from|3", "--since"},
+        {"forecast|--host|3", "--hosts"},
+        {"search|a|--host|3", "--hosts"},
+    };
+    assert_int_equal(sizeof cases / sizeof *cases, 51);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const char *line = cases[i][0], *right = cases[i][1];
+        struct arguments a;
+        struct error err;
+        if (parse(line, &a, &err) != STATUS_OK) {
+            const char *advice = strchr(err.message, ';');
+            const bool is_advice = advice != NULL && (strstr(advice, "did you mean") || strstr(advice, "; use "));
+            if (!is_advice || strstr(advice, right) == NULL)
+                fail_msg("%s: %s", line, err.message);
+            continue;
+        }
+
+        char words[LINE_SIZE];
+        const char *group = a.command->group;
+        (void)snprintf(words, sizeof words, "%s%s%s", group ? group : "", group ? " " : "", a.command->name);
+        if (right[0] == '-' ? !arguments_has(&a, right + 2) : strcmp(words, right) != 0)
+            fail_msg("%s: runs %s, and not %s", line, words, right);
+        arguments_deinit(&a);
+    }
+
+    assert_refused("job|list|--timeout|5s", "did you mean --request-timeout?");
+    assert_refused("job|create|a|--retries|1", "also counts the first attempt");
+    assert_refused("job|update|a|--retries=1", "also counts the first attempt");
 }
 
 static void test_guesses(void **state)
@@ -362,14 +377,14 @@ static void test_refused(void **state)
     assert_refused("job|list|--frobnicate", "unknown flag --frobnicate; see chronosctl job list --help");
     assert_refused("job|list|-z", "unknown flag -z");
     assert_refused("--frobnicate", "unknown flag --frobnicate");
-    assert_refused("job|list|--name", "--name-prefix needs a value: --name-prefix PREFIX");
+    assert_refused("job|list|--name-prefix", "--name-prefix needs a value: --name-prefix PREFIX");
     assert_refused("job|create|--name|--schedule|x",
                    "--name needs a value (if it is \"--schedule\", write --name=--schedule)");
-    assert_refused("job|create|--retries|0", "\"0\" is not a number from 1");
-    assert_refused("job|create|--retries|3x", "\"3x\" is not a number");
-    assert_refused("job|create|--retries=", "is not a number");
-    assert_refused("job|create|--retries|9999999999", "is not a number");
-    assert_refused("job|create|--timeout|fast", "--run-timeout: ");
+    assert_refused("job|create|--max-attempts|0", "\"0\" is not a number from 1");
+    assert_refused("job|create|--max-attempts|3x", "\"3x\" is not a number");
+    assert_refused("job|create|--max-attempts=", "is not a number");
+    assert_refused("job|create|--max-attempts|9999999999", "is not a number");
+    assert_refused("job|create|--run-timeout|fast", "--run-timeout: ");
     assert_refused("job|create|--retry-jitter|.5", "\".5\" is not a number such as");
     assert_refused("job|create|--retry-jitter|1.5.5", "is not a number such as");
     assert_refused("job|delete|x|--cancel=maybe", "=true or =false");
@@ -472,19 +487,12 @@ static void test_help_for(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_commands),
-        cmocka_unit_test(test_flags),
-        cmocka_unit_test(test_operands),
-        cmocka_unit_test(test_two_timeouts),
-        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_guesses),
-        cmocka_unit_test(test_guesses_start_nothing_by_accident),
-        cmocka_unit_test(test_help),
-        cmocka_unit_test(test_old_names),
-        cmocka_unit_test(test_help_text),
-        cmocka_unit_test(test_help_for),
-        cmocka_unit_test(test_examples),
-        cmocka_unit_test(test_one_meaning),
+        cmocka_unit_test(test_commands),  cmocka_unit_test(test_flags),
+        cmocka_unit_test(test_operands),  cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_guesses),   cmocka_unit_test(test_guesses_start_nothing_by_accident),
+        cmocka_unit_test(test_help),      cmocka_unit_test(test_names_of_0_9_lead_to_the_right_ones),
+        cmocka_unit_test(test_help_text), cmocka_unit_test(test_help_for),
+        cmocka_unit_test(test_examples),  cmocka_unit_test(test_one_meaning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -257,7 +257,7 @@ static void test_flags(void **state)
     assert_flags("--schedule|a|--schedule|b|--webhook|http://x|--method|PUT|--header|A:  b: c|--body|hi",
                  "{\"schedule\":[\"a\",\"b\"]}", "webhook",
                  "{\"url\":\"http://x\",\"method\":\"PUT\",\"headers\":{\"A\":\"b: c\"},\"body\":\"hi\"}");
-    assert_flags("--timeout|5m|--concurrency|allow|--max-concurrent|3|--missed-run-policy|ignore|--retries|4|"
+    assert_flags("--run-timeout|5m|--concurrency|allow|--max-concurrent|3|--missed-run-policy|ignore|--max-attempts|4|"
                  "--retry-interval|2s|"
                  "--tag|a=b|--tag|c=|--description|d|--disabled|--timezone|Europe/Berlin",
                  "{\"timezone\":\"Europe/Berlin\",\"timeout\":\"5m\",\"concurrency\":\"allow\",\"max_concurrent\":3,"
@@ -277,7 +277,7 @@ static void test_flags(void **state)
     assert_flags("--exclude||--jitter|1m", "{\"jitter\":\"1m\",\"exclude\":[]}", NULL, NULL);
     assert_flags("--hosts|web-*,db-[1-2]|--hosts|x|--placement|all",
                  "{\"placement\":{\"hosts\":[\"web-*\",\"db-1\",\"db-2\",\"x\"],\"all\":true}}", NULL, NULL);
-    assert_flags("--host-tag|role=web|--for|team=a",
+    assert_flags("--host-tag|role=web|--scope|team=a",
                  "{\"placement\":{\"hosts\":[\"*\"],\"tags\":{\"role\":\"web\"},\"for\":{\"team\":\"a\"}}}", NULL,
                  NULL);
     assert_flags("--enabled=false", "{\"enabled\":false}", NULL, NULL);
@@ -320,7 +320,7 @@ static void test_flags_refused(void **state)
     assert_flags_refused("--hosts||--placement|all", "--hosts is empty");
     assert_flags_refused("--hosts|a|--placement|leader", "not for hosts");
     assert_flags_refused("--hosts|a|--at-once|2", "--at-once needs --placement all");
-    assert_flags_refused("--for|team=a", "need hosts");
+    assert_flags_refused("--scope|team=a", "need hosts");
     assert_flags_refused("--command|a|--executor|b", "exclude each other");
     assert_flags_refused("--command|a|--method|GET", "--method goes with --webhook");
     assert_flags_refused("--webhook|a|--env|A=1", "--env goes with --command");

@@ -110,8 +110,8 @@ static void test_problem(void **state)
 /* The server's messages are for callers of the REST API; chronosctl must adapt them for its users. */
 static void test_problem_in_words_of_the_command_line(void **state)
 {
-    const char *words[] = {"chronosctl", "job",      "create",   "--schedule", "61 * * * *", "--tag", "a=1",
-                           "--webhook",  "http://x", "--method", "FETCH",      "--retries",  "7"};
+    const char *words[] = {"chronosctl", "job",      "create",   "--schedule", "61 * * * *",     "--tag", "a=1",
+                           "--webhook",  "http://x", "--method", "FETCH",      "--max-attempts", "7"};
     const int count = (int)(sizeof words / sizeof *words);
     struct arguments arguments;
     struct error err;
