@@ -206,7 +206,7 @@ static enum status give_token(struct invocation *invocation, struct error *err)
     return status;
 }
 
-/* -o asks for a released form, and --wide for everything. `top` counts the lines of its tables, and an assistant reads
+/* -o asks for the plain layout, and --wide for everything. `top` counts the lines of its tables, and an assistant reads
  * the output of `mcp`. */
 static void limit_layout(struct invocation *invocation, bool has_format)
 {

@@ -15,7 +15,7 @@ service_from_source() {
         inside sh -c 'systemctl link -q /opt/chronos/lib/systemd/system/chronos-[ct]*' &&
         inside systemctl enable -q --now /opt/chronos/lib/systemd/system/chronos.service &&
         inside /opt/chronos/bin/chronosctl job create --name hello --schedule @manually --command 'id -un' >/dev/null &&
-        says "ended: success" inside /opt/chronos/bin/chronosctl job trigger hello --wait &&
+        says "Succeeded" inside /opt/chronos/bin/chronosctl job trigger hello --wait &&
         says "as the user chronos-jobs" inside journalctl -u chronos -o cat &&
         root_job_from_source && agent_from_source && inside systemctl disable -q --now chronos chronos-commands.socket &&
         inside sh -c 'rm /etc/systemd/system/chronos-[ct]* && systemctl daemon-reload'

@@ -143,4 +143,4 @@ echo on >/tmp/go
 wait
 says "0::/system.slice/chronos-agent-runs.service/" /tmp/outlives
 says "went on" /tmp/outlives
-says "ended: success" /tmp/outlives
+says "Succeeded" /tmp/outlives

@@ -62,12 +62,12 @@ class Alerts(CtlCase):
         url = self.node.create(name="nas", schedule="@daily", ping={})["ping_url"]
         self.assertRegex(url, rf"^{PUBLIC_URL}/ping/[0-9a-z]{{26}}$")
         self.assertEqual(self.node.get(url.removeprefix(PUBLIC_URL)).status, 200)
-        self.assertRegex(self.out("job", "get", "nas"), rf"(?m)^ping_url: +{url}$")
+        self.assertRegex(self.out("job", "get", "nas"), rf"(?m)^  Ping url +{url}$")
         exported = self.out("job", "export", "--ping-urls")
         self.node.delete("/api/v1/jobs/nas")
         self.out("job", "apply", "-f", self.file("jobs.yaml", exported))
         self.assertEqual(self.job("nas")["ping_url"], url)
-        self.assertRegex(self.out("job", "renew-ping-url", "nas"), f"reports to {PUBLIC_URL}/ping/")
+        self.assertRegex(self.out("job", "renew-ping-url", "nas"), f"Ping URL +{PUBLIC_URL}/ping/")
 
     def test_a_notifier_that_cannot_deliver(self):
         self.status = 503

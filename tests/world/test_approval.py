@@ -218,9 +218,9 @@ class Approval(CtlCase):
         self.assertRegex(self.run_ctl("ann", "status"), rf"Approval: load asked .*; chronosctl run approve {first}\n")
         self.assertIn("waiting for the role operator until", self.run_ctl("ann", "run", "get", first))
         self.assertIn("several runs", self.run_ctl("ann", "run", "approve", "load", code=REFUSED))
-        self.assertIn("refused: cancelled", self.run_ctl("ann", "run", "refuse", first, "--comment", "wrong day"))
-        self.assertRegex(self.run_ctl("ann", "run", "get", first), r"approval: +refused by ann at .*: wrong day\n")
-        self.assertIn(f'run {second} of job "load" approved', self.run_ctl("ann", "run", "approve", "load"))
+        self.assertIn("cancelled: the approval was refused", self.run_ctl("ann", "run", "refuse", first, "--comment", "wrong day"))
+        self.assertRegex(self.run_ctl("ann", "run", "get", first), r"Approval +refused by ann at .*: wrong day\n")
+        self.assertIn(f"Run of load approved (run id {second})", self.run_ctl("ann", "run", "approve", "load"))
 
     def test_one_decision_covers_all_hosts(self):
         with Fleet(self.node) as fleet:

@@ -95,7 +95,7 @@ class Answers(CtlCase):
 
     def test_a_job_ends_after_its_last_moved_time(self):
         def ended():
-            return re.findall(r"(\w+) has ended", self.out("status"))
+            return re.findall(r"Warning: +(\w+) has ended", self.out("status"))
 
         self.assertIn("1 date range", self.out("calendar", "set", "term", "2035-01-08/2035-01-10"))
         self.create("later", "0 7 6 1 *", "--only", "term", "--on-excluded", "next")
@@ -112,7 +112,7 @@ class Answers(CtlCase):
         self.out("calendar", "set", "closed", "SAT,SUN")
         for name, day, direction, end, last in (("first", "1", "next", "2035-04-02", "2035-03-01"), ("last", "L", "previous", "2035-03-31", "2035-03-30")):
             self.create(name, f"0 7 {day} * *", "--exclude", "closed", "--on-excluded", direction)
-            self.assertIn(f"last due time before end_at is {last} 07:00", self.ctl("job", "update", name, "--end-at", end)[1])
+            self.assertIn(f"last due time before end_at is {last} 07:00", self.out("job", "update", name, "--end-at", end))
 
     def test_explain_says_that_a_time_has_moved_beyond_end_at(self):
         self.out("calendar", "set", "closed", "SAT,SUN")

@@ -55,7 +55,7 @@ class RunsOut(Case):
         self.assertEqual(self.warnings(), [("a", "holidays", False)])
         self.assertEqual(self.sent(), [("holidays", "calendar")])
         self.assertIn("Calendar holidays of a runs out", str(self.messages()))
-        self.assertIn("none needs attention", self.out("status", "--check"))
+        self.assertIn("No problems", self.out("status", "--check"))
 
         self.out("job", "update", "a", "--run-timeout", "5m")
         self.restart()
@@ -168,7 +168,7 @@ class RunsOut(Case):
         self.assertEqual({name for name, _, has_ended in self.warnings() if has_ended}, {"roster", "poll"})
         self.assertEqual(self.api("GET", "/jobs/roster")["health"]["shown"]["state"], "ended")
         self.assertRegex(self.out("job", "list"), "roster .*ended")
-        self.assertRegex(self.out("status"), r"(?s)roster has ended: the calendar term.*2 ended")
+        self.assertRegex(self.out("status"), r"(?s)^2 jobs have ended.*roster has ended: the calendar term")
         self.assertEqual(self.sent(), [("term", "calendar")])
 
         self.out("job", "disable", "poll")
@@ -232,7 +232,7 @@ class Coverage(Case):
 
     def test_a_backfill_and_an_end_name_the_last_due_time(self):
         self.out("calendar", "set", "sundays", "SUN")
-        created = self.notes("job", "create", "a", "--schedule", "0 2 * * *", "--exclude", "sundays", "--end-at", "2035-01-08", "--command", "true")
+        created = self.out("job", "create", "a", "--schedule", "0 2 * * *", "--exclude", "sundays", "--end-at", "2035-01-08", "--command", "true")
         self.assertIn("last due time before end_at is 2035-01-06 02:00", created)
         self.assertRegex(self.notes("job", "backfill", "a", "--since", "2034-12-01", "--until", "2034-12-07"), "first .*2034-12-01.02:00.* last .*2034-12-06.02:00")
 

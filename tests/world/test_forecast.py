@@ -41,7 +41,7 @@ class Forecast(ForecastCase):
         self.assertEqual(self.starts(**{"from": rfc3339(MONDAY + 3 * HOUR + 40 * MINUTE)}), [("backup", "03:37"), ("upload", "03:45")])
 
         shown = self.out("forecast", "--for", "2d", environment={"CHRONOS_TOKEN": ROOT_TOKEN, "TZ": "Europe/Berlin"})
-        self.assertRegex(shown, r"^6 runs from Mon 1 Jan 01:47 to Wed 3 Jan 01:47")
+        self.assertRegex(shown, r"^6 runs expected from Mon 1 Jan 01:47 to Wed 3 Jan 01:47")
         self.assertRegex(shown, r"\nMon  1 Jan    · · · █!· ")
         self.assertRegex(shown, r"\nbackup +Mon 1 Jan 04:46 +2 +would miss its deadline")
         self.assertRegex(shown, r"\nTue 2 Jan 04:45 +upload +2m0s +its parent job's node, else node-1 +after backup, ends after a deadline\n")

@@ -86,11 +86,11 @@ class Guesses(CtlCase):
         self.ctl("secret", "delete", "PW")
 
     def test_create_says_what_it_has_understood(self):
-        said = self.ctl("job", "create", "a", "--schedule", "30 8 * * 1-5", "--timezone", "Europe/Berlin", "--command", "true")[1]
-        self.assertRegex(said, r"schedule: .*08:30.*Monday to Friday \(Europe/Berlin\)\n")
-        said = self.ctl("job", "update", "a", "--schedule", "H H * * *", "--timezone", "UTC")[1]
+        said = self.ctl("job", "create", "a", "--schedule", "30 8 * * 1-5", "--timezone", "Europe/Berlin", "--command", "true")[0]
+        self.assertRegex(said, r"^Created a: .*08:30.*Monday to Friday \(Europe/Berlin\)\n")
+        said = self.ctl("job", "update", "a", "--schedule", "H H * * *", "--timezone", "UTC")[0]
         self.assertIn(self.job("a")["next_run"][11:16], said)
-        self.assertIn("08:00", self.ctl("job", "create", "b", "--schedule", "0 8 * * *", "--command", "true", "--dry-run")[1])
+        self.assertIn("08:00", self.ctl("job", "create", "b", "--schedule", "0 8 * * *", "--command", "true", "--dry-run")[0])
 
 
 class CommandFile(CtlCase):

@@ -49,7 +49,7 @@ class OneNode(CtlCase):
             self.assertEqual(becomes(self.node, "train", "held")["reason"], 'no node has the executor "shell" and the tag gpu=yes')
             self.assertEqual(self.node.metric('chronos_jobs_by_health{health="held"}'), 1)
             self.assertRegex(self.node.get("/metrics").body.decode(), r'(?m)^chronos_job_health\{job="train",.*health="held"\} 1$')
-            self.assertRegex(self.out("status"), r"(?m)^train: no node has .* gpu=yes$")
+            self.assertRegex(self.out("status"), r"(?m)^train needs attention: no node has .* gpu=yes$")
             wait_for(lambda: hook.received, "the message")
             self.assertIn("gpu=yes", json.loads(hook.received[0][3])["text"])
             self.node.patch("/api/v1/jobs/train", {"placement": None})
@@ -87,9 +87,9 @@ class OneNode(CtlCase):
         self.create("covered", enabled=False)
         self.create("free", enabled=False)
         self.assertEqual(self.node.post("/api/v1/pauses", {"jobs": ["covered"]}).status, 201)
-        self.assertIn("Jobs:     2, 2 disabled;", self.out("status"))
+        self.assertIn("(2 jobs, 2 disabled,", self.out("status"))
         self.assertRegex(self.ctl("job", "enable", "covered", "free")[1], r'\A.*job "covered" stays paused: see `chronosctl pause list`\n\Z')
-        self.assertIn("Jobs:     2, 1 paused;", self.out("status"))
+        self.assertIn("(2 jobs, 1 paused,", self.out("status"))
 
     def test_a_lock_without_a_capacity(self):
         for name in ("backup", "report", "vacuum"):

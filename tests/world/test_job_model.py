@@ -80,10 +80,10 @@ class Descriptions(Case):
 
         self.node.create(name="usual", **JOB)
         self.assertEqual(self.api("GET", "jobs/usual/file")["short_yaml"], "name: usual\nschedule: '@manually'\ncommand: \"true\"\n")
-        self.assertNotRegex(self.out("job", "get", "usual"), "timeout|timezone|retry_policy")
+        self.assertNotRegex(self.out("job", "get", "usual"), "Timezone|Retry policy|Retries")
 
         self.node.create(name="own", timeout="1h", timezone="UTC", retry_policy={"max_attempts": 1}, hook=True, **JOB)
-        self.assertRegex(self.out("job", "get", "own"), r"(?s)timezone: +UTC\n.*timeout: +1h\nretry_policy: +max_attempts=1\nhook:")
+        self.assertRegex(self.out("job", "get", "own"), r"(?s)Timeout +a run is stopped after 1h\n.*Retry policy +max_attempts=1\n  Hook ")
 
     def test_a_default_in_another_spelling(self):
         for timeout, wanted in ("600s", []), ("601s", ["/timeout"]), ("soon", ["/timeout"]):
@@ -91,7 +91,7 @@ class Descriptions(Case):
 
     def test_job_get_words_the_placement(self):
         self.node.create(name="most", placement={"hosts": ["*", "!vault-1"], "all": True}, **JOB)
-        self.assertRegex(self.out("job", "get", "most"), "runs_on: .*except vault-1")
+        self.assertRegex(self.out("job", "get", "most"), "Runs on .*except vault-1")
 
     def test_fields_and_options_have_labels(self):
         self.assertEqual([field["name"] for field in self.fields() if not field["read_only"] and not field["label"][0].isupper()], [])

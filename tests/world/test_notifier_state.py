@@ -65,10 +65,8 @@ class State(Case):
         self.assertIn("503", self.shows("failing"))
         self.assertNotIn("private", self.shows("failing"))
         self.assertRegex(self.for_people("list"), r"ops .* failing")
-        for words in (["list"], ["get", "ops"]):
-            out, err = self.ctl("notifier", *words)
-            self.assertNotIn("failing", out)
-            self.assertRegex(err, "ops is failing: .*503")
+        self.assertRegex(self.out("notifier", "list"), r"ops .* failing")
+        self.assertRegex(self.out("notifier", "get", "ops"), r"health: +failing: .*503")
         self.assertEqual(self.api("GET", "/attention")["notifiers"], [])
 
         self.restart()

@@ -40,7 +40,7 @@ class Owed(Case):
         self.notifier("chat", on=["missed"])
         self.broken("sync", schedule="@daily")
         for command in (["status"], ["problem", "get", "sync"]):
-            self.assertRegex(self.out(*command), "alert: +nobody will get one, because no notifier sends the event failed")
+            self.assertRegex(self.out(*command), "(?i)alert:? +nobody will get one, because no notifier sends the event failed")
         self.notifier("chat", notify_after_failures=3, notify_after="1h")
         self.assertIn("chat waits for 3 failures in a row, or until 2035-01-01 01:35", self.out("status"))
         self.mute(120, job="sync")
@@ -178,7 +178,7 @@ class Owed(Case):
     def test_status_says_that_there_is_no_notifier(self):
         self.out("notifier", "delete", "chat")
         self.broken(*(f"job-{i}" for i in range(10)))
-        self.assertIn("there is no notifier", self.out("status"))
+        self.assertIn("no alerts are set up", self.out("status"))
 
     def test_a_refresh_token_of_microsoft_warns(self):
         for more, codes in (({"refresh_token": "r"}, 1), ({}, 0)):

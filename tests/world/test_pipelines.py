@@ -69,7 +69,7 @@ class Pipelines(CtlCase):
 
         self.assertIn("3 steps: 3 success", self.out("pipeline", "trigger", "load", "--wait"))
         self.assertRegex(self.out("pipeline", "get", "load"), r'(?s)^pipeline "dump": 3 steps, 1 problem; next due 2035-01-01T02:00.*\nload +failing +dump\n'
-                                                               r"report +\w+ +load\n.* success .*1 failed, 1 success .*region=us\n.*output\| no table in us")
+                                                               r"report +\w+ +load\n.* success .*1 failed, 1 success .*region=us\n.*output: no table in us")
         self.assertIn("1 failed", self.out("pipeline", "trigger", "dump", "-p", "region=us", "--wait", code=RUN_FAILED))
         for _ in range(10):
             self.node.clock.step(1)

@@ -272,7 +272,7 @@ class Status(CtlCase):
         for name, command in (("backup", "/no/such"), ("sound", "true")):
             self.node.create(name=name, schedule="0 3 * * *", command=command)
         self.node.clock.step(70)
-        self.assertRegex(self.out("job", "get", "backup"), "warning: +backup cannot start at 03:00 UTC")
+        self.assertRegex(self.out("job", "get", "backup"), "Warning +backup cannot start at 03:00 UTC")
         self.assertNotIn("cannot start", self.out("job", "get", "sound"))
 
     def test_a_step_is_tried_before_and_after_its_pipeline_is_saved(self):

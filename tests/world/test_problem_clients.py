@@ -8,7 +8,7 @@ from support.world import CtlCase
 
 from support.ctl import NOT_FOUND, RUN_FAILED, USAGE
 
-CALM = "none needs attention"
+CALM = "No problems"
 
 
 class Clients(CtlCase):
@@ -32,13 +32,14 @@ class Clients(CtlCase):
         self.run_job("dump")
         [problem] = self.ids()
         text = self.out("status")
-        self.assertRegex(text, rf"Jobs: +6; 1 problem needs attention\n\ndump \(due .*\): failed: .* 3\n  {problem}; began .*; blocks a, b, c, d, e\n"
-                               rf"  alert: .*\n  output\| 4\n  output\| 5\n  output\| no table\n  try: chronosctl retry {problem}\n\Z")
+        self.assertRegex(text, rf"^1 problem needs attention \(6 jobs.*\n(.+\n)+\ndump \(started by hand .*\): failed: .* 3\n"
+                               rf"  problem id: {problem}; began .*; blocks a, b, c, d, e\n"
+                               rf"  alert: .*\n  output: 4\n  output: 5\n  output: no table\n  try: chronosctl retry {problem}\n\Z")
         self.assertNotIn(CALM, self.ctl("status", "--check", code=RUN_FAILED)[0])
         self.assertEqual([one["id"] for one in json.loads(self.ctl("status", "--check", "-o", "json", code=RUN_FAILED)[0])["problems"]], [problem])
         self.assertEqual(self.gauges(), ['chronos_problems{kind="work"} 1', 'chronos_job_problems{job="dump",job_name="dump",kind="work"} 1'])
-        self.assertRegex(self.out("problem", "get", problem[:-3]), r"(?s)\ncause: +failed.*output\| 1\n")
-        self.assertRegex(self.out("job", "get", "c"), r"problems: +1\n\nc \(.*\): skipped, because .*dump")
+        self.assertRegex(self.out("problem", "get", problem[:-3]), r"(?s)\n  Cause +failed.*output: 1\n")
+        self.assertRegex(self.out("job", "get", "c"), r"(?s)Reason +skipped, because .*dump.*\n\nc \(.*\) needs attention:\n  problem id: ")
 
         self.assertIn("its problem stays open", self.ctl("job", "disable", "dump")[1])
         self.assertIn("; the job is disabled; blocks", self.out("status"))

@@ -198,7 +198,7 @@ class Repair(RetryCase):
         _, waiting, last = (self.node.trigger("job")["id"] for _ in range(3))
         self.node.post("/api/v1/jobs/job/backfill", RANGE)
         self.assertRegex(self.say("round", "cancel", last), r"job +cancelled.*\n.*load ")
-        self.assertRegex(self.say("job", "delete", "load", "job"), rf"{waiting}, due .* is cancelled\n.*backfill_\w+ leaves 4 due times")
+        self.assertRegex(self.say("job", "delete", "load", "job"), rf"cancels its unfinished run {waiting}\n.*backfill_\w+ leaves 4 due times")
         self.assertEqual(self.node.execution(waiting)["status"], "cancelled")
 
     def test_one_due_time_is_dismissed_alone(self):

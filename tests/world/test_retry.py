@@ -18,7 +18,7 @@ class OnNodes(RetryCase):
         self.assertRegex(self.say("retry", "dump", code=1), r"(?s)2 problems.*--all.*prob_\w+ +dump .*region=")
         self.trigger("dump")
         self.assertEqual(self.did(), ["eu-fast"])
-        self.assertRegex(self.say("retry", failed[0], "--dry-run"), r"(?s)region=us\) runs\n.*dump has changed.*later time")
+        self.assertRegex(self.say("retry", failed[0], "--dry-run"), r"(?s)region=us\) runs\n.*dump was edited after that run.*later time")
         self.assertEqual(self.did(), [])
         self.say("retry", "dump", "--all", "--wait")
         self.assertEqual((self.did(), self.problems()), (["asia-fast", "us-fast"], []))
@@ -169,7 +169,7 @@ class OnNodes(RetryCase):
         self.trigger("rr")
         self.node.trigger("rr")
         self.assertIn("already has this work", self.say("retry", "rr", code=1))
-        self.assertRegex(self.say("retry", "rr", "--dry-run"), r"(?s)rr .*runs\n.*needs --force")
+        self.assertRegex(self.say("retry", "rr", "--dry-run"), r"(?s)rr runs again.*needs --force")
 
     def test_a_held_job_points_to_the_nodes(self):
         self.node.create(name="job", schedule="@hourly", placement={"tags": {"disk": "none"}}, command="true")

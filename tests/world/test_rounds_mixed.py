@@ -78,7 +78,7 @@ class BlockedTest(StageCase):
         self.job("a")
         self.job("b", "a")
         self.fail_once("a")
-        self.assertIn("skipped (parent)", self.stage.ctl("job", "explain", "b").stdout)
+        self.assertIn("skipped, because its parent a failed", self.stage.ctl("job", "explain", "b").stdout)
         self.then("PATCH", "/jobs/b", {"depends_on": None, "schedule": "@manually"})
         self.expect("b", "ok")
 

@@ -67,7 +67,7 @@ class Saving(SetsCase):
 
     def test_flags_and_files(self):
         self.say("job", "create", "-n", "job", "--schedule", "@hourly", "--command", "true", "--each", "region=eu,list=a,b", "--each", '{"region": "us", "list": ""}')
-        self.assertRegex(self.say("job", "get", "job"), r"(?s)max_concurrent: +10\n.*each: +2 sets\n  list=a,b, region=eu\n")
+        self.assertRegex(self.say("job", "get", "job"), r"(?s)Max concurrent +10\n.*Each +2 sets\n +list=a,b, region=eu\n")
         self.assertIn('removed "list=,region=us"', self.say("job", "update", "job", "--each", "region=eu,list=a,b"))
         self.say("job", "update", "job", "--add-each", "region=asia,list=c", "--remove-each", "region=eu,list=a,b")
         self.assertEqual(self.node.get("/api/v1/jobs/job").json["each"], [{"list": "c", "region": "asia"}])
@@ -90,7 +90,7 @@ class Asking(SetsCase):
         self.job(params={"region": None, "bucket": None, "day": "today"}, each=[{**one, "bucket": one["region"] * 2} for one in SETS])
         self.step("load", "job")
         self.fail_for("us")
-        self.assertRegex(self.say("job", "trigger", "job", "--wait", code=4), r"(?s)region=eu .*ended: success.*region=us .*ended: failed")
+        self.assertRegex(self.say("job", "trigger", "job", "--wait", code=4), r"(?s)region=eu .*\nSucceeded.*region=us .*\nFailed.*\n1 of 2 runs succeeded")
         self.assertEqual((self.did(), self.subjects()), (["eu", "load-eu", "us"], [("work", "job", "us")]))
         self.fail_for()
         self.assertEqual(json.loads(self.out("job", "trigger", "job", "-p", "region=us", "--wait", "-o", "json"))["params"]["bucket"], "usus")

@@ -87,7 +87,7 @@ class Unusual(CtlCase):
         self.assertEqual([sum(day[member] for day in own.json["days"]) for member in ("runs", "unusual")], [RUNS_MIN + 1, 1])
         self.assertEqual(foreign.status, 404)
         self.assertIn("1 unusual", self.out("job", "trends", "copy", environment={"CHRONOS_TOKEN": token}))
-        self.assertIn(f"ended: success, but unusual: {NOTE}", self.out("job", "trigger", "dump", "--wait", environment={"CHRONOS_TOKEN": ROOT_TOKEN}))
+        self.assertIn(f"; unusual: {NOTE}", self.out("job", "trigger", "dump", "--wait", environment={"CHRONOS_TOKEN": ROOT_TOKEN}))
 
     def test_each_host_has_its_own_history(self):
         with Fleet(self.node) as fleet:

@@ -72,8 +72,8 @@ class Views(Case):
         self.assertEqual((health["state"], health["shown"]["state"], health["shown"]["tone"], self.problems()), ("ok", "warning", "warning", []))
         self.assertRegex(self.out("status", "--check"), r"Warning: +backup, succeeded .*: the shell did not find a command")
         self.assertEqual(len(json.loads(self.out("status", "-o", "json"))["run_warnings"]), 1)
-        self.assertRegex(self.out("job", "get", "backup"), "warning: +backup, succeeded")
-        self.assertRegex(self.out("job", "list"), "backup .* ok, warning")
+        self.assertRegex(self.out("job", "get", "backup"), "Warning +backup, succeeded")
+        self.assertRegex(self.out("job", "list"), "backup .* warning")
 
         self.prints("all is well\n")
         self.assertEqual((self.warnings("job_name"), self.kinds()), ([], ["missing_command"]))

@@ -119,7 +119,7 @@ class Zones(Case):
     environment = {"TZ": "Asia/Kolkata"}
 
     def create(self, name, *flags, schedule="0 7 * * *", **more):
-        return self.ctl("job", "create", name, "--schedule", schedule, "--command", "true", *flags, **more)[1]
+        return "".join(self.ctl("job", "create", name, "--schedule", schedule, "--command", "true", *flags, **more))
 
     def next_run(self, name):
         return self.node.get(f"/api/v1/jobs/{name}").json["next_run"][11:16]

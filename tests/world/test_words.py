@@ -32,15 +32,17 @@ class Views(CtlCase):
         self.node.create(name="report", schedule="@daily", command=script, env={"A": "1", "B": "two"}, timeout="10m", locks=["db"],
                          retry_policy={"max_attempts": 7})
         shown = self.out("job", "get", "report")
-        lines = re.search(r"(?ms)^command: +(.*?)^\w", shown)[1]
-        self.assertEqual(lines.replace("\n" + " " * 19, "\n"), script)
-        self.assertRegex(shown, r"(?m)^env: +A=1\n +B=two\n")
-        self.assertRegex(shown, r"(?m)^retry_policy: +max_attempts=7\n\w")
-        names = set(re.findall(r"(?m)^(\w+):", shown)) - {"version", "updated_at", "updated_by", "next_run", "health", "upcoming"}
-        self.assertEqual(names, {"name", "schedule", "command", "env", "timeout", "locks", "retry_policy", "summary"})
+        indent, lines = re.search(r"(?ms)^(  Command +)(.*?)^  \w", shown).groups()
+        self.assertEqual(lines.replace("\n" + " " * len(indent), "\n").replace("\n \n", "\n\n"), script)
+        self.assertRegex(shown, r"(?m)^  Env +A=1\n +B=two\n")
+        self.assertRegex(shown, r"(?m)^  Retries +up to 7 attempts in all")
+
+        def labels(text):
+            return {label.lower().replace(" ", "_") for label in re.findall(r"(?m)^  (\w+(?: \w+)*)  ", text)}
+        summary = {"command", "env", "runs", "overlap", "alerts"}
+        self.assertEqual(labels(shown) - summary, {"schedule", "next_run", "timeout", "locks", "retries"})
         job = self.node.get("/api/v1/jobs/report").json
-        self.assertEqual(set(re.findall(r"(?m)^(\w+):", self.out("job", "get", "report", "--wide"))) - {"command", "env", "upcoming", "summary"},
-                         set(job) - {"config"})
+        self.assertEqual(labels(self.out("job", "get", "report", "--wide")) - summary, set(job) - {"config", "name", "health", "last_run", "last_status"})
         self.assertEqual(json.loads(self.out("job", "get", "report", "-o", "json")), job)
 
     def test_a_plain_job_has_no_rounds_hosts_or_calls(self):
@@ -75,8 +77,8 @@ class Views(CtlCase):
 
     def test_waiting_says_that_the_run_needs_approval(self):
         self.node.create(name="deploy", schedule="@manually", command="true", approval={"timeout": "2s"})
-        said = self.ctl("job", "trigger", "deploy", "--wait", code=RUN_FAILED)[1]
-        self.assertEqual(said, f"chronosctl: the run waits for approval: chronosctl run approve {self.node.executions('deploy')[0]['id']}\n")
+        said = self.ctl("job", "trigger", "deploy", "--wait", code=RUN_FAILED)[0]
+        self.assertIn(f"To approve it: chronosctl run approve {self.node.executions('deploy')[0]['id']}\n", said)
 
     def test_failed_calls_are_deleted_only_on_request(self):
         self.node.create(name="remind", schedule="@manually", command="false", retry_policy={"max_attempts": 1})
@@ -121,8 +123,8 @@ class FirstTries(CtlCase):
         wait_for(lambda: self.node.executions("late", status="running"), "the run")
         self.node.clock.step(61)
         wait_for(lambda: self.node.get("/api/v1/problems").json["problems"], "the problem")
-        self.assertRegex(self.out("job", "list"), r"\nlate .* ok, 1 problem\nother .* ok\n")
-        self.assertRegex(self.out("job", "get", "late"), r"\nhealth: +ok, 1 problem\n")
+        self.assertRegex(self.out("job", "list"), r"\nlate .* late\nother .* no_runs\n")
+        self.assertRegex(self.out("job", "get", "late"), r"^late: late\n  Reason +missed its deadline")
         self.assertEqual(json.loads(self.out("job", "get", "late", "-o", "json"))["health"]["state"], "ok")
 
     def test_locks_that_only_jobs_name(self):
@@ -143,7 +145,7 @@ class FirstTries(CtlCase):
     def test_explain_mentions_a_failed_trigger(self):
         self.node.create(name="flaky", schedule="@yearly", command="exit 3", retry_policy={"max_attempts": 1})
         self.ctl("job", "trigger", "flaky", "--wait", code=RUN_FAILED)
-        self.assertRegex(self.out("job", "explain", "flaky"), r"\nnewest run: failed: .*3\n +run +exec_")
+        self.assertRegex(self.out("job", "explain", "flaky"), r"\nnewest run: failed: .*3\n  Run id: exec_")
 
     def test_help_begins_with_examples_and_common_flags(self):
         for group in re.findall(r"(?m)^  (\w+) list ", self.out("help", "--all")):

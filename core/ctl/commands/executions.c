@@ -502,8 +502,7 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
             &invocation->out,
             "Earlier attempts did not start: the run returned to the queue, for example because of a pause or a "
             "restart.\n");
-    if (invocation->for_people)
-        explain_attempt_gap(invocation, attempts);
+    explain_attempt_gap(invocation, attempts);
 }
 
 /* One line for each parameter, output or option. With `run`, the list has its inputs. */
@@ -532,23 +531,14 @@ static bool says_nothing(const cJSON *execution, const cJSON *member)
            (strcmp(member->string, "output_truncated") == 0 && cJSON_IsFalse(member));
 }
 
-static void append_result_line(struct invocation *invocation, const cJSON *execution)
-{
-    char name[] = "result";
-    auto_buffer struct buffer text = {.limit = BODY_MAX};
-    result_append_text(execution, &text);
-    append_member_line(invocation, name, true, text.data);
-}
-
 static void describe_execution(struct invocation *invocation, const cJSON *execution)
 {
     const cJSON *member, *attempts = json_get(execution, "attempts");
     const char *output = json_get_string(execution, "output");
     struct card card;
-    if (invocation->for_people)
-        run_view_begin(invocation, &card, execution);
+    run_view_begin(invocation, &card, execution);
     cJSON_ArrayForEach(member, execution) {
-        if (invocation->for_people && run_view_covers(member->string))
+        if (run_view_covers(member->string))
             continue;
         if (strcmp(member->string, "params") == 0 || strcmp(member->string, "outputs") == 0 ||
             strcmp(member->string, "late_outputs") == 0 || strcmp(member->string, "config") == 0)
@@ -559,18 +549,16 @@ static void describe_execution(struct invocation *invocation, const cJSON *execu
             append_member(invocation, member);
     }
     append_values(invocation, run_inputs(execution), execution);
-    if (invocation->for_people)
-        card_end(invocation);
-    else
-        append_result_line(invocation, execution);
-    const bool card_has_attempt = invocation->for_people && is_terminal(execution) && cJSON_GetArraySize(attempts) == 1;
+    card_end(invocation);
+    const bool card_has_attempt =
+        is_terminal(execution) && cJSON_GetArraySize(attempts) == 1 && json_get_int(attempts->child, "attempt", 1) == 1;
     if (cJSON_GetArraySize(attempts) > 0 && !card_has_attempt) {
         buffer_append_char(&invocation->out, '\n');
         append_attempts(invocation, attempts);
     }
     if (output == NULL || *output == '\0')
         return;
-    buffer_append_string(&invocation->out, invocation->for_people ? "\nOutput:\n" : "\noutput:\n");
+    buffer_append_string(&invocation->out, "\nOutput:\n");
     output_append(&invocation->out, output, strlen(output), invocation->colour);
     if (output[strlen(output) - 1] != '\n')
         buffer_append_char(&invocation->out, '\n');
@@ -606,38 +594,9 @@ static int run_execution_get(struct invocation *invocation)
 
 int show_execution_done(struct invocation *invocation, const cJSON *execution, const char *what)
 {
-    const char *id = json_get_string(execution, "id"), *job = json_get_string(execution, "job_name");
-    const char *status = json_get_string(execution, "status"), *reason = json_get_string(execution, "reason");
-    const char *error = json_get_string(execution, "error");
-    struct buffer line;
     if (invocation->format != FORMAT_TABLE)
         return show_execution(invocation, execution);
-    if (invocation->for_people) {
-        run_view_change(invocation, execution, what);
-        return EXIT_CODE_OK;
-    }
-    buffer_init(&line, BODY_MAX);
-    buffer_appendf(&line, "run %s of job \"%s\" %s: %s", id != NULL ? id : "?", job != NULL ? job : "?", what,
-                   status != NULL ? status : "?");
-    if (reason != NULL)
-        buffer_appendf(&line, " (%s)", reason);
-    if (error != NULL)
-        append_run_error(error, status != NULL ? status : "?", &line);
-    if (json_get_string(execution, "unusual") != NULL)
-        buffer_appendf(&line, ", but unusual: %s", json_get_string(execution, "unusual"));
-    if (strstr(json_get_text(execution, "error"), json_get_text(execution, "placement_note")) == NULL)
-        buffer_appendf(&line, "; %s", json_get_string(execution, "placement_note"));
-    if (json_get_string(execution, "warning") != NULL)
-        buffer_appendf(&line, ", with a warning: %s", json_get_string(execution, "warning"));
-    if (error == NULL && json_get_int(rollout_counts(execution), "total", 0) > 0) {
-        buffer_append_string(&line, ", ");
-        rollout_append_counts(rollout_counts(execution), &line);
-    }
-    if (json_get_string(execution, "host") != NULL)
-        buffer_appendf(&line, ", on host %s", json_get_string(execution, "host"));
-    text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
-    buffer_append_char(&invocation->out, '\n');
-    buffer_deinit(&line);
+    run_view_change(invocation, execution, what);
     return EXIT_CODE_OK;
 }
 

@@ -209,10 +209,8 @@ static int add_held_calls(struct invocation *invocation, const char *reference, 
 static void append_line(struct invocation *invocation, const char *label, const struct buffer *text)
 {
     const size_t begin = invocation->out.size;
-    if (*label != '\0' && invocation->for_people)
+    if (*label != '\0')
         buffer_appendf(&invocation->out, "  %s: ", label);
-    else if (*label != '\0')
-        buffer_appendf(&invocation->out, "  %-10s ", label);
     text_append_safe(&invocation->out, text->data != NULL ? text->data : "", text->size, TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');
     say_wrap(invocation, &invocation->out, begin);
@@ -229,11 +227,9 @@ static void append_due_time(struct invocation *invocation, const cJSON *answer, 
         append_job_time(invocation, answer, member, timezone, text);
 }
 
-static const char *label_of_runs(const struct invocation *invocation, int count)
+static const char *label_of_runs(int count)
 {
-    if (invocation->for_people)
-        return count > 1 ? "Run ids" : "Run id";
-    return count > 1 ? "runs" : "run";
+    return count > 1 ? "Run ids" : "Run id";
 }
 
 /* Says so if a calendar or a pause leaves out the time `at`. */
@@ -259,7 +255,7 @@ static void append_neighbour(struct invocation *invocation, const char *job, con
     append_due_time(invocation, answer, member, timezone, &text);
     mark_left_out(invocation, job, json_get_string(answer, member), &text);
     const char *label = strcmp(member, "before") == 0 ? "Previous scheduled time" : "Next scheduled time";
-    append_line(invocation, invocation->for_people ? label : member, &text);
+    append_line(invocation, label, &text);
     buffer_deinit(&text);
 }
 
@@ -268,11 +264,6 @@ static void say_detail(struct invocation *invocation, const char *detail, const 
     const struct sentence_zone zone = {.name = timezone, .has_local_times = timezone != NULL};
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     say_line(invocation, "  %s", sentence_reword(invocation, detail, zone, &room));
-}
-
-static const char *shown_id(const struct invocation *invocation, const char *id)
-{
-    return invocation->for_people ? people_short_id(id) : id;
 }
 
 static void describe(struct invocation *invocation, const cJSON *answer, const char *timezone)
@@ -285,9 +276,9 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     buffer_init(&text, TEXT_MAX);
     if (json_has_string(answer, "result", "not_a_slot"))
         result = "not due";
-    if (invocation->for_people && json_has_string(answer, "reason", "not_created"))
+    if (json_has_string(answer, "reason", "not_created"))
         result = "the job did not exist yet";
-    if (invocation->for_people && json_has_string(answer, "result", "skipped"))
+    if (json_has_string(answer, "result", "skipped"))
         result = "the run was skipped";
     (void)snprintf(words, sizeof words, "%s", result != NULL ? result : "?");
     for (char *at = words; (at = strchr(at, '_')) != NULL;)
@@ -297,13 +288,13 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
         buffer_append_string(&text, ": ");
     }
     buffer_append_string(&text, words);
-    if (reason != NULL && (!invocation->for_people || detail == NULL))
+    if (reason != NULL && detail == NULL)
         buffer_appendf(&text, " (%s)", reason);
     append_line(invocation, "", &text);
     /* The present cause need not be that of an earlier time. */
     const bool lacked_node =
         json_has_string(answer, "result", "skipped") && json_has_string(answer, "reason", "no_node");
-    if (invocation->for_people && lacked_node)
+    if (lacked_node)
         detail = "No node could run the job at that time.";
     const bool has_detail = detail != NULL && *detail != '\0';
     const bool may_quote_job = execution != NULL && !json_has_string(answer, "result", "waiting");
@@ -314,11 +305,11 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
     buffer_clear(&text);
     cJSON_ArrayForEach(run, runs)
         if (cJSON_IsString(run))
-            buffer_appendf(&text, "%s%s", text.size > 0 ? ", " : "", shown_id(invocation, run->valuestring));
+            buffer_appendf(&text, "%s%s", text.size > 0 ? ", " : "", say_id(invocation, run->valuestring));
     if (text.size == 0 && execution != NULL)
-        buffer_append_string(&text, shown_id(invocation, execution));
+        buffer_append_string(&text, say_id(invocation, execution));
     if (text.size > 0)
-        append_line(invocation, label_of_runs(invocation, cJSON_GetArraySize(runs)), &text);
+        append_line(invocation, label_of_runs(cJSON_GetArraySize(runs)), &text);
     buffer_deinit(&text);
 }
 
@@ -356,13 +347,11 @@ static bool describe_needed_node(struct invocation *invocation, const char *refe
 
 static void describe_cause(struct invocation *invocation, const char *job, const cJSON *group, const char *timezone)
 {
-    if (invocation->for_people) {
-        if (json_has_string(group, "reason", "retry") &&
-            describe_retry(invocation, json_get(group, "executions"), timezone))
-            return;
-        if (json_has_string(group, "reason", "no_node") && describe_needed_node(invocation, job))
-            return;
-    }
+    if (json_has_string(group, "reason", "retry") &&
+        describe_retry(invocation, json_get(group, "executions"), timezone))
+        return;
+    if (json_has_string(group, "reason", "no_node") && describe_needed_node(invocation, job))
+        return;
 
     say_detail(invocation, json_get_text(group, "detail"), timezone);
 }
@@ -374,21 +363,17 @@ static void describe_waiting(struct invocation *invocation, const char *job, con
     const int count = cJSON_GetArraySize(runs);
     struct buffer text;
     buffer_init(&text, TEXT_MAX);
-    buffer_appendf(&text, "%s %d %s", invocation->for_people ? "Right now," : "now:", count,
-                   count == 1 ? "run waits" : "runs wait");
-    if (invocation->for_people && reason != NULL)
+    buffer_appendf(&text, "Right now, %d %s", count, count == 1 ? "run waits" : "runs wait");
+    if (reason != NULL)
         result_append_wait(reason, &text);
-    else
-        buffer_appendf(&text, " (%s)", reason != NULL ? reason : "?");
     append_line(invocation, "", &text);
     describe_cause(invocation, job, group, timezone);
     buffer_clear(&text);
     for (int i = 0; i < count && i < RUNS_NAMED; i++)
-        buffer_appendf(&text, "%s%s", i > 0 ? ", " : "",
-                       shown_id(invocation, cJSON_GetArrayItem(runs, i)->valuestring));
+        buffer_appendf(&text, "%s%s", i > 0 ? ", " : "", say_id(invocation, cJSON_GetArrayItem(runs, i)->valuestring));
     if (count > RUNS_NAMED)
         buffer_appendf(&text, " and %d more", count - RUNS_NAMED);
-    append_line(invocation, label_of_runs(invocation, count), &text);
+    append_line(invocation, label_of_runs(count), &text);
     buffer_deinit(&text);
 }
 
@@ -454,10 +439,10 @@ static int show_answer(struct invocation *invocation, const cJSON *answer, bool 
         return invocation_show(invocation, answer);
     const cJSON *answers = json_get(answer, "answers");
     const char *job = json_get_string(answer, "job_id"), *timezone = json_get_string(answer, "timezone");
-    if (invocation->for_people) /* The present matters most. */
-        cJSON_ArrayForEach(one, json_get(answer, "waiting"))
-            describe_waiting(invocation, job, one, timezone);
-    if (invocation->for_people && is_latest && describe_never_due(invocation, answer))
+    /* The present matters most. */
+    cJSON_ArrayForEach(one, json_get(answer, "waiting"))
+        describe_waiting(invocation, job, one, timezone);
+    if (is_latest && describe_never_due(invocation, answer))
         answers = NULL;
     cJSON_ArrayForEach(one, answers) {
         describe(invocation, one, timezone);
@@ -466,9 +451,6 @@ static int show_answer(struct invocation *invocation, const cJSON *answer, bool 
     }
     if (cJSON_GetArraySize(answers) == 1)
         describe_near(invocation, job, answers->child, timezone);
-    if (!invocation->for_people)
-        cJSON_ArrayForEach(one, json_get(answer, "waiting"))
-            describe_waiting(invocation, job, one, timezone);
     describe_held_calls(invocation, json_get_text(answer, "job_name"), json_get(answer, "held_calls"));
     return EXIT_CODE_OK;
 }
@@ -495,8 +477,8 @@ static int describe_newest_failure(struct invocation *invocation, const char *re
         buffer_appendf(&text, "newest run: %s%s%s", json_get_text(run, "status"), *error != '\0' ? ": " : "", error);
         append_line(invocation, "", &text);
         buffer_clear(&text);
-        buffer_append_string(&text, shown_id(invocation, id));
-        append_line(invocation, label_of_runs(invocation, 1), &text);
+        buffer_append_string(&text, say_id(invocation, id));
+        append_line(invocation, label_of_runs(1), &text);
         buffer_deinit(&text);
     }
     cJSON_Delete(list);

@@ -122,8 +122,7 @@ static void append_hours(struct invocation *invocation, const struct day *day, i
         append_styled(invocation, style, mark);
     }
     buffer_appendf(&invocation->out, " %9s", grouped(day->runs, number));
-    if (invocation->for_people)
-        buffer_append_string(&invocation->out, day->runs == 1 ? " run" : " runs");
+    buffer_append_string(&invocation->out, day->runs == 1 ? " run" : " runs");
     buffer_append_char(&invocation->out, '\n');
 }
 
@@ -136,12 +135,9 @@ static void append_calendar(struct invocation *invocation, const struct zone *zo
         return;
     cJSON_ArrayForEach(step, steps)
         most_ms = work_of(step) > most_ms ? work_of(step) : most_ms;
-    if (invocation->for_people)
-        buffer_append_string(&invocation->out,
-                             "\nHow busy each hour of the day will be (a taller bar means more work):\n"
-                             "DAY         00:00       06:00       12:00       18:00       24:00     TOTAL\n");
-    else
-        buffer_appendf(&invocation->out, "\n%12s00    03    06    09    12    15    18    21          RUNS\n", "");
+    buffer_append_string(&invocation->out,
+                         "\nHow busy each hour of the day will be (a taller bar means more work):\n"
+                         "DAY         00:00       06:00       12:00       18:00       24:00     TOTAL\n");
     cJSON_ArrayForEach(step, steps) {
         const int64_t local_s = local_member(zone, step, "start");
         if (local_s / DAY_S > day.local_s / DAY_S) {
@@ -171,7 +167,7 @@ static void cell_moment(struct cell *cell)
 
 static void cell_typical(struct cell *cell)
 {
-    if (cell->invocation->for_people && !cJSON_IsNumber(json_get(cell->object, cell->member)))
+    if (!cJSON_IsNumber(json_get(cell->object, cell->member)))
         cell_put(cell, CELL_FAINT, "unknown");
     else
         cell_duration(cell);
@@ -182,8 +178,7 @@ static void cell_takes(struct cell *cell)
     char text[RELATIVE_TEXT_SIZE];
     int64_t start_ms, end_ms;
     if (!json_get_time(cell->object, "start", &start_ms) || !json_get_time(cell->object, "end", &end_ms)) {
-        if (cell->invocation->for_people)
-            cell_put(cell, CELL_FAINT, "unknown");
+        cell_put(cell, CELL_FAINT, "unknown");
         return;
     }
     show_elapsed(end_ms - start_ms, text);
@@ -199,7 +194,7 @@ static void cell_runs(struct cell *cell)
 
 static bool is_of_ping_job(const struct cell *cell)
 {
-    if (!cell->invocation->for_people || !json_has_string(cell->object, "kind", "job"))
+    if (!json_has_string(cell->object, "kind", "job"))
         return false;
     const cJSON *job = details_get(cell->invocation, "jobs", json_get_string(cell->object, "name"), NULL);
     return json_get_given(job, "ping") != NULL;
@@ -241,7 +236,7 @@ static void cell_notes(struct cell *cell)
     const int64_t sets = json_get_int(run, "sets", 1);
     add_note(cell, "", json_has_string(run, "kind", "job") ? NULL : json_get_string(run, "kind"));
     int64_t due_ms;
-    if (cell->invocation->for_people && json_get_time(run, "due", &due_ms) && due_ms < cell->invocation->now_ms)
+    if (json_get_time(run, "due", &due_ms) && due_ms < cell->invocation->now_ms)
         add_note(cell, "", describe_open_run(cell));
     add_note(cell, "after ", json_get_string(run, "after"));
     add_note(cell, "sets: ", sets > 1 ? grouped(sets, number) : NULL);
@@ -282,12 +277,10 @@ static int show_list(struct invocation *invocation, const char *title, struct la
     if (count == 0)
         return EXIT_CODE_OK;
     buffer_append_char(&invocation->out, '\n');
-    if (invocation->for_people)
-        say_line(invocation, "%s:", title);
+    say_line(invocation, "%s:", title);
     const int code = listing_show(invocation, layout, rows);
     if (total > count)
-        buffer_appendf(&invocation->out, "and %s more; %s--limit shows them\n", grouped(total - count, number),
-                       invocation->for_people ? "a higher " : "");
+        buffer_appendf(&invocation->out, "and %s more; a higher --limit shows them\n", grouped(total - count, number));
     return code;
 }
 
@@ -300,21 +293,19 @@ static void append_summary(struct invocation *invocation, const struct zone *zon
     int64_t from_ms = 0;
     (void)json_get_time(answer, "from", &from_ms);
     append_count(out, json_get_int(totals, "runs", 0), "run");
-    buffer_append_string(out, invocation->for_people ? " expected from " : " from ");
+    buffer_append_string(out, " expected from ");
     append_moment(invocation, zone, out, local_of(zone, from_ms > invocation->now_ms ? from_ms : invocation->now_ms));
     buffer_append_string(out, " to ");
     append_moment(invocation, zone, out, local_member(zone, answer, "until"));
-    if (invocation->for_people) {
-        buffer_append_string(out, ". All times are in");
-        say_zone(zone, false, from_ms, out);
-    }
-    buffer_append_string(out, invocation->for_people ? ".\n" : ", local time.\n");
+    buffer_append_string(out, ". All times are in");
+    say_zone(zone, false, from_ms, out);
+    buffer_append_string(out, ".\n");
     if (!cJSON_IsObject(quietest) || json_get_int(totals, "runs", 0) == 0)
         return;
-    buffer_append_string(out, invocation->for_people ? "The quietest hour begins " : "The quietest hour begins on ");
+    buffer_append_string(out, "The quietest hour begins ");
     append_moment(invocation, zone, out, local_member(zone, quietest, "start"));
     buffer_append_string(out, ", with ");
-    append_count(out, json_get_int(quietest, "runs", 0), invocation->for_people ? "run" : "start");
+    append_count(out, json_get_int(quietest, "runs", 0), "run");
     buffer_append_string(out, ".\n");
 }
 
@@ -325,18 +316,11 @@ static void append_doubts(struct invocation *invocation, const struct zone *zone
                   timeless = json_get_int(totals, "lines_without_times", 0);
     struct buffer *out = &invocation->out;
     if (json_get_int(totals, "runs", 0) > 0)
-        buffer_append_string(
-            out, invocation->for_people
-                     ? "\nThis forecast assumes that each run succeeds and takes its usual time.\n"
-                     : "\nSteps, waits and conflicts are estimates: each run is taken to succeed in its usual time.\n");
-    if (unknown > 0 && invocation->for_people)
+        buffer_append_string(out, "\nThis forecast assumes that each run succeeds and takes its usual time.\n");
+    if (unknown > 0)
         buffer_appendf(
             out, "%" PRId64 " of the %" PRId64 " jobs in this forecast have no known duration, and count as 0s.\n",
             unknown, json_get_int(totals, "jobs", 0));
-    else if (unknown > 0)
-        buffer_appendf(out,
-                       "Jobs and lines without a usual duration count as taking no time: %" PRId64 " of %" PRId64 ".\n",
-                       unknown, json_get_int(totals, "jobs", 0));
     if (timeless > 0)
         buffer_appendf(out, "Entries of cron list without fixed times are left out: %" PRId64 ".\n", timeless);
     if (local_member(zone, answer, "checked_until") == 0)

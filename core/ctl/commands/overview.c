@@ -213,7 +213,7 @@ static void append_line(const struct invocation *invocation, struct buffer *out,
 /* The node's warning has only the id of a pause. False: the warning is about something else, or cannot be improved. */
 static bool append_pause(struct invocation *invocation, const struct warning *warning, struct buffer *out)
 {
-    if (!invocation->for_people || strcmp(warning->code, "pause_in_force") != 0 || warning->subject.name == NULL)
+    if (strcmp(warning->code, "pause_in_force") != 0 || warning->subject.name == NULL)
         return false;
     auto_json cJSON *pause = rest_peek(invocation, "pauses", warning->subject.name, NULL);
     auto_buffer struct buffer text = {.limit = LINE_MAX};
@@ -617,50 +617,25 @@ static void append_alerts(const struct invocation *invocation, const cJSON *atte
     append_line(invocation, out, "Alerts:", CELL_PLAIN, &text);
 }
 
+/* People get this line only while runs wait. */
 static void append_counts(const struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
     const cJSON *counts = json_get(overview->attention, "counts");
-    const cJSON *health = json_get(counts, "health");
-    int64_t jobs = json_get_int(counts, "jobs", 0),
-            disabled = json_get_int(health, "disabled", jobs - json_get_int(counts, "enabled", 0)),
-            paused = json_get_int(health, "paused", 0);
-    const int64_t problems = overview_count_problems(overview);
     struct buffer text;
     buffer_init(&text, LINE_MAX);
     if (overview->starts_per_second >= 0 && !invocation->for_people)
         buffer_appendf(&text, "%.1f starts/s, ", overview->starts_per_second);
     if (cJSON_HasObjectItem(counts, "open_runs"))
-        append_open_runs(json_get(counts, "open_runs"), invocation->for_people, &text);
+        append_open_runs(json_get(counts, "open_runs"), &text);
     else
         buffer_appendf(&text, "%" PRId64 " running", json_get_int(counts, "running", 0));
     if (!invocation->for_people || overview->late > 0)
-        buffer_appendf(&text, "%s %" PRId64 " late", invocation->for_people ? ";" : ",", overview->late);
+        buffer_appendf(&text, "; %" PRId64 " late", overview->late);
     if (overview->late_jobs[0] != '\0')
         buffer_appendf(&text, ": %s", overview->late_jobs);
     const bool has_waiting_runs = cJSON_HasObjectItem(counts, "open_runs") || overview->late > 0;
     if (!invocation->for_people || has_waiting_runs)
         append_line(invocation, out, "Runs:", overview->late > 0 ? CELL_BAD : CELL_PLAIN, &text);
-    buffer_clear(&text);
-    buffer_appendf(&text, "%" PRId64, jobs);
-    if (disabled > 0)
-        buffer_appendf(&text, ", %" PRId64 " disabled", disabled);
-    if (paused > 0)
-        buffer_appendf(&text, ", %" PRId64 " paused", paused);
-    const int64_t cannot_start = json_get_int(json_get(counts, "shown"), "cannot_start", 0);
-    if (cannot_start > 0)
-        buffer_appendf(&text, "; %" PRId64 " cannot start", cannot_start);
-    const int64_t ended = json_get_int(json_get(counts, "shown"), "ended", 0);
-    if (ended > 0)
-        buffer_appendf(&text, "; %" PRId64 " ended", ended);
-    if (problems > 0)
-        buffer_appendf(&text, "; %" PRId64 " %s attention", problems,
-                       problems == 1 ? "problem needs" : "problems need");
-    else if (cannot_start + ended == 0)
-        buffer_append_string(&text, jobs > 0 ? "; none needs attention" : ""); /* scripts look for these words */
-
-    /* People have these counts in the headline. */
-    if (!invocation->for_people)
-        append_line(invocation, out, "Jobs:", problems + cannot_start > 0 ? CELL_BAD : CELL_PLAIN, &text);
     buffer_deinit(&text);
 }
 
@@ -717,8 +692,7 @@ static void append_headline(const struct invocation *invocation, const struct ov
 
 void overview_append(struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
-    if (invocation->for_people)
-        append_headline(invocation, overview, out);
+    append_headline(invocation, overview, out);
     append_cluster(invocation, overview->cluster, out);
     append_hosts(invocation, overview->attention, out);
     append_copies(invocation, overview->attention, out);

@@ -148,26 +148,10 @@ static const struct column variable_columns[] = {
     END_OF_COLUMNS,
 };
 
-/* Scripts get the released state. A node before 0.8.0 sends no other. */
 static void cell_notifier_health(struct cell *cell)
 {
-    const char *shown = json_get_string(json_get(cell->object, "shown"), "state");
-    if (shown != NULL && cell->invocation->for_people)
-        cell_put(cell, show_status_style(shown), shown);
-    else
-        cell_status(cell);
-}
-
-/* Warns on standard error if the plain layout says "ok" of a notifier whose last delivery has failed. */
-static void warn_of_failed_delivery(const struct invocation *invocation, const cJSON *resource)
-{
-    if (invocation->for_people || invocation->format != FORMAT_TABLE)
-        return;
-
-    const cJSON *health = json_get(resource, "health"), *shown = json_get(health, "shown");
-    if (json_has_string(health, "state", "ok") && json_has_string(shown, "state", "failing"))
-        warn_user(NULL, "the notifier %s is failing: %s", json_get_text(resource, "name"),
-                  json_get_text(shown, "reason"));
+    const char *state = json_get_string(json_get(cell->object, "shown"), "state");
+    cell_put(cell, show_status_style(state), state);
 }
 
 static const struct column notifier_columns[] = {
@@ -176,7 +160,7 @@ static const struct column notifier_columns[] = {
     {"JOBS WITH TAG", .member = "tags", .write = cell_joined, .if_empty = "all"},
     {"EXECUTOR", .member = "executor"},
     {"FORM", .within = "config", .member = "form"},
-    {"HEALTH", .within = "health", .member = "state", .write = cell_notifier_health},
+    {"HEALTH", .within = "health", .write = cell_notifier_health},
     END_OF_COLUMNS,
 };
 static const struct column pause_columns[] = {
@@ -215,7 +199,6 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
     const cJSON *row;
     cJSON_ArrayForEach(row, rows) {
         layout.wants_optional |= cJSON_HasObjectItem(row, "tags");
-        warn_of_failed_delivery(invocation, row);
     }
     return listing_show(invocation, layout, rows);
 }
@@ -371,7 +354,6 @@ int run_resource_get(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    warn_of_failed_delivery(invocation, resource);
     code = show_one(invocation, resource);
     cJSON_Delete(resource);
     if (code == EXIT_CODE_OK && kind == KIND_NOTIFIER && invocation->format == FORMAT_TABLE)
@@ -381,7 +363,7 @@ int run_resource_get(struct invocation *invocation)
 
 /* --- delete --- */
 
-static int delete_one(struct invocation *invocation, enum kind kind, const char *name, const char *what)
+static int delete_one(struct invocation *invocation, enum kind kind, const char *name)
 {
     struct buffer path;
     struct response response;
@@ -397,23 +379,20 @@ static int delete_one(struct invocation *invocation, enum kind kind, const char 
     response_deinit(&response);
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", name);
-    else if (invocation->for_people && kind == KIND_PAUSE)
-        say_line(invocation, "Ended the pause (id %s)", people_short_id(name));
-    else if (invocation->for_people)
-        say_line(invocation, "Deleted %s %s", kinds[kind].noun, name);
+    else if (invocation->format == FORMAT_TABLE && kind == KIND_PAUSE)
+        say_line(invocation, "Ended the pause (id %s)", say_id(invocation, name));
     else if (invocation->format == FORMAT_TABLE)
-        buffer_appendf(&invocation->out, "%s \"%s\" %s\n", kinds[kind].noun, name, what);
+        say_line(invocation, "Deleted %s %s%s", kinds[kind].noun, name,
+                 kind == KIND_TEAM ? "; its jobs stay, without its limits, and run as the jobs' user" : "");
     return EXIT_CODE_OK;
 }
 
 int run_resource_delete(struct invocation *invocation)
 {
     enum kind kind = resource_kind(invocation);
-    const char *what =
-        kind == KIND_TEAM ? "deleted; its jobs stay, without its limits, and run as the jobs' user" : "deleted";
     int code = EXIT_CODE_OK;
     for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
-        int one = delete_one(invocation, kind, invocation->arguments.operands[i], what);
+        int one = delete_one(invocation, kind, invocation->arguments.operands[i]);
         code = code == EXIT_CODE_OK ? one : code;
     }
     return code;
@@ -452,7 +431,7 @@ static int end_pauses(struct invocation *invocation, const char *job, const cJSO
             others++;
             continue;
         }
-        int one = delete_one(invocation, KIND_PAUSE, id, "ended");
+        int one = delete_one(invocation, KIND_PAUSE, id);
         code = code == EXIT_CODE_OK ? one : code;
         ended++;
     }
@@ -496,7 +475,7 @@ int run_pause_delete(struct invocation *invocation)
         if (strncmp(text, "pause_", 6) != 0)
             one = end_pauses(invocation, text, NULL);
         else if ((one = resolve_pause(invocation, text, id)) == EXIT_CODE_OK)
-            one = delete_one(invocation, KIND_PAUSE, id, "ended");
+            one = delete_one(invocation, KIND_PAUSE, id);
         code = code == EXIT_CODE_OK ? one : code;
     }
     return code;
@@ -612,10 +591,7 @@ int show_pause(struct invocation *invocation, const cJSON *pause, const char *wh
     buffer_init(&line, CELL_TEXT_MAX);
     buffer_init(&scope, CELL_TEXT_MAX);
     id = id != NULL ? id : "?";
-    if (invocation->for_people)
-        buffer_appendf(&line, "Pause %s for ", what);
-    else
-        buffer_appendf(&line, "pause %s %s: ", id, what);
+    buffer_appendf(&line, "Pause %s for ", what);
     pause_append_scope(&scope, pause);
     buffer_appendf(&line, "%s%s", scope.data, strcmp(scope.data, "all") == 0 ? " jobs" : "");
     if (state != NULL && strcmp(state, "planned") == 0) {
@@ -630,8 +606,7 @@ int show_pause(struct invocation *invocation, const cJSON *pause, const char *wh
     else
         buffer_append_string(&line, "`chronosctl pause delete` ends it");
     say_line(invocation, "%s", line.size > 0 ? line.data : "");
-    if (invocation->for_people)
-        say_line(invocation, "  Pause id: %s", people_short_id(id));
+    say_line(invocation, "  Pause id: %s", say_id(invocation, id));
     buffer_deinit(&scope);
     buffer_deinit(&line);
     return EXIT_CODE_OK;

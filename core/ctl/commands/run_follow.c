@@ -1,6 +1,6 @@
-/* --wait in the layout for people. Each attempt is shown once, in order, and the last line is the result.
+/* --wait without -o. Each attempt is shown once, in order, and the last line is the result.
  *
- * Only the run decides the exit code, as in the plain layout. Output that cannot be read does not end the wait. */
+ * Only the run decides the exit code. Output that cannot be read does not end the wait. */
 #include <stdio.h>
 
 #include "ctl/commands/executions.h"
@@ -34,7 +34,7 @@ static void say_start(const struct progress *p, const cJSON *run, const cJSON *a
     const char *machine = host != NULL ? host : json_get_string(attempt, "node_id");
     if (machine != NULL)
         buffer_appendf(&text, " on %s", machine);
-    buffer_appendf(&text, " (run %s", people_short_id(p->id));
+    buffer_appendf(&text, " (run %s", say_id(p->invocation, p->id));
     if (p->started > 1)
         buffer_appendf(&text, ", attempt %lld", (long long)p->started);
     say_line(p->invocation, "Started %s%s)", json_get_text(run, "job_name"), text.size > 0 ? text.data : "");
@@ -70,7 +70,8 @@ static void say_wait(struct progress *p, const cJSON *run)
         else
             buffer_append_string(&text, "now");
     }
-    say_line(p->invocation, "Run %s %s", people_short_id(p->id), run_view_reword(p->invocation, run, text.data, &room));
+    say_line(p->invocation, "Run %s %s", say_id(p->invocation, p->id),
+             run_view_reword(p->invocation, run, text.data, &room));
     if (step_awaits_approval(run))
         say_line(p->invocation, "  To approve it: chronosctl run approve %s", p->id);
 }

@@ -26,14 +26,14 @@ static void add_fact(struct buffer *text, const char *label, const char *fact)
 }
 
 /* The facts that a status does not tell. */
-static void append_remarks(const cJSON *run, struct buffer *text)
+static void append_remarks(const struct invocation *invocation, const cJSON *run, struct buffer *text)
 {
     const cJSON *deadline = json_get(run, "deadline");
     add_fact(text, "unusual: ", json_get_string(run, "unusual"));
     add_fact(text, "warning: ", json_get_string(run, "warning"));
     add_fact(text, "", json_get_string(run, "placement_note"));
     add_fact(text, "", json_get_string(run, "late_result"));
-    add_fact(text, "behind run ", people_short_id(json_get_string(run, "waits_behind")));
+    add_fact(text, "behind run ", say_id(invocation, json_get_string(run, "waits_behind")));
     if (json_has_string(deadline, "state", "missed"))
         add_fact(text, "", "deadline missed");
     if (json_has_string(deadline, "state", "at_risk"))
@@ -97,7 +97,7 @@ void run_view_result(struct invocation *invocation, const char *before, const cJ
 {
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
     append_detail(run, &text);
-    append_remarks(run, &text);
+    append_remarks(invocation, run, &text);
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     say_state(invocation, before, style_of(run), result_label(run), run_view_reword(invocation, run, text.data, &room));
 }
@@ -105,7 +105,7 @@ void run_view_result(struct invocation *invocation, const char *before, const cJ
 void run_view_change(struct invocation *invocation, const cJSON *run, const char *what)
 {
     say_line(invocation, "Run of %s %s (run id %s)", json_get_text(run, "job_name"), what,
-             people_short_id(json_get_text(run, "id")));
+             say_id(invocation, json_get_text(run, "id")));
 
     const bool has_news = is_terminal(run) || json_get_string(run, "reason") != NULL ||
                           json_get(run, "placement_note") != NULL || json_get(run, "waiting_for") != NULL;
@@ -221,7 +221,7 @@ static void cell_words(struct cell *cell)
     cell_put(cell, style_of(cell->object), run_view_reword(cell->invocation, cell->object, text.data, &room));
     if (series > 1)
         buffer_appendf(cell->text, " (%lld runs in a row)", (long long)series);
-    append_remarks(cell->object, cell->text);
+    append_remarks(cell->invocation, cell->object, cell->text);
 }
 
 /* A long result would wrap into fragments, so cell_long_result shows it. */

@@ -1,4 +1,4 @@
-/* Runs in the layout for people. */
+/* A run in words and as a card, and the list of runs for people. */
 #ifndef CHRONOS_CTL_COMMANDS_RUN_VIEW_H
 #define CHRONOS_CTL_COMMANDS_RUN_VIEW_H
 

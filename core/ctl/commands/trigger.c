@@ -19,7 +19,6 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/client/newest_run.h"
-#include "ctl/terminal/output.h"
 
 enum { BODY_MAX = 1 << 20 };
 
@@ -195,52 +194,6 @@ static bool is_document(const struct invocation *invocation)
     return invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML;
 }
 
-/* False: it is too long, or its node does not give it. */
-static bool fetch_output(struct invocation *invocation, const cJSON *run, const char *id, struct response *ret)
-{
-    struct buffer path;
-    struct error ignored; /* the caller shows what the record has, and names the command that tells the error */
-    int64_t size = json_get_int(run, "output_bytes", 0);
-    if (size > WAIT_OUTPUT_MAX)
-        return false;
-    api_path(&path, "executions", id, "/output");
-    enum status status =
-        client_call(invocation->client, &(struct request){.method = "GET", .path = path.data}, ret, &ignored);
-    buffer_deinit(&path);
-    if (status == STATUS_OK && ret->status == 200 && (int64_t)ret->body.size == size)
-        return true;
-    if (status == STATUS_OK)
-        response_deinit(ret);
-    return false;
-}
-
-static void append_lines(struct invocation *invocation, const char *text, size_t size)
-{
-    struct buffer *out = &invocation->out;
-    if (size == 0)
-        return;
-    output_append(out, text, size, invocation->colour);
-    buffer_append_string(out, out->size == 0 || out->data[out->size - 1] == '\n' ? "" : "\n");
-}
-
-/* The record of a run has the beginning and the end of its output. */
-static void show_output(struct invocation *invocation, const cJSON *run)
-{
-    const char *output = json_get_string(run, "output"), *id = json_get_string(run, "id");
-    bool is_cut = json_has_true(run, "output_truncated") && id != NULL;
-    struct response whole;
-    if (is_cut && fetch_output(invocation, run, id, &whole)) {
-        append_lines(invocation, whole.body.data, whole.body.size);
-        response_deinit(&whole);
-        return;
-    }
-    append_lines(invocation, output, output != NULL ? strlen(output) : 0);
-    if (is_cut) {
-        buffer_append_string(&invocation->out, "the output is shortened; see chronosctl run output ");
-        append_lines(invocation, id, strlen(id));
-    }
-}
-
 /* What tells the run from the others: its values and its node. */
 static void tell_apart(const cJSON *run, bool with_values, const char *what, struct buffer *out)
 {
@@ -266,7 +219,7 @@ static bool have_sets(const cJSON *runs)
     return false;
 }
 
-static int show_runs(struct invocation *invocation, const cJSON *runs, const char *what, bool with_output)
+static int show_runs(struct invocation *invocation, const cJSON *runs, const char *what)
 {
     const cJSON *run;
     int code = EXIT_CODE_OK, count = cJSON_GetArraySize(runs);
@@ -279,29 +232,22 @@ static int show_runs(struct invocation *invocation, const cJSON *runs, const cha
         tell_apart(run, with_values, what, &where);
         if (code == EXIT_CODE_OK)
             code = show_execution_done(invocation, run, count > 1 && !where.failed ? where.data : what);
-        if (!with_output || invocation->format != FORMAT_TABLE)
-            continue;
-        if (rollout_counts(run) == NULL)
-            show_output(invocation, run);
-        else if (code == EXIT_CODE_OK)
-            code = outputs_show(invocation, run, OUTPUTS_WHOLE);
     }
     buffer_deinit(&where);
     return code;
 }
 
-static int wait_for_all(struct invocation *invocation, cJSON *runs, const char *what)
+static int wait_for_all(struct invocation *invocation, cJSON *runs)
 {
     const cJSON *run;
-    if (invocation->for_people)
-        return run_follow_all(invocation, runs);
     if (invocation->format == FORMAT_TABLE)
-        (void)show_runs(invocation, runs, what, false);
-    int code = invocation_print(invocation);
+        return run_follow_all(invocation, runs);
+
+    int code = EXIT_CODE_OK;
     for (int i = 0; i < cJSON_GetArraySize(runs) && code == EXIT_CODE_OK; i++)
         code = wait_for_end(invocation, runs, i);
     if (code == EXIT_CODE_OK)
-        code = show_runs(invocation, runs, "ended", true);
+        code = show_runs(invocation, runs, "ended");
     if (code != EXIT_CODE_OK)
         return code;
     cJSON_ArrayForEach(run, runs) {
@@ -326,7 +272,7 @@ int follow_runs(struct invocation *invocation, cJSON *answer, const char *what)
     code = runs == NULL ? complain_no_memory() : gather(invocation, answer, runs);
     cJSON_Delete(answer);
     if (code == EXIT_CODE_OK)
-        code = wait ? wait_for_all(invocation, runs, what) : show_runs(invocation, runs, what, false);
+        code = wait ? wait_for_all(invocation, runs) : show_runs(invocation, runs, what);
     cJSON_Delete(runs);
     return code;
 }
@@ -467,8 +413,7 @@ const struct command command_job_trigger = {
                 "chronosctl job trigger nightly --wait && echo done\n"
                 "chronosctl job trigger nightly --config '{\"command\": \"make report FORCE=1\"}'\n",
     .details =
-        "On a terminal, --wait names the machine, shows the output as it comes, and ends with the result.\n"
-        "In a pipe, it prints the result, then the output, or its beginning and end if it exceeds 64 KiB. With -o, it\n"
+        "--wait names the machine, shows the output as it comes, and ends with the result. With -o, it\n"
         "prints only the run or its id. For a run on all hosts, it prints equal outputs together. A job with\n"
         "parameter sets (--each) runs once for each set, unless -p selects some sets. --wait then waits for all\n"
         "these runs, and -o prints a list.\n",

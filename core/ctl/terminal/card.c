@@ -3,9 +3,11 @@
 #include <ctype.h>
 #include <stdio.h>
 
+#include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "ctl/terminal/wrap.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/clock.h"
 
 enum { LABEL_SIZE = 256 };
 
@@ -58,6 +60,11 @@ int say_if_outdated(struct invocation *invocation)
     return code;
 }
 
+const char *say_id(const struct invocation *invocation, const char *id)
+{
+    return invocation->for_people ? people_short_id(id) : id;
+}
+
 /* --- times --- */
 
 /* The zone of this machine has no known name, and a zone without data on this machine is shown as UTC. */
@@ -74,8 +81,31 @@ void say_zone(const struct zone *zone, bool has_name, int64_t at_ms, struct buff
         buffer_appendf(out, "%c%02d:%02d", minutes < 0 ? '-' : '+', abs(minutes) / 60, abs(minutes) % 60);
 }
 
+/* The time is in UTC, so a card adds the clock of its own zone if that differs. */
+static void append_plain_time(const struct invocation *invocation, int64_t at_ms, struct buffer *out)
+{
+    char exact[TIME_TEXT_SIZE];
+    time_format(at_ms, exact);
+    buffer_appendf(out, "%s (", exact);
+
+    const struct zone *zone = invocation->card != NULL ? invocation->card->zone.zone : NULL;
+    if (zone != NULL && zone_offset(zone, at_ms / 1000) != 0) {
+        people_append_clock(out, at_ms, invocation->now_ms, zone);
+        buffer_appendf(out, " %s, ", zone_name(zone));
+    }
+
+    char relative[RELATIVE_TEXT_SIZE];
+    show_relative(at_ms, invocation->now_ms, relative);
+    buffer_appendf(out, "%s)", relative);
+}
+
 void say_time(const struct invocation *invocation, int64_t at_ms, const char *timezone, struct buffer *out)
 {
+    if (!invocation->for_people) {
+        append_plain_time(invocation, at_ms, out);
+        return;
+    }
+
     struct card *card = invocation->card;
     if (card != NULL) {
         people_append_clock(out, at_ms, invocation->now_ms, card->zone.zone);
@@ -123,7 +153,7 @@ void card_add(const struct invocation *invocation, const char *name, enum cell_s
 void card_end(struct invocation *invocation)
 {
     struct card *card = invocation->card;
-    table_print_card(&card->table, people_width(), invocation->colour, &invocation->out);
+    table_print_card(&card->table, invocation->for_people ? people_width() : 0, invocation->colour, &invocation->out);
     table_deinit(&card->table);
     when_zone_close(&card->zone);
     invocation->card = NULL;

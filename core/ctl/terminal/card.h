@@ -1,10 +1,10 @@
-/* What commands write in the layout for people: sentences, times, and cards. A card is a headline with labelled lines:
+/* What commands write besides tables: sentences, times, and cards. A card is a headline with labelled lines:
  *
  *   backup: ok
  *     Command   echo backup done
  *     Schedule  0 4 * * * (Europe/Berlin)
  *
- * All functions escape their texts, and wrap them. */
+ * All functions escape their texts. The layout for people also wraps them. */
 #ifndef CHRONOS_CTL_TERMINAL_CARD_H
 #define CHRONOS_CTL_TERMINAL_CARD_H
 
@@ -22,8 +22,10 @@ void say_wrap(const struct invocation *invocation, struct buffer *out, size_t be
 int say_if_outdated(struct invocation *invocation);
 
 /* Appends "Sun 04:00 Europe/Berlin, in 15h". `timezone` NULL: that of the open card, or else of this machine. A card
- * names its zone only once. */
+ * names its zone only once. The plain layout gets "2027-01-03T03:00:00.000Z (in 15h)". */
 void say_time(const struct invocation *invocation, int64_t at_ms, const char *timezone, struct buffer *out);
+/* The id of a run or a pause as the layout shows it. It borrows from `id`, which may be NULL. */
+const char *say_id(const struct invocation *invocation, const char *id);
 /* Appends " Europe/Berlin", or without `has_name` the offset at that time: " UTC+01:00". */
 void say_zone(const struct zone *zone, bool has_name, int64_t at_ms, struct buffer *out);
 

@@ -230,6 +230,11 @@ void table_print_card(const struct table *table, size_t width, bool colour, stru
 
         auto_buffer struct buffer styled = {.limit = out->limit};
         style_append(&styled, table->cells[cell + 1].style, colour, value.data, value.size);
-        wrap_append(out, buffer_bytes(&styled), column, indent, width);
+        if (width > 0) {
+            wrap_append(out, buffer_bytes(&styled), column, indent, width);
+        } else {
+            buffer_append(out, styled.data, styled.size);
+            buffer_append_char(out, '\n');
+        }
     }
 }

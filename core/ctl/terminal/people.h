@@ -1,7 +1,8 @@
 /* The layout for people: who gets it, and its forms of times and ids.
  *
  * It is only a layout. Secrets, escaping, colours, prompts and waiting follow the real terminal. The other layout,
- * "plain", is released, and scripts read it. */
+ * "plain", has the same sentences, but exact times, whole ids and no wrapping. Scripts read its tables, so their
+ * columns are fixed. */
 #ifndef CHRONOS_CTL_TERMINAL_PEOPLE_H
 #define CHRONOS_CTL_TERMINAL_PEOPLE_H
 

@@ -38,7 +38,7 @@ void table_cellf(struct table *table, enum cell_style style, const char *format,
 void table_print(const struct table *table, bool colour, struct buffer *out);
 /* For people: within `width` columns, so a row may take several lines. fit.c has the rules. */
 void table_print_fitted(const struct table *table, size_t width, bool colour, struct buffer *out);
-/* Likewise a table of labels and values, without its headers. */
+/* Likewise a table of labels and values, without its headers. `width` 0: no value is wrapped. */
 void table_print_card(const struct table *table, size_t width, bool colour, struct buffer *out);
 
 /* Appends text in the colour of a cell, for output without a table. */

@@ -259,7 +259,6 @@ enum {
     RUN_SECRET_MIN = 6,
     RUN_SECRETS_BYTES_MAX = 32 << 20,
     REPLICATED_OUTPUT_MAX = 64 * 1024,
-    WAIT_OUTPUT_MAX = 64 * 1024, /* that chronosctl --wait prints whole; of more, the beginning and the end */
     /* Jobs that crash the plugin of their executor: a single crash may be an accident. */
     JOB_STRIKES_MAX = 2, /* within STRIKE_HOURS; then the job is quarantined */
     STRIKE_HOURS = 24,

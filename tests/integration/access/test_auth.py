@@ -256,7 +256,7 @@ class Ctl(AuthCase):
         node.write(node.tokens.read_text() + out)
         node.hangup("tokens reloaded count=3")
         out, err = ctl(node, "--token-file", saved, "job", "create", "--name", "nightly", "--schedule", "@manually", "--command", "true")
-        self.assertRegex(err, r"\A(chronosctl: summary: .*\n)+\Z")
+        self.assertEqual(err, "")
         self.assertEqual(ctl(node, "job", "list", "-o", "name", environment={"CHRONOS_TOKEN": secret}), ("nightly\n", ""))
         out, err = ctl(node, "job", "trigger", "nightly", "--wait", "--token-file", saved)
         self.assertEqual(err, "")
@@ -407,7 +407,7 @@ class Cluster(AuthCase):
         follower = next(n for n in nodes if not n.status()["is_leader"])
         out, err = ctl(follower, "job", "create", "--name", "nightly", "--schedule", "@manually", "--command", "true",
                        environment={"CHRONOS_TOKEN": token(1)})
-        self.assertRegex(err, r"\A(chronosctl: summary: .*\n)*\Z")
+        self.assertEqual(err, "")
         for node in nodes:
             self.assertEqual(node.get("/api/v1/jobs/nightly?consistent=true").status, 200)
             self.assertEqual(node.get("/api/v1/jobs", headers={"Authorization": ""}).status, 401)

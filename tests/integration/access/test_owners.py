@@ -231,7 +231,7 @@ class Owners(CtlCase):
         (message,) = wait_for(lambda: self.ask("viewer", "GET", "notifiers/it/executions", 200)["executions"], "a message")
         self.node.ended(message["id"])
         self.assertEqual(self.ask("viewer", "GET", f"executions/{message['id']}", 200)["output"], "of-a\n")
-        self.assertIn("ended: success", self.by("a", "notifier", "test", "it", "--wait")[0])
+        self.assertIn("Succeeded", self.by("a", "notifier", "test", "it", "--wait")[0])
         self.assertIn("messages:", self.by("viewer", "notifier", "get", "it")[0])
         self.ask("a", "GET", "notifiers/shared/executions", 403)
         self.ask("a", "POST", "notifiers/shared/test", 403)

@@ -129,12 +129,12 @@ class Overview(TestCase):
 
     def test_status(self):
         with Node() as node:
-            self.assertIn("Jobs:     0\n", ctl(node, "status"))
+            self.assertIn("No problems (0 jobs, ", ctl(node, "status"))
             self.failing(node)
             text = ctl(node, "status")
             self.assertIn("Cluster:  node-1 leads; 1 of 1 nodes reachable\n", text)
-            self.assertIn("Jobs:     1; 1 problem needs attention\n", text)
-            self.assertRegex(text, r"\nbackup .*: failed 2 times .*\n(.*\n)+  output\| FATAL: too many clients\n")
+            self.assertIn("1 problem needs attention (1 job, ", text)
+            self.assertRegex(text, r"\nbackup .*: failed 2 times .*\n(.*\n)+  output: FATAL: too many clients\n")
             self.assertEqual(json.loads(ctl(node, "status", "-o", "json"))["counts"]["attention"], 1)
             self.assertEqual(ctl(node, "status", "-o", "name"), "backup\n")
             self.assertIn("needs attention", ctl(node, "top"))  # no terminal: once
@@ -143,28 +143,20 @@ class Overview(TestCase):
         done = subprocess.run([CTL, "--server", server, "status", "--check"], capture_output=True, text=True, timeout=DEADLINE_S)
         return done.returncode, done.stdout
 
-    def test_status_of_a_node_of_0_3_0(self):
-        """It has no list of problems. Without a leader, --check fails even if nothing else is wrong."""
-        answers = {"cluster/status": {"leader_id": "old", "nodes": []}, "attention": {"counts": {"jobs": 2, "attention": 0}}, "executions": {}, "timeline": {}}
+    def test_status_without_a_leader(self):
+        """--check fails even if nothing else is wrong."""
+        answers = {"cluster/status": {"leader_id": "a", "nodes": []}, "attention": {"counts": {"jobs": 2}, "worst": {"problems": [], "total": 0}},
+                   "executions": {}, "timeline": {}}
 
         def answer(path, _):
             found = answers.get(path.removeprefix("/api/v1/").partition("?")[0])
             return 404 if found is None else 200, {}, json.dumps(found).encode()
-        with Receiver(answer) as old:
-            server = old.url
+        with Receiver(answer) as node:
+            server = node.url
             self.assertEqual(self.check(server)[0], 0)
             answers["cluster/status"]["leader_id"] = None
             self.assertEqual(self.check(server)[0], 4)
             self.assertIn("no leader", self.check(server)[1])
-            answers["cluster/status"]["leader_id"] = "old"
-            answers["attention"] = {
-                "counts": {"jobs": 2, "attention": 2}, "lost_hosts": [{"count": 3, "hosts": ["web-1", "web-2"]}],
-                "attention": [{"job_name": "a", "health": {"reason": "failed: exit code 1"}, "last_error": "boom"}],
-                "notifiers": [{"name": "ops", "health": {"reason": "503"}}], "deadlines": [{"job_name": "b", "state": "at_risk", "at": "06:00", "round": "exec_1"}]}
-            code, text = self.check(server)
-            self.assertEqual(code, 4)
-            self.assertRegex(text, r"(?s)5 problems need attention\n\nweb-.* and 1 more: lost\n.*\na: failed: exit code 1\n  output\| boom\n"
-                                   r".*\nnotifier ops: can't deliver: 503\n.*\nb: its deadline of 06:00 is at risk\n.*\nand 1 more\n")
 
     def test_top(self):
         with Node() as node:
@@ -186,7 +178,7 @@ class Overview(TestCase):
                     self.assertLess(time.monotonic(), end, (what, shown[-2000:]))
                     if select.select([terminal], [], [], 0.1)[0]:
                         shown += os.read(terminal, 65536)
-            until(lambda: re.search(rb"Jobs: +0", shown), "the first screen")
+            until(lambda: re.search(rb"No problems", shown), "the first screen")
             self.failing(node)
             until(lambda: b"1 problem needs attention" in shown, "the change")
             fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", 5, 20, 0, 0))

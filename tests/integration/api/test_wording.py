@@ -71,7 +71,7 @@ class Wording(TestCase):
             self.assertEqual([one["result_description"], listed["result_description"], *one["attempt_descriptions"]], [words] * 3)
 
             command = [BUILD / "bin/chronosctl", "--server", f"127.0.0.1:{node.port}", "run", "get", run]
-            self.assertRegex(subprocess.check_output(command, env=ENVIRONMENT, text=True), "\nresult: +failed: exit code 7\n")
+            self.assertRegex(subprocess.check_output(command, env=ENVIRONMENT, text=True), "^a: failed after .*: the process exited with code 7\n")
 
     def test_placements(self):
         table = {

@@ -36,7 +36,8 @@ class FirstHomeTest(TestCase):
         return done
 
     def create(self, name, *flags, command="true", **more):
-        return self.ctl("job", "create", name, "--schedule", "@daily", "--command", command, *flags, **more).stderr
+        done = self.ctl("job", "create", name, "--schedule", "@daily", "--command", command, *flags, **more)
+        return done.stdout + done.stderr
 
     def home(self, name):
         return self.first.get(f"/api/v1/jobs/{name}?overview=true").json.get("home")
@@ -76,7 +77,7 @@ class FirstHomeTest(TestCase):
 
     def test_each_way_to_create_a_job(self):
         self.start("twin", "web", "twin")
-        self.assertIn("runs on chronos-2,", self.create("typed", "--failover-after", "7m"))
+        self.assertRegex(self.create("typed", "--failover-after", "7m"), "Runs +on chronos-2,")
         self.create("broken", command="/no/script")
         for verb in ("apply", "import"):
             converted = self.ctl("migrate", "crontab", "-", stdin=f"0 3 * * * /opt/by-{verb}\n").stdout

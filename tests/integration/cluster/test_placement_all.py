@@ -75,8 +75,8 @@ class PlacementAll(TestCase):
                                       capture_output=True, text=True, timeout=60)
                 self.assertEqual(done.returncode, code, done)  # one failed run is enough
                 for node in ("chronos-1", "chronos-3"):
-                    for what in ("triggered: ", "ended: "):
-                        self.assertIn(f" of job \"ssd\" on {node} {what}", done.stdout)
+                    self.assertIn(f"Started ssd on {node} ", done.stdout)
+                self.assertIn(f"{1 if code else 2} of 2 runs succeeded", done.stdout)
             gpu = write(cluster.leader(), name="gpu", schedule="@manually", command=COMMAND, placement={"all": True, "tags": {"gpu": "1"}})
             triggered = cluster.leader().trigger(gpu["id"])
             self.assertEqual((triggered["status"], triggered["reason"], triggered["node_id"]), ("pending", "no_node", None))

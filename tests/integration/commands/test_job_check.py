@@ -89,7 +89,7 @@ class Check(CtlCase):
 
     def test_no_word_about_a_sandbox(self):
         command = "echo '/var/backups/x: Read-only file system'; exit 1; sudo x >/var/backups/x"
-        self.assertRegex(self.ctl("job", "create", "--name", "a", "--schedule", "@manually", "--command", command)[1], r"\A(chronosctl: summary: .*\n)+\Z")
+        self.assertEqual(self.ctl("job", "create", "--name", "a", "--schedule", "@manually", "--command", command)[1], "")
         self.assertNotIn("sandbox", self.out("job", "trigger", "a", "--wait", code=RUN_FAILED))
 
 

@@ -218,7 +218,7 @@ class Remedy(ManualCase):
                 ("own", "cat /tmp/input >kept", "chronos-jobs", "/var/lib/chronos-jobs/kept")):
             with self.subTest(name):
                 self.assertIn("cannot see homes, other users' processes or the machine's /tmp", self.create(command, name=name))
-                self.assertNotIn("cannot see", self.host.shell(f"chronosctl job get {name} 2>/dev/null"))
+                self.assertIn("cannot see", self.host.shell(f"chronosctl job get {name}"))
                 self.follow(self.host.shell(f"chronosctl job trigger {name} --wait", 0 if name == "green" else RUN_FAILED), user)
                 self.assertNotIn("sandbox", self.host.shell(f"chronosctl job trigger {name} --wait; test -e {effect}; chronosctl job get {name}"))
 

@@ -229,7 +229,7 @@ class OneNode(CtlCase):
     def test_a_trial_says_where_it_runs_and_prints_its_output(self):
         out, err = self.try_job(command="echo hello; exit 3", timeout="5m", code=RUN_FAILED)
         self.assertRegex(err, "The trial is a real run on the node .*, for at most 5m")
-        self.assertRegex(out, "^hello\n.*failed")
+        self.assertRegex(out, "^hello\n.* ended .*\n  failed")
         self.assertEqual(self.out("job", "list", "-o", "name"), "")
 
     def timeout_of(self, **job):

@@ -20,7 +20,7 @@ class Jobs(CtlCase):
                        "--concurrency", "allow", "--max-concurrent", "4", "--missed-run-policy", "ignore", "--disabled",
                        "--placement-tag", "disk=ssd", "--placement-tag", "zone=a")
         job = self.job("report")
-        self.assertEqual(out, f'job "report" created ({job["id"]})\n')
+        self.assertRegex(out, r"^Created report: at 09:00, .* \(Europe/Berlin\)\n")
         self.assertEqual(job["schedule"], ["0 9 * * 1-5", "@daily"])
         self.assertEqual(job["config"], {"command": "make report", "env": {"A": "1", "B": "x=y"}})
         self.assertEqual((job["timezone"], job["timeout"], job["tags"], job["description"]),
@@ -50,7 +50,7 @@ class Jobs(CtlCase):
     def test_create_a_webhook(self):
         out = self.out("job", "create", "--name", "ping", "--schedule", "0 0 1 1 *", "--webhook", "http://127.0.0.1:9/x",
                        "--method", "PUT", "--header", "X-A: b: c", "--body", "hi")
-        self.assertRegex(out, r'^job "ping" created \(job_\w{26}\), next run \d{4}-01-01T00:00:00\.000Z \(in \w+\)\n$')
+        self.assertRegex(out, r'^Created ping: .*\n  Next run +\d{4}-01-01T00:00:00\.000Z \(in \w+\)\n')
         job = self.job("ping")
         self.assertEqual(job["config"], {"url": "http://127.0.0.1:9/x", "method": "PUT", "headers": {"X-A": "b: c"},
                                          "body": "hi"})
@@ -62,7 +62,7 @@ class Jobs(CtlCase):
 
     def test_dry_run(self):
         out = self.out("job", "create", "--name", "x", "--schedule", "@daily", "--command", "true", "--dry-run")
-        self.assertIn('job "x" is valid and would be created', out)
+        self.assertIn("Job x is valid and would be created", out)
         self.assertEqual(self.node.get("/api/v1/jobs/x").status, 404)
 
     def test_refusals_name_every_field(self):
@@ -133,7 +133,7 @@ class Jobs(CtlCase):
         self.node.create(name="beta", schedule=["@daily", "@hourly"], webhook={"url": "http://127.0.0.1:9/"}, enabled=False)
         lines = self.out("job", "list").splitlines()
         self.assertEqual(lines[0].split("  ")[0], "NAME")
-        self.assertRegex(lines[1], r"^alpha +0 0 29 2 \* +yes +shell +in \d+d +- +- +ok$")
+        self.assertRegex(lines[1], r"^alpha +0 0 29 2 \* +yes +shell +in \d+d +- +- +no_runs$")
         self.assertRegex(lines[2], r"^beta +@daily; @hourly +no +http +- +- +- +disabled$")
         self.assertEqual(self.out("job", "list", "-o", "name"), "alpha\nbeta\n")
         self.assertEqual(self.out("job", "list", "--tag", "team=be", "-o", "name"), "alpha\n")
@@ -158,10 +158,16 @@ class Jobs(CtlCase):
     def test_get(self):
         self.node.create(name="x", schedule="0 0 29 2 *", command="true")  # never during the test
         out = self.out("job", "get", "x")
-        self.assertRegex(out, r"(?m)^schedule: +0 0 29 2 \*$")
-        upcoming = self.node.get("/api/v1/jobs/x/upcoming?count=5").json["upcoming"]
-        self.assertEqual(re.findall(r"^  (\S+Z)  in ", out, re.M), upcoming)
+        self.assertRegex(out, r"(?m)^  Schedule +0 0 29 2 \* \(UTC\)$")
+        upcoming = self.node.get("/api/v1/jobs/x/upcoming?count=3").json["upcoming"]
+        self.assertEqual(re.findall(r"[\dT:.-]{23}Z", out), upcoming)
         self.assertEqual(json.loads(self.out("job", "get", "x", "-o", "json")), self.job("x"))
+
+        command = "echo" + "  word" * 40
+        self.node.create(name="y", schedule="0 4 29 2 *", timezone="Asia/Tokyo", command=command)
+        out = self.out("job", "get", "y")
+        self.assertRegex(out, rf"(?m)^  Command +{command}$")
+        self.assertRegex(out, r"Next run +\d{4}-02-28T19:00:00\.000Z \(\S+ 04:00 Asia/Tokyo, in \w+\)")
 
     def test_not_found(self):
         for words in (["job", "get", "nope"], ["job", "delete", "nope"], ["job", "trigger", "nope"], ["job", "upcoming", "nope"],
@@ -183,12 +189,12 @@ class Jobs(CtlCase):
     def test_delete_enable_disable(self):
         for name in ("a", "b", "c"):
             self.node.create(name=name, schedule="@daily", command="true")
-        self.assertRegex(self.out("job", "disable", "a", "b"), r'^job "a" disabled .*\njob "b" disabled .*\n$')
+        self.assertRegex(self.out("job", "disable", "a", "b"), r"^Disabled a\nDisabled b\n$")
         self.assertFalse(self.job("a")["enabled"])
-        self.assertRegex(self.out("job", "enable", "a"), r'^job "a" enabled \(job_\w+\), next run ')
+        self.assertRegex(self.out("job", "enable", "a"), r"^Enabled a\n  Next run ")
         self.assertTrue(self.job("a")["enabled"])
         out, err = self.ctl("job", "delete", "a", "nope", "b", code=NOT_FOUND)
-        self.assertEqual(out, 'job "a" deleted\njob "b" deleted\n')
+        self.assertEqual(re.findall(r"(?m)^\w.*", out), ["Deleted a", "Deleted b"])
         self.assertIn("nope", err)
         self.assertEqual(self.out("job", "list", "-o", "name"), "c\n")
 
@@ -307,22 +313,19 @@ class Apply(CtlCase):
 class Executions(CtlCase):
     def test_wait_prints_the_output(self):
         def printed(command):
-            return self.out("job", "trigger", "x", "--wait", "--config", json.dumps({"command": command})).split("\n", 2)[2]
-        most = 64 * 1024  # WAIT_OUTPUT_MAX
+            out = self.out("job", "trigger", "x", "--wait", "--config", json.dumps({"command": command}))
+            return re.fullmatch(r"(?s)Started x [^\n]*\n(.*)Succeeded after [^\n]*\n", out)[1]
         self.node.create(name="x", schedule="@manually", command="true")
         self.assertEqual(printed("true"), "")
-        self.assertEqual(printed(r"printf 'a\tb\n\033[2J'"), "a\tb\n")
-        self.assertEqual(printed(f"yes | head -c {most}"), "y\n" * (most // 2))
-        long = printed(f"echo first; yes | head -c {most}; echo last")
-        self.assertRegex(long, r"(?s)^first\n.*\nlast\nthe output is shortened; see chronosctl run output exec_\w+\n$")
-        self.assertLess(len(long), 2000)
+        self.assertEqual(printed(r"printf 'a\tb'"), "a\tb\n")
+        self.assertEqual(printed("echo first; yes | head -c 100000; echo last"), "first\n" + "y\n" * 50000 + "last\n")
 
     def test_trigger_and_wait(self):
         self.node.create(name="good", schedule="@manually", command="echo hello")
         self.node.create(name="bad", schedule="@manually", command="exit 3")
         out = self.out("job", "trigger", "good", "--wait")
-        self.assertRegex(out, r'^run exec_\w+ of job "good" triggered: \w+\nrun exec_\w+ of job "good" ended: success')
-        self.assertIn('ended: failed', self.out("job", "trigger", "bad", "--wait", code=RUN_FAILED))
+        self.assertRegex(out, r"^Started good on node-1 \(run exec_\w{26}\)\nhello\nSucceeded after ")
+        self.assertIn("\nFailed after ", self.out("job", "trigger", "bad", "--wait", code=RUN_FAILED))
         run = json.loads(self.out("job", "trigger", "bad", "--wait", "-o", "json", code=RUN_FAILED))
         self.assertEqual((run["status"], run["exit_code"]), ("failed", 3))
         run = json.loads(self.out("job", "trigger", "good", "-o", "json"))
@@ -347,8 +350,8 @@ class Executions(CtlCase):
         self.assertRegex(self.out("execution", "list", "--job", "good"), rf"{good} +good +\S+.* manual +success +\S+ +exit 0\n$")
         self.assertIn("ATTEMPTS", self.out("execution", "list", "--wide"))
         out = self.out("execution", "get", good)
-        self.assertRegex(out, r"(?m)^status: +success$")
-        self.assertTrue(out.endswith("\noutput:\nhello\n"), out)
+        self.assertRegex(out, r"^good: succeeded after ")
+        self.assertTrue(out.endswith("\nOutput:\nhello\n"), out)
         self.assertEqual(json.loads(self.out("execution", "get", good, "-o", "json")), self.node.execution(good))
         self.assertIn("--since", self.err("execution", "list", "--since", "recently", code=USAGE))
 

@@ -177,7 +177,7 @@ class Edit(CtlCase):
     def test_saves(self):
         before = self.job("a")
         out, err, seen = self.edit("sed -i 's/5m/7m/; s/^name: a/name: renamed/' \"$1\"", variable="VISUAL")
-        self.assertRegex(out, r'^job "renamed" updated ')
+        self.assertRegex(out, r"^Updated renamed\n")
         self.assertEqual((err, self.kept()), ("", []))
         self.assertIn("name: a\n", seen[0])
         self.assertIn('"********" masks a secret', seen[0])
@@ -201,7 +201,7 @@ class Edit(CtlCase):
         out, err, seen = self.edit("sed -i 's/@daily/61 * * * */; s/5m/5 parsecs/' \"$1\"; echo '# my comment' >>\"$1\"",
                                    "sed -i 's/^schedule: .*/schedule: *\\/5 * * * */' \"$1\"",
                                    "sed -i 's/^schedule: .*/schedule: 0 3 * * */; s/5 parsecs/6m/' \"$1\"")
-        self.assertRegex(out, r'^job "a" updated ')
+        self.assertRegex(out, r"^Updated a\n")
         self.assertEqual((err, self.kept()), ("", []))
         self.assertRegex(seen[1], r"^#: Not saved\. .*\n#: 2 fields are wrong:\n#:   schedule: minute: 61 is out of range 0-59\n#:   timeout: ")
         self.assertTrue(seen[1].endswith("# my comment\n"))
@@ -233,7 +233,7 @@ class Edit(CtlCase):
     def test_a_conflict_shows_the_other_change(self):
         other = f"{CTL} job update a --run-timeout 9m >/dev/null"
         out, err, seen = self.edit(f"{other}; sed -i 's/echo a/echo b/' \"$1\"", "sed -i '/delete this line/d' \"$1\"")
-        self.assertRegex(out, r'^job "a" updated ')
+        self.assertRegex(out, r"^Updated a\n")
         self.assertRegex(seen[1], r"^#: Not saved: \S+ changed the job while you edited it:\n#:   timeout: 5m -> 9m\n#: ")
         self.assertIn("echo b", seen[1])
         self.assertEqual((self.job("a")["config"]["command"], self.job("a")["timeout"]), ("echo b", "5m"))

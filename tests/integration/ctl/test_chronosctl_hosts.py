@@ -80,7 +80,7 @@ class HostsTest(CtlCase):
 
     def test_placement_flags_keep_a_job_on_its_hosts(self):
         self.out("job", "create", "--name", "one", "--schedule", "@manually", "--command", "echo here", "--hosts", "web-07")
-        self.assertRegex(self.out("job", "trigger", "one", "--wait"), "ended: success, on host web-07\nhere\n")
+        self.assertRegex(self.out("job", "trigger", "one", "--wait"), "^Started one on web-07 .*\nhere\nSucceeded")
         self.out("job", "update", "one", "--placement", "all", "--host-tag", "role=web", "--at-once", "1")
         self.assertEqual(self.job("one")["placement"], {"hosts": ["web-07"], "tags": {"role": "web"}, "all": True})
         self.out("job", "update", "one", "--placement", "any")
@@ -191,7 +191,7 @@ class HostsTest(CtlCase):
         self.assertRegex(self.out(*from_guide("host runs")), rf"\n{run} +clean .* failed ")
         fixed.touch()
         self.assertIn("runs on 1 host: web-07", self.out(*from_guide("retry RUN", RUN=run), "--dry-run"))
-        self.assertIn("1 host: 1 success\nweb-07: success\n  ok\n", self.out("run", "replay", run, "--failed-hosts", "--wait"))
+        self.assertIn("\nweb-07: success\n  ok\nSucceeded on 1 host\n", self.out("run", "replay", run, "--failed-hosts", "--wait"))
         self.assertIn("has already repeated these hosts", self.err("run", "replay", run, "--failed-hosts", code=REFUSED))
         for host in ("web-06", "web-07"):
             self.assertIn(f"On {host} the run has the status success", self.out("job", "explain", "clean", "--host", host))
@@ -225,7 +225,7 @@ class HostsTest(CtlCase):
         for change in ("pause create steps", "job disable steps", "job update steps --command true", f"job apply -f {file}"):
             self.assertIn(f"2 more hosts can start, unless the job no longer names them; to stop that: chronosctl run pause {run}", self.ctl(*change.split())[1])
         self.out("pause", "delete", "--all")
-        self.assertIn("; paused", self.out(*from_guide("run pause", RUN=run)))
+        self.assertIn("Run of steps paused", self.out(*from_guide("run pause", RUN=run)))
         with subprocess.Popen([str(CTL), "-s", self.server, "run", "output", run, "--host", first, "-f"], stdout=subprocess.PIPE) as follower:
             self.addCleanup(follower.kill)
             self.assertEqual(follower.stdout.readline(), b"started\n")

@@ -84,20 +84,21 @@ class Inputs(CtlCase):
         self.node.create(name="a", schedule="0 9 * * *", command="a", exclude=["days"])
         upcoming = self.node.get("/api/v1/jobs/a/upcoming?from=2090-12-30T00:00:00Z").json
         self.assertEqual([one["time"][:10] for one in upcoming["excluded"]], ["2090-12-31", "2091-01-01"])
-        self.assertRegex(self.out("job", "explain", "a", "2090-12-31 09:00"), r"before +2090-12-30[^,]*\n +after +2091-01-01.*, left out \(calendar\)")
+        self.assertRegex(self.out("job", "explain", "a", "2090-12-31 09:00"), r"Previous scheduled time: 2090-12-30[^,]*\n +Next scheduled time: 2091-01-01.*, left out \(calendar\)")
 
     def test_waiting_reports_a_failed_attempt_before_the_retry(self):
         self.node.create(name="a", schedule="@manually", command="exit 3", retry_policy={"max_attempts": 2, "initial_interval": "1h", "max_interval": "1h"})
-        with subprocess.Popen([str(CTL), "--server", self.server, "job", "trigger", "a", "--wait"], stdout=subprocess.PIPE, stderr=subprocess.PIPE) as waiting:
+        with subprocess.Popen([str(CTL), "--server", self.server, "job", "trigger", "a", "--wait", "-o", "name"], stdout=subprocess.PIPE, stderr=subprocess.PIPE) as waiting:
             line = waiting.stderr.readline() if select.select([waiting.stderr], [], [], DEADLINE_S)[0] else b""
             waiting.kill()
         self.assertIn(b"; waiting for the retry", line)
 
     def test_waiting_names_earlier_attempts(self):
         self.node.create(name="a", schedule="@manually", command="exit 3", retry_policy={"max_attempts": 2, "initial_interval": "100ms"})
-        out, err = self.ctl("job", "trigger", "a", "--wait", code=RUN_FAILED)
+        self.assertRegex(self.out("job", "trigger", "a", "--wait", code=RUN_FAILED), r"(?s)\nAttempt 1 failed.*, attempt 2\)\nFailed after ")
+        out, err = self.ctl("job", "trigger", "a", "--wait", "-o", "name", code=RUN_FAILED)
         self.assertRegex(err, r"^chronosctl: attempt 1 of .* ended: fail.*3.*\n.*run output exec_\w+ --attempt 1\n$")
-        self.assertEqual(len(out.splitlines()), 2)
+        self.assertEqual(len(out.splitlines()), 1)
 
 
 if __name__ == "__main__":

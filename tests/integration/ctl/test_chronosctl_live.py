@@ -96,7 +96,7 @@ class Daily(CtlCase):
         self.assertEqual(self.names("job", "list", "--last-status", "lost,success"), ["backup"])
         self.assertEqual(self.names("job", "list", "--last-status", "lost,failed"), [])
         self.assertIn("running or waiting", self.err("run", "cancel", "backup", code=NOT_FOUND))
-        self.assertTrue(self.out("run", "replay", "backup", "--wait").endswith("1\n2\n3\n"))
+        self.assertIn("\n1\n2\n3\nSucceeded", self.out("run", "replay", "backup", "--wait"))
 
     def test_a_running_run_comes_before_those_that_wait(self):
         self.create("slow", "echo begun; sleep 600", concurrency="queue")
@@ -116,7 +116,7 @@ class Daily(CtlCase):
             waiting = self.enterContext(subprocess.Popen([CTL, "-s", f"unix://{address}", "--request-timeout", "10m", "job", "trigger", "slow", "--wait"],
                                                          stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
             self.addCleanup(waiting.kill)
-            self.assertIn("waiting for the retry", waiting.stderr.readline())
+            self.assertTrue(any("will be retried" in line for line in waiting.stdout))
             node.kill9()
             node.start()
             node.post(f"/api/v1/executions/{node.executions('slow')[0]['id']}/cancel")
@@ -231,7 +231,7 @@ class Daily(CtlCase):
         top = Session(self, "top")
         lines = top.shows(r"(?s)^> broken [^\n]*: failed.*^  busy +running .*^  yearly +in .*^  broken +failed").split("\n")
         self.assertEqual(len(lines), 30)
-        top.shows(f"(?s)run get {failed}.*^id: +{failed}", "\n")
+        top.shows(f"(?s)run get {failed}.*^  Full run id +{failed}", "\n")
         top.shows("^disk full$", "l")
         top.shows("^> broken", ESC)
         top.shows("^> busy", DOWN)
@@ -244,7 +244,7 @@ class Daily(CtlCase):
         top.shows("Esc, Backspace", "?")
         top.shows(r"(?s)^  ENDED.*^> busy +success", "\x7f")  # the selection has followed its run
         top.shows("^> yearly", UP)
-        top.shows("^schedule: +0 0 1 1", "\r")
+        top.shows("^  Schedule +0 0 1 1", "\r")
         top.quit()
 
 

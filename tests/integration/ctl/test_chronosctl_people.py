@@ -1,5 +1,5 @@
 # ctest: tier=ci once
-"""The daily commands on a terminal of 80 columns, and job restore. released_client.py compares the output of pipes."""
+"""The daily commands on a terminal of 80 columns, and job restore."""
 import json
 import os
 import random
@@ -80,7 +80,7 @@ class People(CtlCase):
         """A node accepts no such names."""
         name, error = "日本語\x1b[2J", "one\ntwo\x1b]0;x\x07"
         run = {"id": "exec_" + "0" * 25 + "1", "job_name": name, "status": "failed", "error": error}
-        body = json.dumps({**run, "jobs": [{"name": name, "health": {"state": "ok"}}], "executions": [run]}).encode()
+        body = json.dumps({**run, "jobs": [{"name": name, "health": {"state": "ok", "shown": {"state": "ok"}}}], "executions": [run]}).encode()
         with Receiver(lambda path, nth: (200, {"Content-Type": "application/json"}, body)) as server:
             head, row = self.seen("-s", server.url, "job", "list").splitlines()
             self.assertEqual(width(row.partition("ok")[0]), head.index("HEALTH"))
@@ -115,14 +115,14 @@ class People(CtlCase):
         self.node.create(name="a", schedule="@yearly", timezone="Asia/Tokyo", command=f"echo {own}; exit 1")
         self.assertIn(own, self.seen("job", "trigger", "a", "--wait", code=RUN_FAILED))
         self.assertRegex(self.seen("job", "get", "a"), rf"(?s)echo {own}.*problem id: prob_.*output: {own}")
-        self.assertRegex(self.out("status"), r"a \(due [\d-]+ [\d:]+ UTC\): failed")
+        self.assertRegex(self.out("status"), r"a \(started by hand (just now|\w+ ago)\): failed")
         self.assertRegex(self.seen("job", "explain", "a", "2020-01-01 00:00"), f"created {time}")
         for command in "status", "problem list", "problem get a", "job get a":
             with self.subTest(command):
                 self.assertRegex(" ".join(self.seen(*command.split()).split()), r"a \(started by hand (just now|\w+ ago)\)")
         self.assertRegex(self.seen("retry", "a", "--dry-run"), "a runs again, .* by hand")
         self.assertNotRegex(self.seen("problem", "get", "a"), "Due|Scheduled")
-        self.assertRegex(self.out("retry", "a", "--dry-run"), r"a \(due .* UTC\) runs\n")
+        self.assertRegex(self.out("retry", "a", "--dry-run"), "a runs again, .* by hand")
 
     def answered(self, body, *words):
         """The layout for people of a prepared response, in one line."""
@@ -134,9 +134,9 @@ class People(CtlCase):
         kept = [f'got "at {time}"', f"see chronosctl job explain a {time}", f"add --since {time}", f"failed: at {time}", f"day={time}",
                 f"x='a {time}'", "at 2020-13-02T03:00:00.000Z", "at 2020-01-02 03:00", *(time[:size] for size in range(1, len(time)))]
         kept += [time[:at] + rng.choice("x%'( é") + time[at + 1:] + "!" for at in rng.choices(range(len(time)), k=100)]
-        problems = [{"job_name": "a", "subject": "a", "cause": f"since {time}; {text}"} for text in kept]
+        problems = [{"id": "p", "job_name": "a", "subject": "a", "cause": f"since {time}; {text}"} for text in kept]
         said = self.answered({"timezone": "Asia/Tokyo", "problems": problems}, "problem", "list")
-        self.assertEqual(re.split(r" ?a: since 2020-01-02 12:00 Asia/Tokyo, \d+d ago; ", said)[1:], [text.strip() for text in kept])
+        self.assertEqual(re.split(r" ?a: since 2020-01-02 12:00 Asia/Tokyo, \d+d ago; ", said)[1:], [f"{text.strip()} problem id: p" for text in kept])
         self.assertIn(time, self.answered({"problems": [{"cause": f"no row at {time}", "health": "failing"}]}, "problem", "list"))
 
     def test_a_name_on_its_own_line_leaves_its_room_to_the_result(self):
@@ -145,8 +145,8 @@ class People(CtlCase):
         self.assertIn("a failed: exit code 127 2020", self.answered({"executions": runs}, "run", "list"))
 
     def test_codes_choose_the_words(self):
-        problem = {"subject": "a", "cause": "any words", "missed_runs": {"count": 2, "reason": "paused"}}
-        self.assertEqual(self.answered({"problems": [problem]}, "problem", "list"), "a: 2 runs did not start: the job was paused")
+        problem = {"id": "p", "subject": "a", "cause": "any words", "missed_runs": {"count": 2, "reason": "paused"}}
+        self.assertEqual(self.answered({"problems": [problem]}, "problem", "list"), "a: 2 runs did not start: the job was paused problem id: p")
         self.assertNotIn("missed_runs", self.answered(problem, "problem", "get", "prob_" + "0" * 25 + "1", "-o", "table"))
         self.assertIn("1 due time had no run", self.answered({"problems": [{"cause": "1 due time had no run"}]}, "problem", "list"))
 
@@ -182,7 +182,7 @@ class People(CtlCase):
         self.node.create(name="a", schedule="@yearly", command="true", placement={"node": "db"})
         self.follow(self.seen("job", "missed", "a"))
         self.seen("job", "trigger", "a")
-        wait_for(lambda: "(no_node)" in self.out("status"), "the reason")
+        wait_for(lambda: "waiting for a node" in self.out("status"), "the reason")
         for command in "status", "job get a", "job explain a":
             self.assertNotRegex(self.seen(*command.split()), "no_node|exec_")
 
@@ -199,7 +199,7 @@ class People(CtlCase):
 
     def test_the_actual_cause_is_said_once(self):
         self.node.create(name="a", schedule="@every 1s", command="true", placement={"node": "db"})
-        wait_for(lambda: all(words in self.out("status") for words in ("each node is down", "and the name db")), "both problems")
+        wait_for(lambda: all(words in self.out("problem", "list", "--wide") for words in ("each node is down", "and the name db")), "both problems")
         for command in "status", "problem list", "job explain a", "job get a":
             said = " ".join(self.seen(*command.split()).split())
             self.assertIn("job needs node db, which is not in the cluster", said)
@@ -260,7 +260,7 @@ class People(CtlCase):
         wait_for(lambda: "success" in self.seen("pipeline", "list"), "the round")
         self.assertIn("2 jobs succeeded", self.seen("round", "list", "a"))
         self.assertNotRegex(self.seen("audit", "list", "--action", "job.create", "--limit", "2"), "CHANGE:|DETAILS:")
-        self.assertIn("their depends_on", self.err("job", "delete", "a", code=REFUSED))
+        self.assertIn("cannot delete a, because b runs after it", self.err("job", "delete", "a", code=REFUSED))
         self.follow(self.seen("job", "delete", "a", code=REFUSED))
         self.seen("job", "delete", "a")
 
@@ -294,7 +294,7 @@ class People(CtlCase):
 
         with Terminal([CTL, "job", "update", "a", "--schedule", "@yearly"], env=self.variables(), stderr=subprocess.PIPE) as terminal:
             self.assertRegex(terminal.end().stdout, "^Updated a")
-            self.assertRegex(terminal.process.communicate()[1], b"chronosctl: schedule: ")
+            self.assertRegex(terminal.process.communicate()[1], b"^chronosctl: warning: hook: ")
 
     def test_help_and_hints(self):
         for verb in "create", "update":

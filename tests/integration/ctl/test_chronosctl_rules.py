@@ -50,7 +50,7 @@ class Resources(ResourcesCase):
         self.create("x", "--exclude", "holidays")
         self.assertIn("x", self.err("calendar", "delete", "holidays", code=REFUSED))
         self.out("job", "update", "x", "--exclude", "")
-        self.assertEqual(self.out("calendar", "delete", "holidays"), 'calendar "holidays" deleted\n')
+        self.assertEqual(self.out("calendar", "delete", "holidays"), "Deleted calendar holidays\n")
         self.err("calendar", "get", "holidays", code=NOT_FOUND)
 
     def test_what_a_calendar_cannot_have(self):
@@ -94,7 +94,7 @@ class Resources(ResourcesCase):
         self.assertEqual(self.job("x")["locks"], ["db"])
         self.assertRegex(self.out("lock", "list"), r"(?m)^db +2 +- +- +x$")
         self.assertIn("what is \"many\"?", self.err("lock", "set", "db", "many", code=USAGE))
-        self.assertEqual(self.out("lock", "delete", "db"), 'lock "db" deleted\n')
+        self.assertEqual(self.out("lock", "delete", "db"), "Deleted lock db\n")
 
     def test_notifiers(self):
         self.assertEqual(self.out("notifier", "set", "ops", "--on", "failed,missed", "--webhook", "http://127.0.0.1:9/x"),
@@ -103,14 +103,14 @@ class Resources(ResourcesCase):
         notifier = self.json("notifier", "get", "ops")
         self.assertEqual((notifier["on"], notifier["tags"], notifier["repeat"], notifier["config"]),
                          (["failed", "missed"], {"team": "be"}, True, {"url": "http://127.0.0.1:9/x"}))
-        self.assertRegex(self.out("notifier", "list"), r"(?m)^ops +failed, missed +team=be +http +- +ok$")
+        self.assertRegex(self.out("notifier", "list"), r"(?m)^ops +failed, missed +team=be +http +- +untested$")
         self.out("notifier", "set", "ops", "--command", "echo \"$CHRONOS_EVENT\"")
-        self.assertIn("ended: success", self.out("notifier", "test", "ops", "--wait"))
+        self.assertIn("\nSucceeded after ", self.out("notifier", "test", "ops", "--wait"))
         self.assertIn(b"the test notification was sent", self.on_a_terminal("notifier", "test", "ops"))
         self.assertRegex(self.out("notifier", "get", "ops"), r"messages:\n(?s:.*)success")
         self.assertIn("exclude each other", self.err("notifier", "set", "x", "--slack", "a", "--teams", "b", code=USAGE))
         self.assertIn("--on", self.err("notifier", "set", "ops", "--on", "faild", code=REFUSED))
-        self.assertEqual(self.out("notifier", "delete", "ops"), 'notifier "ops" deleted\n')
+        self.assertEqual(self.out("notifier", "delete", "ops"), "Deleted notifier ops\n")
 
 
     def test_notifiers_with_a_ready_form(self):
@@ -130,22 +130,22 @@ class Pauses(ResourcesCase):
     def test_one_job(self):
         self.create("nightly")
         self.assertRegex(self.out("pause", "create", "nightly"),
-                         r"^pause pause_\w{26} created: nightly, until `chronosctl pause delete` ends it\n$")
+                         r"^Pause created for nightly, until `chronosctl pause delete` ends it\n  Pause id: pause_\w{26}\n$")
         self.assertRegex(self.out("pause", "list"), r"(?m)^pause_\w+ +active +nightly ")
-        self.assertRegex(self.out("pause", "delete", "nightly"), r'^pause "pause_\w+" ended\n$')
+        self.assertRegex(self.out("pause", "delete", "nightly"), r"^Ended the pause \(id pause_\w{26}\)\n$")
         self.assertIn("no pause is for the job", self.err("pause", "delete", "nightly", code=NOT_FOUND))
         self.assertIn('there is no job "nigthly"', self.err("pause", "create", "nigthly", code=REFUSED))
 
     def test_all_jobs_until_a_local_time(self):
         out = self.out("pause", "create", "--until", "18:00", "--comment", "storage move", environment={"TZ": "Asia/Tokyo"})
-        until = re.fullmatch(r"pause (pause_\w+) created: all jobs, until (\S+)Z \(in \w+\)\n", out)
+        until = re.fullmatch(r"Pause created for all jobs, until (?P<time>\S+)Z \(in \w+\)\n  Pause id: (?P<id>pause_\w+)\n", out)
         self.assertIsNotNone(until, out)
-        local = datetime.fromisoformat(until[2]).replace(tzinfo=timezone.utc).astimezone(timezone(timedelta(hours=9)))
+        local = datetime.fromisoformat(until["time"]).replace(tzinfo=timezone.utc).astimezone(timezone(timedelta(hours=9)))
         self.assertEqual((local.hour, local.minute), (18, 0))
-        pause = self.json("pause", "get", until[1][:20])
+        pause = self.json("pause", "get", until["id"][:20])
         self.assertEqual((pause["reason"], pause["jobs"], pause["state"]), ("storage move", None, "active"))
-        self.assertIn("ended", self.out("pause", "delete", "--all"))
-        self.assertEqual([p["state"] for p in self.json("pause", "list")["pauses"] if p["id"] == until[1]], ["ended"])
+        self.assertIn("Ended", self.out("pause", "delete", "--all"))
+        self.assertEqual([p["state"] for p in self.json("pause", "list")["pauses"] if p["id"] == until["id"]], ["ended"])
 
     def test_a_bare_pause_stops_nothing(self):
         self.assertIn("needs the jobs to pause", self.err("pause", "create", code=USAGE))
@@ -181,9 +181,9 @@ class History(RulesCase):
         wait_for(lambda: self.json("execution", "list", "--job", "x", "--status", "success")["executions"], "a run")
         out = self.out("job", "explain", "x")
         self.assertRegex(out, r"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d \+09:00 Asia/Tokyo \(\w+( ago)?\): (ran|waiting)\n")
-        self.assertIn("after", out)
+        self.assertIn("Next scheduled time", out)
         out = self.out("job", "explain", "x", "yesterday", "02:00")
-        self.assertIn("not due (not_created)\n", out)
+        self.assertIn(": the job did not exist yet\n", out)
         answer = self.json("job", "explain", "x", "--at", "yesterday 02:00")["answers"][0]
         self.assertTrue(answer["time_local"].endswith("T02:00:00.000+09:00"), answer)
         self.assertIn("is not a time", self.err("job", "explain", "x", "--at", "recently", code=USAGE))
@@ -204,7 +204,7 @@ class History(RulesCase):
         self.create("x")
         run = self.out("job", "trigger", "x", "--wait", "-o", "name").split()[0]
         self.assertIn("this would run:", self.out("execution", "replay", run, "--dry-run"))
-        self.assertIn("ended: success", self.out("execution", "replay", run, "--wait"))
+        self.assertIn("\nSucceeded after ", self.out("execution", "replay", run, "--wait"))
         self.assertEqual({e["trigger"] for e in self.json("execution", "list", "--job", "x")["executions"]}, {"manual", "replay"})
 
 
@@ -278,7 +278,7 @@ class Fields(RulesCase):
 
     def test_a_job_that_runs_elsewhere(self):
         out = self.out("job", "create", "--name", "x", "--schedule", "@daily", "--ping", "5m")
-        self.assertTrue(out.endswith(f"reports to http://{self.server}{self.job('x')['ping_url']}\n"), out)
+        self.assertRegex(out, f"Ping URL +http://{self.server}{self.job('x')['ping_url']}\n")
 
     def test_upcoming_names_what_is_left_out(self):
         self.out("calendar", "set", "new-year", "01-01")

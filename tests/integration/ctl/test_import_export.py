@@ -91,7 +91,7 @@ class RoundTrip(TransferCase):
     def test_filters(self):
         self.node.create(name="a", schedule="@daily", command="true", tags={"team": "be"})
         self.node.create(name="b", schedule="@daily", command="true")
-        for words, names in ((["--tag", "team=be"], ["a"]), (["--name", "b"], ["b"]), ([], ["a", "b"]), (["--disabled"], [])):
+        for words, names in ((["--tag", "team=be"], ["a"]), (["--name-prefix", "b"], ["b"]), ([], ["a", "b"]), (["--disabled"], [])):
             jobs = json.loads(self.ctl("job", "export", "-o", "json", *words)[0])["jobs"]
             self.assertEqual([job["name"] for job in jobs], names, words)
 

@@ -64,7 +64,7 @@ class Tools(TestCase):
 
         self.assertIn("No space left", viewer.call("search", text="no space", job="backup", since="1h"))
         self.assertIn("no match", viewer.call("search", text="--help"))
-        self.assertIn("not_created", viewer.call("explain", job="backup", at="1h ago"))
+        self.assertIn("the job did not exist yet", viewer.call("explain", job="backup", at="1h ago"))
         self.assertIn("report", viewer.call("forecast", **{"from": "tomorrow", "for": "2d"}))
         self.assertIn("no host matches", viewer.call("search", text="no space", host="web-1"))
         self.assertIn("web-1", viewer.call("forecast", fails=True, host="web-1"))

@@ -173,7 +173,7 @@ class AutonomousTest(CtlCase):
     def test_changes_wait_for_an_absent_host(self):
         self.ctl("job", "create", "--name", "trim", "--schedule", "@yearly", "--command", "true", "--hosts", "*", "--placement", "all", "--autonomous")
         self.settle("trim", 2)
-        self.assertRegex(self.out("job", "get", "trim"), r"copies: +2 active\n")
+        self.assertRegex(self.out("job", "get", "trim"), r"Copies +2 active\n")
         exported = self.file("jobs.yaml", self.out("job", "export"))
         self.assertIn("unchanged", self.out("job", "apply", "-f", exported))
         self.assertIn("unchanged", self.out("job", "apply", "-f", self.file("job.yaml", self.out("job", "get", "trim", "-o", "yaml"))))

@@ -291,7 +291,7 @@ class Parameters(CtlCase):
         job = self.job("flagged")
         self.assertEqual([job[key] for key in ("params", "outputs", "skip_exit_codes", "approval")], [
             {"a": {"type": "text", "default": "x=y"}, "b": {"type": "text"}}, ["file"], [3], {"role": "operator", "timeout": "4h", "others_only": True}])
-        self.assertIn('params:\n  a                text; default "x=y"\n  b                required text\n', self.out("job", "get", "flagged"))
+        self.assertRegex(self.out("job", "get", "flagged"), 'Params +a +text; default "x=y"\n +b +required text\n')
         self.ctl("job", "update", "flagged", "--param", "a-", "--outputs", "", "--skip-exit-code", "", "--approval=false", "--group-rate", "2/m",
                  "--group-max-concurrent", "3", "--webhook", "http://127.0.0.1:9/")
         self.ctl("job", "update", "flagged", "--outputs", "id=/data/id", "--group-rate", "")

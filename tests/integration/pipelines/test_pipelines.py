@@ -188,7 +188,7 @@ class Pipelines(CtlCase):
         first = re.search(r"chronosctl retry (\S+)", picture)[1]
         described = self.out("run", "get", first)
         self.assertNotIn("\x1b", picture + described)
-        self.assertRegex(described, r"(?m)^params: +p=it's \"q\" .*\\nnext\n(.*\n)*outputs: +o=it's")
+        self.assertRegex(described, r"(?m)^  Params +p=it's \"q\" .*\\nnext\n(.*\n)*  Outputs +o=it's")
         self.assertEqual((self.round(first)["params"], self.round(first)["steps"][0]["outputs"]), ({"p": HOSTILE}, {"o": HOSTILE}))
 
         def printed():

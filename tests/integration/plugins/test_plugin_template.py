@@ -242,7 +242,7 @@ class TemplateTest(TestCase):
         call("make", "install", cwd=folder, PKG_CONFIG_PATH=str(self.prefix / "share" / "pkgconfig"))
         self.assertTrue((self.prefix / "lib/chronos/plugins/executor_hello.so").is_file())
         with self.installed_node("executors: {hello: {}}\n") as node:
-            self.assertEqual({e["name"] for e in node.get("/api/v1/executors").json["executors"]}, {"shell", "http", "hello", "systemd"})
+            self.assertEqual({e["name"] for e in node.get("/api/v1/executors").json["executors"]}, {"shell", "http", "hello", "smtp", "systemd"})
         (self.prefix / "lib/chronos/plugins/executor_hello.so").unlink()
 
     def installed_node(self, config):

@@ -36,10 +36,8 @@ class Warnings(CtlCase):
 
     def test_chronosctl_says_it(self):
         out, err = self.ctl("job", "create", "--name", "a", "--schedule", FIRST_SUNDAY, "--command", "true")
-        self.assertIn('job "a" created', out)
-        warning, words = (line for line in err.splitlines() if "summary: " not in line)
-        self.assertEqual(warning, f"chronosctl: warning: {SAID}")
-        self.assertIn("chronosctl: schedule: at 04:00, on days 1", words)
+        self.assertIn("Created a: at 04:00, on days 1", out)
+        self.assertEqual(err, f"chronosctl: warning: {SAID}\n")
 
     def test_steps_that_do_not_divide(self):
         for schedule, words, period in (("*/45 * * * *", "at minute 0 and 45", "hour"), ("*/40 * * * * *", "at second 0 and 40", "minute"),

@@ -34,12 +34,12 @@ class Waits(TestCase):
         self.assertEqual((job["running"], job["open_runs"]), (6, {"running": 2, "waiting": 4, "reason": "team_limit", "with_reason": 4}))
         self.assertEqual(node.put("/api/v1/jobs/many", job).status, 200)
         shown = self.ctl("job", "get", "many")
-        self.assertIn(" 2 running, 4 waiting (team_limit)\n", shown)
-        self.assertNotIn("\nrunning:", shown)
-        self.assertIn(" 2 running, 4 waiting (team_limit), ", self.ctl("status"))
+        self.assertIn(" 2 running, 4 waiting: its team has too many runs at once\n", shown)
+        self.assertNotIn("\n  Running ", shown)
+        self.assertIn(" 2 running, 4 waiting: its team has too many runs at once; ", self.ctl("status"))
         self.assertRegex(self.ctl("job", "explain", "many"),
-                         rf'now: 4 runs wait \(team_limit\)\n.*The team "a" has max_running 2.\n +runs +{runs[-1]["id"]}, .* and 1 more\n')
-        self.assertNotIn("now:", self.ctl("job", "explain", "many", "yesterday", "02:00"))
+                         rf'Right now, 4 runs wait: its team .*\n.*The team "a" has max_running 2.\n  Run ids: {runs[-1]["id"]}, .* and 1 more\n')
+        self.assertNotIn("Right now", self.ctl("job", "explain", "many", "yesterday", "02:00"))
         for run in reversed(runs):
             node.post(f"/api/v1/executions/{run['id']}/cancel")
 

@@ -44,7 +44,7 @@ class Folder(BackupCase):
         self.assertEqual((job["schedule"], job["timezone"], job["version"]), ("15 3 * * *", "Europe/Berlin", 1))
         self.assertEqual(node.get("/api/v1/jobs").json["jobs"], [])
         wait_for(lambda: node.metric(f'chronos_job_last_success_time_seconds{{job="{JOB}",job_name="{JOB}"}}'), "the metric of the last backup")
-        self.assertIn("not due", self.ctl("job", "explain", JOB, "--at", "yesterday 03:15", node=node))
+        self.assertIn("the job did not exist yet", self.ctl("job", "explain", JOB, "--at", "yesterday 03:15", node=node))
         self.assertIn(JOB, self.ctl("execution", "list", node=node))
         for answer in (node.patch(f"/api/v1/jobs/{JOB}", {"timeout": "1m"}), node.delete(f"/api/v1/jobs/{JOB}"),
                        node.post(f"/api/v1/jobs/{JOB}/disable"), node.put(f"/api/v1/jobs/{JOB}", {"name": "x", "schedule": "@daily", "command": "true"})):

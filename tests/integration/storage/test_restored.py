@@ -201,7 +201,7 @@ class Chronosctl(TestCase):
             self.addCleanup(os.close, terminal)
             self.begin(*words, "top", stdin=other_end, stdout=other_end)
             os.close(other_end)
-            self.await_screen(terminal, b"Jobs:")
+            self.await_screen(terminal, b"Cluster:")
             node.arguments = ["--restore-snapshot", node.post("/api/v1/cluster/snapshots").json["file"]]
             for client in (waiting, following):  # they end with an error if they find no server, as in any outage
                 client.send_signal(signal.SIGSTOP)
@@ -209,7 +209,7 @@ class Chronosctl(TestCase):
             node.start()
             for client in (waiting, following):
                 client.send_signal(signal.SIGCONT)
-            self.assertIn("lost (restored)", waiting.communicate(timeout=DEADLINE_S)[0])
+            self.assertIn("Lost: the cluster was restored from a backup", waiting.communicate(timeout=DEADLINE_S)[0])
             following.wait(DEADLINE_S)
             node.create(name="after-the-restore", schedule="@manually", command="false")
             node.trigger("after-the-restore")

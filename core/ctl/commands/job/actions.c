@@ -38,7 +38,8 @@ static void say_deleted(struct invocation *invocation, const char *reference, co
 }
 
 /* False: only the node's sentence tells what has happened. `runs` were open before the deletion. */
-static bool tell_of_loss(const char *reference, const struct warning *warning, const cJSON *runs)
+static bool tell_of_loss(const struct invocation *invocation, const char *reference, const struct warning *warning,
+                         const cJSON *runs)
 {
     const char *id = warning->subject.name;
     if (id == NULL)
@@ -54,7 +55,7 @@ static bool tell_of_loss(const char *reference, const struct warning *warning, c
     const cJSON *run;
     cJSON_ArrayForEach(run, runs) {
         if (json_has_string(run, "id", id) && rollout_counts(run) == NULL) {
-            warn_user(NULL, "deleting %s cancels its unfinished run %s", reference, people_short_id(id));
+            warn_user(NULL, "deleting %s cancels its unfinished run %s", reference, say_id(invocation, id));
             return true;
         }
     }
@@ -64,15 +65,10 @@ static bool tell_of_loss(const char *reference, const struct warning *warning, c
 static void warn_of_deletion(const struct invocation *invocation, const char *reference, const cJSON *job,
                              const cJSON *runs, const cJSON *answer)
 {
-    if (!complain_is_for_people() || !invocation->for_people) {
-        show_warnings(reference, json_get(answer, "warnings"));
-        return;
-    }
-
     const struct sentence_zone zone = {.name = json_get_string(job, "timezone")};
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     for (struct warning_reader reader = warnings_of(answer); warnings_next(&reader);)
-        if (!tell_of_loss(reference, &reader.warning, runs))
+        if (!tell_of_loss(invocation, reference, &reader.warning, runs))
             warn_user(reference, "%s", sentence_reword(invocation, reader.text, zone, &room));
 }
 
@@ -105,9 +101,7 @@ static bool tell_of_dependents(struct invocation *invocation, const char *name)
 static int report_refusal(struct invocation *invocation, const cJSON *job, const struct response *response)
 {
     auto_json cJSON *problem = cJSON_ParseWithLength(response->body.data, response->body.size);
-    const bool is_for_people = invocation->for_people && complain_is_for_people();
-    if (is_for_people && json_has_string(problem, "cause", "in_use") &&
-        tell_of_dependents(invocation, json_get_text(job, "name")))
+    if (json_has_string(problem, "cause", "in_use") && tell_of_dependents(invocation, json_get_text(job, "name")))
         return EXIT_CODE_REFUSED;
     return problem_report(&invocation->arguments, NULL, client_server(invocation->client), response);
 }
@@ -150,17 +144,13 @@ static int delete_job(struct invocation *invocation, const char *text)
     if (code == EXIT_CODE_OK && !cancels)
         open_runs_tell_of_deletion(invocation, job, runs);
     warn_of_deletion(invocation, reference, job, runs, answer);
-    if (code == EXIT_CODE_OK && invocation->for_people)
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
         say_deleted(invocation, reference, job);
     cJSON_Delete(runs);
     cJSON_Delete(job);
-    if (code != EXIT_CODE_OK || invocation->for_people)
-        return code;
-    if (invocation->format == FORMAT_NAME)
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", reference);
-    else if (invocation->format == FORMAT_TABLE)
-        buffer_appendf(&invocation->out, "job \"%s\" deleted\n", reference);
-    return EXIT_CODE_OK;
+    return code;
 }
 
 static int delete_jobs(struct invocation *invocation)

@@ -43,30 +43,14 @@ static cJSON *describe_schedule(struct invocation *invocation, const cJSON *job)
     return rest_try(invocation, &request);
 }
 
-int show_job_with_schedule(struct invocation *invocation, const char *prefix, const cJSON *job, const char *what,
-                           const cJSON *overview)
+int show_job_with_schedule(struct invocation *invocation, const cJSON *job, const char *what, const cJSON *overview)
 {
+    if (invocation->format != FORMAT_TABLE)
+        return show_job_done(invocation, job, what);
+
     auto_json cJSON *schedule = describe_schedule(invocation, job);
-    const char *words = json_get_string(schedule, "description");
-    if (invocation->for_people)
-        job_view_change(invocation, job, what, words, overview, SHOWS_PING_URL);
-    if (complain_is_for_people())
-        return EXIT_CODE_OK;
-
-    if (words != NULL)
-        complain(prefix, "schedule: %s (%s)", words, json_get_text(job, "timezone"));
-    const cJSON *sentence;
-    cJSON_ArrayForEach(sentence, json_get(overview, "summary"))
-        if (cJSON_IsString(sentence))
-            complain(NULL, "summary: %s", sentence->valuestring);
-    if (json_get_string(overview, "zone_summary") != NULL)
-        complain(NULL, "summary: %s", json_get_string(overview, "zone_summary"));
-    if (json_get_string(overview, "sandbox_summary") != NULL)
-        complain(NULL, "summary: %s", json_get_string(overview, "sandbox_summary"));
-
-    if (invocation->for_people)
-        return EXIT_CODE_OK;
-    return show_job_done(invocation, job, what);
+    job_view_change(invocation, job, what, json_get_string(schedule, "description"), overview, SHOWS_PING_URL);
+    return EXIT_CODE_OK;
 }
 
 int create_job(struct invocation *invocation, const char *prefix, const cJSON *job, bool is_alone)
@@ -96,9 +80,9 @@ int create_job(struct invocation *invocation, const char *prefix, const cJSON *j
     if (!is_alone && json_get(overview, "home") != NULL)
         complain(prefix, "runs on %s", json_get_text(overview, "placement_description"));
     const char *what = dry_run ? "is valid and would be created" : "created";
-    if (invocation->for_people && invocation->arguments.command == &command_job_restore)
+    if (invocation->arguments.command == &command_job_restore)
         what = dry_run ? "would be restored" : "restored";
-    code = show_job_with_schedule(invocation, prefix, created, what, is_alone ? overview : NULL);
+    code = show_job_with_schedule(invocation, created, what, is_alone ? overview : NULL);
     if (is_alone)
         job_view_check_start(invocation, created);
     return code;

@@ -8,10 +8,8 @@
  * shows the place, the limits and the alerts. Returns an exit code. */
 int create_job(struct invocation *invocation, const char *prefix, const cJSON *job, bool is_alone);
 
-/* As show_job_done, with the schedule in words, and with the summary of `overview`, which may be NULL. The plain layout
- * has these on standard error, because scripts read the line on standard output. */
-int show_job_with_schedule(struct invocation *invocation, const char *prefix, const cJSON *job, const char *what,
-                           const cJSON *overview);
+/* As show_job_done, with the schedule in words, and with the summary of `overview`, which may be NULL. */
+int show_job_with_schedule(struct invocation *invocation, const cJSON *job, const char *what, const cJSON *overview);
 
 /* Puts --env, --header, --webhook and --config into the copy of a job, and refuses it if a secret stays masked. */
 int job_fill_secrets(const struct arguments *arguments, cJSON *job);

@@ -396,7 +396,7 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
     if (sets_end && invocation->format == FORMAT_TABLE)
         overview = rest_peek(invocation, "jobs", json_get_text(answer, "name"), "?overview=true&consistent=true");
     if (code == EXIT_CODE_OK && (json_get(patch, "schedule") != NULL || overview != NULL))
-        code = show_job_with_schedule(invocation, NULL, answer, what, overview);
+        code = show_job_with_schedule(invocation, answer, what, overview);
     else if (code == EXIT_CODE_OK)
         code = show_job_done(invocation, answer, what);
     if (arguments_has(&invocation->arguments, "command") || arguments_has(&invocation->arguments, "user"))

@@ -66,7 +66,7 @@ void show_warnings_as_flags(const char *prefix, const cJSON *response)
         if (reader.warning.fix_line > 0 && strcmp(reader.warning.code, "pipe_hides_failure") == 0)
             reader.warning.fix = "strict: true";
 
-        if (complain_is_for_people() && strcmp(reader.warning.field, "/placement/node") == 0)
+        if (strcmp(reader.warning.field, "/placement/node") == 0)
             reader.text = reader.message; /* It names the node. */
 
         const struct spelling *spelling = find_spelling(&reader.warning);

@@ -20,28 +20,15 @@
 #include "model/fields.h"
 #include "state/rows/record.h"
 
-/* A line below a heading, which begins with two spaces. A card has the heading as the label of the first line. */
-static void append_indented(struct invocation *invocation, const char *label, const struct buffer *line)
-{
-    if (invocation->card != NULL && line->size >= 2) {
-        card_add(invocation, label, CELL_PLAIN, line->data + 2);
-        return;
-    }
-    text_append_safe(&invocation->out, line->data, line->size, TEXT_ONE_LINE);
-    buffer_append_char(&invocation->out, '\n');
-}
-
-/* A line for each: "  limit            number; min 1; default 10; Rows to load" */
+/* A line for each: "limit            number; min 1; default 10; Rows to load" */
 static void append_params(struct invocation *invocation, const cJSON *params)
 {
     const cJSON *param, *rule;
     struct buffer line;
     buffer_init(&line, OUT_BYTES_MAX);
-    if (invocation->card == NULL)
-        buffer_append_string(&invocation->out, "params:\n");
     cJSON_ArrayForEach(param, params) {
         buffer_clear(&line);
-        buffer_appendf(&line, "  %-*s %s", MEMBER_NAME_WIDTH - 2, param->string,
+        buffer_appendf(&line, "%-*s %s", MEMBER_NAME_WIDTH - 2, param->string,
                        cJSON_HasObjectItem(param, "default") ? "" : "required ");
         cJSON_ArrayForEach(rule, param) {
             const bool has_label = strcmp(rule->string, "type") != 0 && strcmp(rule->string, "description") != 0;
@@ -52,7 +39,7 @@ static void append_params(struct invocation *invocation, const cJSON *params)
             else
                 json_print(&line, rule);
         }
-        append_indented(invocation, param == params->child ? "params" : "", &line);
+        card_add(invocation, param == params->child ? "params" : "", CELL_PLAIN, line.data);
     }
     buffer_deinit(&line);
 }
@@ -68,18 +55,19 @@ static void append_sets(struct invocation *invocation, const cJSON *sets)
     append_member_line(invocation, (char[]){"each"}, true, line.data);
     for (int i = 0; i < SETS_SHOWN && set != NULL; i++, set = set->next) {
         buffer_clear(&line);
-        buffer_append_string(&line, set->child != NULL ? "  " : "  the defaults");
+        buffer_append_string(&line, set->child != NULL ? "" : "the defaults");
         step_values_append(set, &line);
-        append_indented(invocation, "", &line);
+        card_add(invocation, "", CELL_PLAIN, line.data);
     }
     if (count > SETS_SHOWN) {
         buffer_clear(&line);
-        buffer_appendf(&line, "  ... and %d more; -o yaml shows all", count - SETS_SHOWN);
-        append_indented(invocation, "", &line);
+        buffer_appendf(&line, "... and %d more; -o yaml shows all", count - SETS_SHOWN);
+        card_add(invocation, "", CELL_PLAIN, line.data);
     }
     buffer_deinit(&line);
 }
 
+/* A script keeps its lines. */
 static void add_text_to_card(const struct invocation *invocation, const cJSON *member)
 {
     auto_free char *copy = strdup(member->valuestring);
@@ -87,27 +75,6 @@ static void add_text_to_card(const struct invocation *invocation, const cJSON *m
         const char *line = strsep(&rest, "\n");
         card_add(invocation, line == copy ? member->string : "", CELL_PLAIN, *line != '\0' ? line : " ");
     }
-}
-
-/* A script keeps its lines. */
-static void append_text(struct invocation *invocation, const cJSON *member)
-{
-    struct buffer *out = &invocation->out;
-    const char *line = member->valuestring;
-    if (invocation->card != NULL) {
-        add_text_to_card(invocation, member);
-        return;
-    }
-    text_append_safe(out, member->string, strlen(member->string), TEXT_ONE_LINE);
-    const size_t name_size = strlen(member->string);
-    buffer_appendf(out, ":%*s", name_size < MEMBER_NAME_WIDTH ? (int)(MEMBER_NAME_WIDTH - name_size) : 1, "");
-    do {
-        const size_t size = strcspn(line, "\n");
-        buffer_appendf(out, "%*s", line != member->valuestring && size > 0 ? MEMBER_NAME_WIDTH + 1 : 0, "");
-        text_append_safe(out, line, size, TEXT_ONE_LINE);
-        buffer_append_char(out, '\n');
-        line += size + (line[size] == '\n');
-    } while (*line != '\0');
 }
 
 /* `non_default` is a list of JSON pointers; NULL: all fields are shown. `group` is NULL for a field of the job itself.
@@ -155,7 +122,7 @@ static void append_items(struct invocation *invocation, const cJSON *member, con
 static void append_setting(struct invocation *invocation, const cJSON *member, const cJSON *non_default)
 {
     if (cJSON_IsString(member) && strchr(member->valuestring, '\n') != NULL)
-        append_text(invocation, member);
+        add_text_to_card(invocation, member);
     else if (member->child != NULL)
         append_items(invocation, member, non_default);
     else
@@ -217,7 +184,7 @@ static void append_run_warning(struct invocation *invocation, const cJSON *warni
 static void append_skips(struct invocation *invocation, const cJSON *skips)
 {
     const enum reason reason = reason_parse(json_get_text(skips, "reason"));
-    if (!invocation->for_people || reason == REASON_NONE) {
+    if (reason == REASON_NONE) {
         append_wording(invocation, (char[]){"skipped"}, json_get(skips, "text"));
         return;
     }
@@ -232,32 +199,17 @@ static void append_skips(struct invocation *invocation, const cJSON *skips)
     card_add(invocation, "skipped", CELL_PLAIN, text.data);
 }
 
-/* A further line of the summary. Scripts may read the lines of a pipe, so there it goes to standard error. */
-static void append_further_summary(struct invocation *invocation, char *sentence)
-{
-    if (sentence == NULL)
-        return;
-    if (complain_is_for_people())
-        append_member_line(invocation, (char[]){"summary"}, false, sentence);
-    else
-        complain(NULL, "summary: %s", sentence);
-}
-
 static void append_field(struct invocation *invocation, const cJSON *member, const cJSON *non_default)
 {
     const char *name = member->string;
     const struct job_field *field = job_field_lookup("", name);
     const bool is_setting = field != NULL && field->value != JOB_VALUE_ANSWER;
     const bool has_one_line = strcmp(name, "schedule") == 0 || strcmp(name, "tags") == 0;
-    const cJSON *option;
 
     if (strcmp(name, "params") == 0 && cJSON_IsObject(member)) {
         append_params(invocation, member);
     } else if (strcmp(name, "each") == 0 && cJSON_IsArray(member)) {
         append_sets(invocation, member);
-    } else if (strcmp(name, "config") == 0 && cJSON_IsObject(member)) {
-        cJSON_ArrayForEach(option, member) /* as in a file, where they may stand at the top level */
-            append_setting(invocation, option, NULL);
     } else if (is_setting && !has_one_line) {
         const bool is_in_every_job = field->value == JOB_VALUE_GROUP && field->standard != NULL;
         append_setting(invocation, member, is_in_every_job ? non_default : NULL);
@@ -286,12 +238,12 @@ static bool add_retries(const struct invocation *invocation, const cJSON *policy
     return true;
 }
 
-/* False: the field needs no other form for people. */
+/* False: the field needs no other form. `non_default` NULL: all settings are shown. */
 static bool add_to_card(const struct invocation *invocation, const cJSON *member, const cJSON *overview,
                         const cJSON *non_default)
 {
     if (strcmp(member->string, "retry_policy") == 0)
-        return add_retries(invocation, member, non_default);
+        return non_default != NULL && add_retries(invocation, member, non_default);
 
     const bool has_limits = json_has_string(overview, "concurrency", "forbid") &&
                             json_get_given(overview, "ping") == NULL &&
@@ -322,14 +274,12 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
     const bool has_waiting = cJSON_HasObjectItem(job, "open_runs"); /* `running` includes some of them */
     const cJSON *member;
     struct card card;
-    if (invocation->for_people) {
-        job_view_begin(invocation, &card, job);
-        cJSON_ArrayForEach(member, json_get(job, "config"))
-            append_setting(invocation, member, NULL);
-        job_view_add_overview(invocation, job, overview);
-    }
+    job_view_begin(invocation, &card, job);
+    cJSON_ArrayForEach(member, json_get(job, "config"))
+        append_setting(invocation, member, NULL);
+    job_view_add_overview(invocation, job, overview);
     cJSON_ArrayForEach(member, job) {
-        if (invocation->for_people && job_view_covers(member->string))
+        if (job_view_covers(member->string, is_wide))
             continue;
         if (!is_wide && says_nothing(job, member, non_default))
             continue;
@@ -337,7 +287,7 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
             continue; /* The summary says it. */
         if (has_waiting && strcmp(member->string, "running") == 0)
             continue;
-        if (invocation->for_people && add_to_card(invocation, member, overview, non_default))
+        if (add_to_card(invocation, member, overview, non_default))
             continue;
 
         append_field(invocation, member, non_default);
@@ -346,23 +296,14 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
     }
     if (!has_placement_map && json_get(overview, "home") != NULL)
         append_wording(invocation, (char[]){"runs_on"}, json_get(overview, "placement_description"));
-    if (!invocation->for_people && json_get(overview, "summary") != NULL)
-        append_items(invocation, json_get(overview, "summary"), NULL);
-    if (!invocation->for_people) {
-        append_further_summary(invocation, cJSON_GetStringValue(json_get(overview, "zone_summary")));
-        append_further_summary(invocation, cJSON_GetStringValue(json_get(overview, "sandbox_summary")));
-    }
     append_skips(invocation, json_get(overview, "recent_skips"));
     cJSON_ArrayForEach(member, json_get(attention, "early_warnings"))
         append_wording(invocation, (char[]){"warning"}, json_get(member, "summary"));
     cJSON_ArrayForEach(member, json_get(attention, "run_warnings"))
         append_run_warning(invocation, member);
 
-    if (invocation->for_people) {
-        card_end(invocation);
-        return EXIT_CODE_OK;
-    }
-    return json_has_true(job, "enabled") ? append_upcoming(invocation, reference) : EXIT_CODE_OK;
+    card_end(invocation);
+    return EXIT_CODE_OK;
 }
 
 static int get_job(struct invocation *invocation, const char *text)
@@ -384,7 +325,7 @@ static int get_job(struct invocation *invocation, const char *text)
     else
         code = show_job_done_with_urls(invocation, job, "", SHOWS_ALL_URLS);
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
-        problems_append_of_job(invocation, reference, shown_health_of(json_get(job, "health"), true).reason);
+        problems_append_of_job(invocation, reference, shown_health_of(json_get(job, "health")).reason);
     cJSON_Delete(job);
     return code;
 }

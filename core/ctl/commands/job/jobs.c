@@ -5,6 +5,7 @@
 
 #include "ctl/commands/job/secret_urls.h"
 #include "ctl/commands/job/view.h"
+#include "ctl/commands/commands.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/clock.h"
@@ -13,20 +14,13 @@
 
 void append_exact_time(struct invocation *invocation, const char *text, struct buffer *out)
 {
-    char exact[TIME_TEXT_SIZE], relative[RELATIVE_TEXT_SIZE];
     int64_t at_ms;
     struct error err;
     if (text == NULL || time_parse(text, strlen(text), &at_ms, &err) != STATUS_OK) {
         buffer_append_string(out, text != NULL ? text : "-");
         return;
     }
-    if (invocation->for_people) {
-        say_time(invocation, at_ms, NULL, out);
-        return;
-    }
-    time_format(at_ms, exact);
-    show_relative(at_ms, invocation->now_ms, relative);
-    buffer_appendf(out, "%s (%s)", exact, relative);
+    say_time(invocation, at_ms, NULL, out);
 }
 
 void append_schedule(const cJSON *schedule, struct buffer *out)
@@ -101,7 +95,10 @@ static int show_done(struct invocation *invocation, enum kind kind, const cJSON 
     struct buffer line;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return show_document(invocation, item, shown);
-    if (invocation->for_people && kind == KIND_JOB) {
+
+    /* The result of an apply is a list, so the plain layout has one line for each item of any kind. */
+    const bool is_row = !invocation->for_people && invocation->arguments.command == &command_job_apply;
+    if (invocation->format == FORMAT_TABLE && kind == KIND_JOB && !is_row) {
         job_view_change(invocation, item, what, NULL, NULL, shown);
         return EXIT_CODE_OK;
     }

@@ -36,15 +36,13 @@ int job_list_path(struct invocation *invocation, struct buffer *path);
 void append_exact_time(struct invocation *invocation, const char *text, struct buffer *out);
 /* Joins a list of schedules with "; "; `out` must be empty. */
 void append_schedule(const cJSON *schedule, struct buffer *out);
-/* The next five due times of a job, and those that are left out; returns an exit code. */
-int append_upcoming(struct invocation *invocation, const char *reference);
 /* One line, "name:  value", of a job or a run: strings as they are, other values as JSON. */
 enum { MEMBER_NAME_WIDTH = 18 };
 void append_member(struct invocation *invocation, const cJSON *member);
 /* A line of a member that has several. Only the first one shows the name. */
 void append_member_line(struct invocation *invocation, char *name, bool is_first, char *text);
 /* `open_runs` of a job or of all: "4 running, 186 waiting (180 for capacity)". */
-void append_open_runs(const cJSON *counts, bool is_for_people, struct buffer *out);
+void append_open_runs(const cJSON *counts, struct buffer *out);
 /* `waits_for` of a run: "lock db, held by backup". */
 void append_lock_wait(const cJSON *wait, struct buffer *out);
 /* "0 2 * * *", "after extract, load", or both, for a job. */

@@ -82,8 +82,8 @@ static void cell_last_run(struct cell *cell)
 
 static void cell_health(struct cell *cell)
 {
-    const struct shown_health shown = shown_health_of(json_get(cell->object, "health"), complain_is_for_people());
-    cell_put(cell, shown.style, shown.word);
+    const struct shown_health shown = shown_health_of(json_get(cell->object, "health"));
+    cell_put(cell, shown.style, complain_is_for_people() ? shown.word : shown.state);
 }
 
 static void cell_command(struct cell *cell)

@@ -23,9 +23,9 @@ bool member_is_time(const char *name)
            (size > 3 && strcmp(name + size - 3, "_at") == 0);
 }
 
-static void append_health(const cJSON *health, bool is_for_people, struct buffer *out)
+static void append_health(const cJSON *health, struct buffer *out)
 {
-    const struct shown_health shown = shown_health_of(health, is_for_people);
+    const struct shown_health shown = shown_health_of(health);
     const char *run = json_get_string(health, "execution");
     buffer_append_string(out, shown.word);
     if (shown.reason[0] != '\0')
@@ -79,7 +79,7 @@ void append_lock_wait(const cJSON *wait, struct buffer *out)
     }
 }
 
-void append_open_runs(const cJSON *counts, bool is_for_people, struct buffer *out)
+void append_open_runs(const cJSON *counts, struct buffer *out)
 {
     const int64_t waiting = json_get_int(counts, "waiting", 0), some = json_get_int(counts, "with_reason", 0);
     const char *reason = json_get_string(counts, "reason");
@@ -90,19 +90,11 @@ void append_open_runs(const cJSON *counts, bool is_for_people, struct buffer *ou
     if (held > 0)
         buffer_appendf(out, " (%" PRId64 " waiting in the executor)", held);
     buffer_appendf(out, ", %" PRId64 " waiting", waiting);
-    if (is_for_people && reason != NULL) {
+    if (reason != NULL) {
         if (some < waiting)
             buffer_appendf(out, "; %" PRId64 " of them %s", some, some == 1 ? "waits" : "wait");
         result_append_wait(reason, out);
-        return;
     }
-    if (json_has_string(counts, "reason", "waiting") && some >= waiting)
-        buffer_append_string(out, " for earlier runs");
-    else if (reason != NULL && some < waiting)
-        buffer_appendf(out, " (%" PRId64 " for %s)", some,
-                       json_has_string(counts, "reason", "waiting") ? "earlier runs" : reason);
-    else if (reason != NULL)
-        buffer_appendf(out, " (%s)", reason);
 }
 
 /* "approved by ann: totals match", "waiting for the role operator" */
@@ -124,14 +116,14 @@ static void append_approval(struct invocation *invocation, const cJSON *approval
     }
 }
 
-/* "processor 1.2s, peak memory 34 MB" */
-static void append_usage(const cJSON *usage, bool is_for_people, struct buffer *out)
+/* "CPU time 1.2s, peak memory 34 MB" */
+static void append_usage(const cJSON *usage, struct buffer *out)
 {
     const int64_t cpu_ms = json_get_int(usage, "cpu_ms", -1), bytes = json_get_int(usage, "peak_memory_bytes", -1);
     char text[RELATIVE_TEXT_SIZE];
     if (cpu_ms >= 0) {
         show_elapsed(cpu_ms, text);
-        buffer_appendf(out, "%s %s%s", is_for_people ? "CPU time" : "processor", text, bytes >= 0 ? ", " : "");
+        buffer_appendf(out, "CPU time %s%s", text, bytes >= 0 ? ", " : "");
     }
     if (bytes >= 0) {
         show_bytes(bytes, text);
@@ -184,9 +176,9 @@ void append_member(struct invocation *invocation, const cJSON *member)
     else if (strcmp(member->string, "hosts") == 0 && cJSON_HasObjectItem(member, "total"))
         rollout_append_counts(member, &text);
     else if (strcmp(member->string, "health") == 0 && cJSON_IsObject(member))
-        append_health(member, complain_is_for_people(), &text);
+        append_health(member, &text);
     else if (strcmp(member->string, "open_runs") == 0)
-        append_open_runs(member, invocation->for_people, &text);
+        append_open_runs(member, &text);
     else if (strcmp(member->string, "copies") == 0)
         copies_append_counts(member, &text);
     else if (strcmp(member->string, "handover") == 0)
@@ -197,14 +189,14 @@ void append_member(struct invocation *invocation, const cJSON *member)
         append_approval(invocation, member, &text);
     else if (strcmp(member->string, "usage") == 0 &&
              (cJSON_HasObjectItem(member, "cpu_ms") || cJSON_HasObjectItem(member, "peak_memory_bytes")))
-        append_usage(member, invocation->for_people, &text);
+        append_usage(member, &text);
     else if (strcmp(member->string, "deadline") == 0 && json_get_string(member, "state") != NULL)
         append_deadline(invocation, member, &text);
     else if (strcmp(member->string, "managed_by") == 0)
         append_managed_by(invocation, member, &text);
     else if (strcmp(member->string, "waits_for") == 0)
         append_lock_wait(member, &text);
-    else if (strcmp(member->string, "quarantined") == 0 && invocation->for_people)
+    else if (strcmp(member->string, "quarantined") == 0)
         buffer_append_string(&text, json_get_text(member, "detail"));
     else if (string != NULL)
         buffer_append_string(&text, string);

@@ -6,9 +6,6 @@
 struct needed_node no_node_find(const struct invocation *invocation, const char *job)
 {
     const struct needed_node none = {.name = NULL};
-    if (!invocation->for_people)
-        return none;
-
     const cJSON *settings = details_get(invocation, "jobs", job, NULL);
     const char *name = json_get_string(json_get(settings, "placement"), "node");
     if (name == NULL)

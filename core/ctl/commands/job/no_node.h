@@ -10,7 +10,7 @@ struct needed_node {
     bool is_unknown;      /* the cluster has no such node */
 };
 
-/* The node that `job` names in its placement, if that node takes no runs. Otherwise, and in the plain layout, all
+/* The node that `job` names in its placement, if that node takes no runs. Otherwise all
  * fields are zero. `job` is a name, an id or NULL. */
 struct needed_node no_node_find(const struct invocation *invocation, const char *job);
 /* Writes "the job needs node db1, which is drained" to `room`, and returns it. */

@@ -63,11 +63,8 @@ static int take_out(struct invocation *invocation, const char *id, const char *n
         return code;
     response_deinit(&response);
 
-    if (invocation->for_people)
-        say_line(invocation, "Took %s out of pause %s; its other jobs stay paused", name, people_short_id(id));
-    else if (invocation->format == FORMAT_TABLE)
-        buffer_appendf(&invocation->out, "job \"%s\" taken out of pause \"%s\"; its other jobs stay paused\n", name,
-                       id);
+    if (invocation->format == FORMAT_TABLE)
+        say_line(invocation, "Took %s out of pause %s; its other jobs stay paused", name, say_id(invocation, id));
     return EXIT_CODE_OK;
 }
 
@@ -128,7 +125,7 @@ static int end_pauses(struct invocation *invocation, const cJSON *job, const cJS
 
     if (!was_paused)
         inform("job \"%s\" is not paused", name);
-    else if (invocation->for_people)
+    else if (invocation->format == FORMAT_TABLE)
         code = show_job_done(invocation, after != NULL ? after : job, "resumed");
     return code;
 }

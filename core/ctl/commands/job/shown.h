@@ -5,12 +5,13 @@
 #include "ctl/terminal/show.h"
 
 struct shown_health {
-    char word[48];      /* "cannot start"; "": the node sends no health */
+    const char *state;  /* "cannot_start"; borrowed */
+    char word[48];      /* "cannot start" */
     const char *reason; /* borrowed; may be "" */
     enum cell_style style;
 };
-/* `health` is that field of a job. Scripts get the released words, except that a job that cannot start is not "ok". */
-struct shown_health shown_health_of(const cJSON *health, bool is_for_people);
+/* `health` is that field of a job or a notifier. */
+struct shown_health shown_health_of(const cJSON *health);
 
 /* "running", "waiting", or NULL if the job has no open run. */
 const char *shown_activity_of(const cJSON *job);

@@ -84,23 +84,6 @@ static void append_after_run(struct invocation *invocation, const cJSON *answer)
     buffer_append_string(&invocation->out, " after the end of each run\n");
 }
 
-int append_upcoming(struct invocation *invocation, const char *reference)
-{
-    cJSON *answer;
-    int code = get_upcoming(invocation, reference, UPCOMING_SHOWN, &answer);
-    if (code != EXIT_CODE_OK)
-        return code;
-    const cJSON *instants = json_get(answer, "upcoming");
-    const bool has_lines = cJSON_GetArraySize(instants) > 0 || json_get(answer, "after_run") != NULL;
-    buffer_append_string(&invocation->out, has_lines ? "upcoming:\n" : "upcoming:          -\n");
-    append_instants(invocation, answer, "upcoming");
-    append_after_run(invocation, answer);
-    append_moved(invocation, answer);
-    append_excluded(invocation, answer);
-    cJSON_Delete(answer);
-    return EXIT_CODE_OK;
-}
-
 static int run_job_upcoming(struct invocation *invocation)
 {
     char reference[REFERENCE_SIZE];

@@ -29,7 +29,7 @@ struct list_form {
 
 static void cell_state(struct cell *cell)
 {
-    const struct shown_health shown = shown_health_of(json_get(cell->object, "health"), true);
+    const struct shown_health shown = shown_health_of(json_get(cell->object, "health"));
     cell_put(cell, shown.style, shown.word);
 }
 
@@ -344,7 +344,10 @@ static void add_next(const struct invocation *invocation, const cJSON *job, cons
         if (at_ms - next_ms < MINUTE_MS)
             break; /* The times would look alike. */
         buffer_append_string(&text, shown++ == 0 ? "; then " : ", ");
-        people_append_clock(&text, at_ms, invocation->now_ms, invocation->card->zone.zone);
+        if (invocation->for_people)
+            people_append_clock(&text, at_ms, invocation->now_ms, invocation->card->zone.zone);
+        else
+            buffer_append_string(&text, time->valuestring);
     }
 
     const char *delay = json_get_string(upcoming, "after_run");
@@ -400,7 +403,7 @@ static void add_reason(struct invocation *invocation, const cJSON *health, const
 
 void job_view_begin(struct invocation *invocation, struct card *card, const cJSON *job)
 {
-    const struct shown_health shown = shown_health_of(json_get(job, "health"), true);
+    const struct shown_health shown = shown_health_of(json_get(job, "health"));
     auto_buffer struct buffer name = {.limit = CELL_TEXT_MAX};
     buffer_appendf(&name, "%s: ", json_get_text(job, "name"));
     say_state(invocation, name.size > 0 ? name.data : "", shown.style, shown.word, NULL);
@@ -453,14 +456,19 @@ void job_view_add_overview(struct invocation *invocation, const cJSON *job, cons
     add_summary(invocation, overview);
 }
 
-bool job_view_covers(const char *member)
+static bool is_listed(const char *name, const char *const *names)
 {
-    static const char *const covered[] = {"name",        "schedule", "timezone",   "health",     "last_run", "next_run",
-                                          "last_status", "version",  "updated_at", "updated_by", "config"};
-    for (size_t i = 0; i < sizeof covered / sizeof *covered; i++)
-        if (strcmp(member, covered[i]) == 0)
-            return true;
-    return false;
+    while (*names != NULL && strcmp(*names, name) != 0)
+        names++;
+    return *names != NULL;
+}
+
+bool job_view_covers(const char *member, bool is_wide)
+{
+    static const char *const shown[] = {"name",     "schedule",    "health", "last_run",
+                                        "next_run", "last_status", "config", NULL};
+    static const char *const only_wide[] = {"timezone", "version", "updated_at", "updated_by", NULL};
+    return is_listed(member, shown) || (!is_wide && is_listed(member, only_wide));
 }
 
 /* --- changes --- */

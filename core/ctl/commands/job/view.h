@@ -1,4 +1,4 @@
-/* A job in the layout for people. The node decides each state and words each summary. */
+/* A job as a card, and the list of jobs for people. The node decides each state and words each summary. */
 #ifndef CHRONOS_CTL_COMMANDS_JOB_VIEW_H
 #define CHRONOS_CTL_COMMANDS_JOB_VIEW_H
 
@@ -11,7 +11,8 @@ int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *
 void job_view_begin(struct invocation *invocation, struct card *card, const cJSON *job);
 /* Adds the schedule, the last and next runs, and the summary. `overview` may be NULL. */
 void job_view_add_overview(struct invocation *invocation, const cJSON *job, const cJSON *overview);
-bool job_view_covers(const char *member); /* the card has this member of a job already, or needs no line for it */
+/* Whether the card has this member of a job already, or needs no line for it. */
+bool job_view_covers(const char *member, bool is_wide);
 
 /* Reports a change, such as "created". `schedule` is in words. It and `overview` may be NULL. */
 void job_view_change(struct invocation *invocation, const cJSON *job, const char *what, const char *schedule,

@@ -178,7 +178,7 @@ static const char *find_label(const char *field)
     return NULL;
 }
 
-/* False: the field needs no other form for people. */
+/* False: the field needs no other form. */
 static bool add_to_card(struct invocation *invocation, const cJSON *problem, const cJSON *member)
 {
     const char *name = member->string;
@@ -205,15 +205,14 @@ static bool add_to_card(struct invocation *invocation, const cJSON *problem, con
         return true;
     }
     if (label != NULL)
-        card_add(invocation, label, CELL_PLAIN, people_short_id(text));
+        card_add(invocation, label, CELL_PLAIN, say_id(invocation, text));
     return label != NULL;
 }
 
 static void describe(struct invocation *invocation, const cJSON *problem)
 {
     struct card card;
-    if (invocation->for_people)
-        begin_card(invocation, &card, problem);
+    begin_card(invocation, &card, problem);
 
     const cJSON *member;
     cJSON_ArrayForEach(member, problem) {
@@ -221,18 +220,12 @@ static void describe(struct invocation *invocation, const cJSON *problem)
             continue; /* The cause says it. */
         if (strcmp(member->string, "advice") == 0)
             continue; /* Its lines follow below. */
-        if (invocation->for_people && add_to_card(invocation, problem, member))
+        if (add_to_card(invocation, problem, member))
             continue;
-        cJSON shown = *member;
-        if (strcmp(member->string, "alert") == 0 && json_get(member, "summary") != NULL) {
-            shown = *json_get(member, "summary");
-            shown.string = member->string;
-        }
-        if (strcmp(member->string, "output") != 0 && strcmp(member->string, "changes") != 0 && !says_nothing(member))
-            append_member(invocation, &shown);
+        if (strcmp(member->string, "output") != 0 && strcmp(member->string, "changes") != 0)
+            append_member(invocation, member);
     }
-    if (invocation->for_people)
-        card_end(invocation);
+    card_end(invocation);
     problem_append_output(invocation, problem, SIZE_MAX, &invocation->out);
 
     if (json_get_text(problem, "changes")[0] != '\0')

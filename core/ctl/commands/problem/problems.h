@@ -18,12 +18,12 @@ const char *problem_words(const struct invocation *invocation, const cJSON *prob
                           struct buffer *room);
 /* Whether the problem is about a single run that somebody has triggered. */
 bool problem_is_of_manual_run(const struct invocation *invocation, const cJSON *problem);
-/* The node that must return before the advised retry can start. NULL: none, or the layout is plain. */
+/* The node that must return before the advised retry can start. NULL: none. */
 const char *problem_awaited_node(const struct invocation *invocation, const cJSON *problem);
 /* Appends the last `count` lines of the problem's output, each behind a mark. */
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out);
 /* Appends the first problems of a job to the invocation's output. Reports no error.
- * People have read `shown_cause` already. */
+ * The user has read `shown_cause` already. */
 void problems_append_of_job(struct invocation *invocation, const char *job, const char *shown_cause);
 
 #endif

@@ -106,7 +106,7 @@ static const char *describe_cause(const struct invocation *invocation, const cJS
     return room->failed == STATUS_OK ? room->data : NULL;
 }
 
-/* NULL: people get the node's sentence. */
+/* NULL: the node's sentence stays. */
 static const char *describe_field(const struct invocation *invocation, const cJSON *problem, const char *field,
                                   struct buffer *room)
 {
@@ -122,7 +122,7 @@ static const char *describe_field(const struct invocation *invocation, const cJS
 const char *problem_words(const struct invocation *invocation, const cJSON *problem, const char *field,
                           struct buffer *room)
 {
-    const char *own = invocation->for_people ? describe_field(invocation, problem, field, room) : NULL;
+    const char *own = describe_field(invocation, problem, field, room);
     if (own != NULL)
         return own;
 
@@ -140,7 +140,7 @@ const char *problem_words(const struct invocation *invocation, const cJSON *prob
 
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out)
 {
-    const char *mark = invocation->for_people ? "  output: " : "  output| ";
+    const char *mark = "  output: ";
     const char *output = json_get_text(problem, "output");
     struct buffer text;
     size_t lines = 0;
@@ -183,33 +183,24 @@ static void write_blocks(const cJSON *blocks, struct buffer *facts)
 
 static void append_age(const struct invocation *invocation, const char *words, int64_t at_ms, struct buffer *facts)
 {
-    char plain[RELATIVE_TEXT_SIZE];
-    show_relative(at_ms, invocation->now_ms, plain);
     begin_fact(facts);
     buffer_append_string(facts, words);
-    if (invocation->for_people)
-        people_append_distance(facts, at_ms, invocation->now_ms);
-    else
-        buffer_append_string(facts, plain);
+    people_append_distance(facts, at_ms, invocation->now_ms);
 }
 
-/* "prob_...; began 3h ago; the job is paused; blocks load, report" */
+/* "problem id: prob_...; began 3h ago; the job is paused; blocks load, report" */
 static void append_facts(const struct invocation *invocation, const cJSON *problem, struct buffer *out)
 {
     struct buffer facts;
     int64_t since_ms;
     buffer_init(&facts, TEXT_MAX);
-    if (invocation->for_people && json_get_string(problem, "id") != NULL)
-        buffer_append_string(&facts, "problem id: ");
-    buffer_append_string(&facts, json_get_text(problem, "id"));
+    buffer_appendf(&facts, "problem id: %s", json_get_text(problem, "id"));
     /* The due times of a backfill can be much older than their failure. */
     const bool has_old_times = json_get(problem, "due_times") != NULL || json_has_string(problem, "kind", "backfill");
     if (json_get_time(problem, has_old_times ? "opened_at" : "since", &since_ms))
         append_age(invocation, "began ", since_ms, &facts);
     if (json_get_time(problem, "edited_at", &since_ms))
-        append_age(invocation,
-                   invocation->for_people ? "no success since the job was edited " : "no success since the edit ",
-                   since_ms, &facts);
+        append_age(invocation, "no success since the job was edited ", since_ms, &facts);
     if (json_get_string(problem, "job_state") != NULL) {
         begin_fact(&facts);
         buffer_appendf(&facts, "the job is %s", json_get_text(problem, "job_state"));
@@ -230,9 +221,9 @@ static void append_facts(const struct invocation *invocation, const cJSON *probl
 static void append_head(const struct invocation *invocation, const cJSON *problem, struct buffer *out)
 {
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
-    const bool omits_cause = invocation->for_people && json_get(problem, "cause") == NULL;
+    const bool omits_cause = json_get(problem, "cause") == NULL;
     append_safe(invocation, CELL_BAD, problem_words(invocation, problem, "subject", &room), out);
-    const bool is_bare_name = invocation->for_people && json_has_string(problem, "kind", "held");
+    const bool is_bare_name = json_has_string(problem, "kind", "held");
     buffer_append_string(out, omits_cause || is_bare_name ? " needs attention:" : ":");
     if (!omits_cause) {
         buffer_append_string(out, invocation->for_people ? "\n  " : " ");
@@ -397,13 +388,10 @@ void problems_append_of_job(struct invocation *invocation, const char *job, cons
     mutes_append(invocation, job);
     cJSON *page = read_page(invocation, job, "?limit=10");
     cJSON *first = cJSON_GetArrayItem(json_get(page, "problems"), 0);
-    if (invocation->for_people && json_has_string(first, "cause", shown_cause))
+    if (json_has_string(first, "cause", shown_cause))
         cJSON_DeleteItemFromObjectCaseSensitive(first, "cause");
 
-    if (json_get_int(page, "total", 0) > 0) {
-        if (!invocation->for_people)
-            buffer_appendf(&invocation->out, "problems:          %" PRId64 "\n", json_get_int(page, "total", 0));
+    if (json_get_int(page, "total", 0) > 0)
         problems_append(invocation, page, job, &invocation->out);
-    }
     cJSON_Delete(page);
 }

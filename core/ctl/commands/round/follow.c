@@ -214,13 +214,14 @@ static int follow_first_job(struct invocation *invocation, cJSON *answer, const 
     char id[REFERENCE_SIZE];
     (void)snprintf(id, sizeof id, "%s", json_get_text(answer, "id"));
     const int code = follow_runs(invocation, answer, what);
-    if (code != EXIT_CODE_OK || !invocation->for_people || !arguments_switch(&invocation->arguments, "wait", false))
+    if (code != EXIT_CODE_OK || invocation->format != FORMAT_TABLE ||
+        !arguments_switch(&invocation->arguments, "wait", false))
         return code;
 
     auto_json cJSON *round = rest_peek(invocation, "rounds", id, NULL);
     if (cJSON_GetArraySize(json_get(round, "steps")) > 1)
         say_line(invocation, "  Other jobs run after it; for their results: chronosctl round get %s --wait",
-                 people_short_id(id));
+                 say_id(invocation, id));
     return EXIT_CODE_OK;
 }
 

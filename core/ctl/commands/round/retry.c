@@ -21,10 +21,10 @@
 
 enum { PROBLEMS_SHOWN_MAX = 50 };
 
-/* False: people get the node's sentence. */
+/* False: only the node's sentence describes the step. */
 static bool say_step(struct invocation *invocation, const struct warning *step)
 {
-    if (!invocation->for_people || step->subject.name == NULL)
+    if (step->subject.name == NULL)
         return false;
 
     if (strcmp(step->code, "repeats_manual_run") == 0)
@@ -253,11 +253,11 @@ static cJSON *read_begun_round(struct invocation *invocation, const char *id)
     }
 }
 
-/* People get the output of a single job, and no picture of its round. */
+/* Shows the output of a single job, and no picture of its round. */
 static int follow_retry(struct invocation *invocation, const char *id)
 {
     auto_json cJSON *before = NULL;
-    if (invocation->for_people)
+    if (invocation->format == FORMAT_TABLE)
         before = read_begun_round(invocation, id);
     if (find_only_run(before) == NULL)
         return round_follow(invocation, id);
@@ -304,10 +304,8 @@ static int show_answer(struct invocation *invocation, const cJSON *answer, bool 
     const cJSON *round;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
-    if (invocation->for_people)
+    if (invocation->format == FORMAT_TABLE)
         say_line(invocation, "%s", is_dry ? "A retry would do this:" : "Retrying:");
-    else if (invocation->format == FORMAT_TABLE)
-        buffer_append_string(&invocation->out, is_dry ? "a retry would do this:\n" : "retrying:\n");
     round_show_plan(invocation, answer);
     if (invocation->format == FORMAT_NAME && !is_dry)
         cJSON_ArrayForEach(round, json_get(answer, "rounds"))
