@@ -12,6 +12,7 @@ SOURCE_MAP = """## `state`
 | `scheduler` | a module within it | state |
 
 | `apply/` | shared | |
+| `policy/` | shared | |
 | `jobs/` | a feature | runs |
 | `runs/` | a feature | |
 

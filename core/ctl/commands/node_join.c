@@ -13,7 +13,6 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
-#include "state/level.h"
 
 enum { BODY_MAX = 16 * 1024, WAIT_DEFAULT_MS = 5 * 60 * 1000, HINT_AFTER_MS = 15000, LOOK_MS = 100 };
 
@@ -52,7 +51,7 @@ static int write_replaced(struct invocation *invocation, const char *name, struc
         (void)node_peek(invocation, CLUSTER_KEYS_PATH, &keys); /* the request for the token reports an error */
         node = node_in_list(json_get(keys, "nodes"), name);
     }
-    if (node != NULL && json_get_int(status, "feature_level", 0) >= LEVEL_REPAIRS)
+    if (node != NULL)
         json_member_string(w, "replaces", name);
     return EXIT_CODE_OK;
 }

@@ -291,15 +291,12 @@ class HostsTest(CtlCase):
         self.assertEqual(self.out("host", "list", "--status", "up", "-o", "name").split(), NAMES)
         self.assertIn('no host matches "wbe-07"', self.err("host", "drain", "web-06", "wbe-07", code=NOT_FOUND))
 
-    def test_a_rotation_with_an_unknown_outcome_is_repeated_only_if_the_cluster_uses_its_key(self):
+    def test_a_rotation_with_an_unknown_outcome_is_repeated_with_its_key(self):
         unknown = (504, {"Content-Type": "application/problem+json", "Retry-After": "0"}, b'{"code": "OUTCOME_UNKNOWN", "detail": "no leader"}')
-        for level, code, count in ((3, REFUSED, 1), (4, 0, 2)):
-            status = (200, {}, b'{"feature_level": %d}' % level)
-            with Receiver(lambda path, nth, status=status: unknown if nth == 2 else status) as server:
-                self.ctl("host", "key", "rotate", server=server.url, code=code)
-            rotations = server.received[1:]
-            self.assertEqual([request[:2] for request in rotations], [("POST", "/api/v1/host-key/rotate")] * count)
-            self.assertEqual(len({request[2].get("Idempotency-Key") for request in rotations}), 1)
+        with Receiver(lambda path, nth: unknown if nth == 1 else (200, {}, b"{}")) as server:
+            self.ctl("host", "key", "rotate", server=server.url)
+        self.assertEqual([request[:2] for request in server.received], [("POST", "/api/v1/host-key/rotate")] * 2)
+        self.assertEqual(len({request[2]["Idempotency-Key"] for request in server.received}), 1)
 
     def test_revoking_a_token_offers_to_remove_its_hosts(self):
         self.joined("db-1", self.out("host", "token", "create", "db", "--uses", "2", "-o", "name").strip())

@@ -13,7 +13,6 @@
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
-#include "state/level.h"
 
 enum { TEXT_MAX = 16 * 1024 };
 
@@ -273,20 +272,12 @@ static int run_key_get(struct invocation *invocation)
     return call_key(invocation, &(struct request){.method = "GET", .path = "/api/v1/host-key"});
 }
 
-/* A second rotation locks absent hosts out, so the request is repeated only if the cluster uses its key. */
+/* A second rotation locks absent hosts out, so a repeated request has the same idempotency key. */
 static int run_key_rotate(struct invocation *invocation)
 {
-    cJSON *status = NULL;
-    const int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = "/api/v1/cluster/status"},
-                               &status, NULL);
-    if (code != EXIT_CODE_OK)
-        return code;
-    const bool uses_key = json_get_int(status, "feature_level", 1) >= LEVEL_POLICY;
-    cJSON_Delete(status);
     const char *body = arguments_switch(&invocation->arguments, "seal", false) ? "{\"seal\":true}" : NULL;
-    return call_key(
-        invocation,
-        &(struct request){.method = "POST", .path = "/api/v1/host-key/rotate", .body = body, .once = uses_key});
+    return call_key(invocation,
+                    &(struct request){.method = "POST", .path = "/api/v1/host-key/rotate", .body = body, .once = true});
 }
 
 /* --- flags and help --- */

@@ -9,7 +9,6 @@
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
-#include "state/level.h"
 
 enum { TEXT_MAX = 1024 * 1024 };
 
@@ -133,27 +132,16 @@ void failover_append(struct invocation *invocation)
 
 void failover_tell_before_growth(struct invocation *invocation)
 {
-    auto_json cJSON *status = NULL;
-    (void)node_peek(invocation, "/api/v1/cluster/status", &status);
     auto_json cJSON *failover = read_failover(invocation, NULL);
-    if (failover == NULL || json_get_int(status, "feature_level", 0) < LEVEL_REPAIRS)
+    if (failover == NULL)
         return;
 
     const bool is_single = json_get_int(failover, "nodes", 0) == 1;
     const char *home = is_single ? "this machine" : "their present machine";
-    if (json_get_int(status, "feature_level", 0) >= LEVEL_OWNERS) {
-        complain(NULL,
-                 "your commands stay on %s; imported crontab lines and new commands outside the sandbox never move",
-                 home);
-        complain(NULL, "other commands move if their machine stays down or drained; to keep a job at home, such as a "
-                       "backup of local files: chronosctl job update JOB --failover-after never");
-    } else {
-        complain(NULL, "your commands stay on %s, and run on another node only if it stays down or drained", home);
-        complain(
-            NULL,
-            "pin a job that must never run elsewhere, such as a backup of local files: chronosctl job update JOB --node %s",
-            is_single ? json_get_text(status, "node_id") : "NODE");
-    }
+    complain(NULL, "your commands stay on %s; imported crontab lines and new commands outside the sandbox never move",
+             home);
+    complain(NULL, "other commands move if their machine stays down or drained; to keep a job at home, such as a "
+                   "backup of local files: chronosctl job update JOB --failover-after never");
 
     auto_buffer struct buffer text = {.limit = TEXT_MAX};
     append_undecided(failover, &text);
