@@ -60,7 +60,7 @@ static bool read_document(int kind, cJSON *json, struct buffer *out, struct fiel
     errors->count = 0;
     switch (kind) {
     case 0:
-        return calendar_document(json, "n", defaults.scheduler, FEATURE_LEVEL, out, errors);
+        return calendar_document(json, "n", defaults.scheduler, out, errors);
     case 1:
         return lock_document(json, "n", out, errors);
     case 2:
