@@ -260,7 +260,6 @@ class Everyday(PageCase):
             self.assertEqual(node.get("/api/v1/jobs/a").json["config"], {"exit_code": 3, "fail": True})
 
             page.keys("g", "s")
-            page.press("Notifiers")
             page.press("New notifier")
             page.write("Name", "ops")
             page.press("Runs nothing (noop)")
