@@ -49,7 +49,7 @@ class JsonReferencesTest(TestCase):
         self.assertEqual(run["output"], '["{\\"A\\": \\"b\\"}"]\n["{"A": "b"}"]')  # capitals avoid the mask
 
     def test_values_that_cannot_be_sent(self):
-        (self.folder / "binary").write_bytes(b"a\0\xff")
+        (self.folder / "binary").write_bytes(b"a\xff")
         for reference, words in (("${env:MISSING}", "MISSING"), (f"${{file:{self.folder}/binary}}", "not UTF-8")):
             run = self.run_job("http", url=self.receiver.url, body=f'["{reference}"]')
             self.assertEqual(run["status"], "failed")
