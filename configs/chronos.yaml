@@ -117,8 +117,8 @@ scheduler:
   #clock_tolerance: 5s
   # A cancelled run has this time to end before it is killed.
   #grace: 10s
-  # Timeout of jobs that set no `timeout`.
-  #execution_timeout: 1h
+  # Timeout of jobs that set no `timeout`. `auto` is no limit for commands, and one hour for webhooks.
+  #execution_timeout: auto
   # Retries of jobs that set no `retry_policy`: attempts in total (1: no retry), first and longest wait, backoff factor, and the
   # random share of each wait (jitter).
   #default_retry_policy:

@@ -69,7 +69,7 @@ scheduler:
   failover_after: auto
   clock_tolerance: 5s
   grace: 10s
-  execution_timeout: 1h
+  execution_timeout: auto
   default_retry_policy:
     max_attempts: 1         # no retry by default: some commands must not run twice
     initial_interval: 1s

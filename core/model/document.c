@@ -24,6 +24,7 @@
 #include "model/expect.h"
 #include "model/deadline.h"
 #include "model/describe/defaults.h"
+#include "model/describe/earlier_defaults.h"
 #include "model/fields.h"
 #include "model/hook/fields.h"
 #include "model/hosts.h"
@@ -42,6 +43,7 @@
 #include "lib/options/value_places.h"
 #include "model/each/steps.h"
 #include "model/questions.h"
+#include "state/level.h"
 #include "state/nodes/match.h"
 
 enum {
@@ -464,6 +466,41 @@ static void note_program(struct parsing *p, const struct plugin_component *compo
         (void)snprintf(rules->user, sizeof rules->user, "%s", json_get_text(config, RUN_AS_OPTION));
 }
 
+/* During a rolling upgrade, nodes of the earlier release run the job too, so it gets none of the new defaults. Their
+ * executor for pods does not know `strict` at all. */
+static void add_default_options(struct parsing *p, const struct plugin_component *component, cJSON *config)
+{
+    if (p->defaults->feature_level >= LEVEL_STRICT_COMMANDS) {
+        /* A program may read a strict job, replace its config, and write it back. */
+        const bool is_written_back =
+            json_get(p->input, "id") != NULL && json_has_true(json_get(p->stored, "config"), "strict");
+        const bool is_current = p->defaults->is_edited || is_written_back;
+        const enum defaults_era era = is_current ? DEFAULTS_CURRENT : defaults_era_of(p->input);
+        p->no_memory |= !defaults_spell_out(p->input, era);
+    } else if (strcmp(component->id, "kubernetes") == 0) {
+        if (json_has_true(config, "strict"))
+            field_errors_add(p->fields.errors, "/config/strict", "needs feature level %d; upgrade all nodes",
+                             LEVEL_STRICT_COMMANDS);
+        cJSON_DeleteItemFromObjectCaseSensitive(config, "strict");
+    }
+}
+
+static void write_config(struct parsing *p, const cJSON *config)
+{
+    if (p->fields.errors->count > 0)
+        return; /* Writing a large one takes long. */
+
+    json_key(&p->out, "config");
+    json_object_begin(&p->out);
+    for (const cJSON *option = config->child; option != NULL; option = option->next) {
+        if (defaults_is_implied(option, p->stored))
+            continue;
+        json_key(&p->out, option->string);
+        json_tree(&p->out, option);
+    }
+    json_object_end(&p->out);
+}
+
 static void read_executor(struct parsing *p)
 {
     if (refuse_absent_shorthands(p) || p->form.is_refused)
@@ -483,14 +520,16 @@ static void read_executor(struct parsing *p)
         component = NULL;
     }
     p->job->executor = component;
-    if (component != NULL && config != NULL)
+    if (component != NULL && config != NULL) {
         check_config(p, component, config);
+        add_default_options(p, component, config);
+    }
     if (component != NULL && config != NULL && strlen(component->id) < EXECUTOR_TEXT_SIZE) {
         memcpy(p->job->spec.executor, component->id, strlen(component->id) + 1);
         p->config = config;
         note_program(p, component, config);
         json_member_string(&p->out, "executor", component->id);
-        write_tree(p, "config", config);
+        write_config(p, config);
         /* A refusal has no warnings, and finding them in a job that is too large would take long. */
         if (p->fields.errors->count == 0 && p->job->text.failed == STATUS_OK)
             warn_of_config(p, component, config);
@@ -525,12 +564,31 @@ static void make_params(struct parsing *p)
 
 /* --- retries, timeout, overlap --- */
 
+/* A ping or a reboot that never comes ends only with the timeout. */
+static bool needs_time_limit(const struct parsing *p)
+{
+    cJSON *reboots = json_get(json_get(p->input, "rollout"), "reboots");
+    if (reboots != NULL)
+        scalar_make_bool(reboots);
+    return field_get(&p->fields, "ping") != NULL || cJSON_IsTrue(reboots);
+}
+
 static void read_policies(struct parsing *p)
 {
     struct job_spec *spec = &p->job->spec;
+    const bool may_be_unlimited = p->defaults->feature_level >= LEVEL_STRICT_COMMANDS && !needs_time_limit(p);
+    const bool runs_process = spec->rules.program != PROGRAM_NONE || executor_runs_process(spec->executor);
+    if (may_be_unlimited && runs_process && p->defaults->settings->execution_timeout_ms < 0)
+        spec->timeout_ms = 0;
+
     for (const struct job_field *const *row = job_field_rows(JOB_ROWS_POLICIES); *row != NULL; row++)
         job_value_write(*row, job_value_read(&p->fields, *row, spec), &p->out);
-    if (p->config != NULL)
+    if (spec->timeout_ms == 0 && needs_time_limit(p))
+        field_refuse(&p->fields, "timeout", "must be a duration, because it ends the wait for a ping or a reboot");
+    else if (spec->timeout_ms == 0 && !may_be_unlimited)
+        field_refuse(&p->fields, "timeout", "\"never\" needs feature level %d; upgrade all nodes",
+                     LEVEL_STRICT_COMMANDS);
+    if (p->config != NULL && spec->timeout_ms > 0)
         config_warn_timeouts(p->config, spec->timeout_ms, &p->job->warnings);
 }
 
@@ -657,7 +715,8 @@ static void warn_of_dropped_times(struct parsing *p)
     const bool drops = spec->concurrency != CONCURRENCY_QUEUE_ALL && spec->concurrency != CONCURRENCY_ALLOW;
     int64_t first_ms, second_ms;
     if (spec->rules.every_run_counts && drops && schedule_next(p->schedule, p->defaults->now_ms, &first_ms) &&
-        schedule_next(p->schedule, first_ms, &second_ms) && spec->timeout_ms > second_ms - first_ms)
+        schedule_next(p->schedule, first_ms, &second_ms) &&
+        (spec->timeout_ms == 0 || spec->timeout_ms > second_ms - first_ms))
         warnings_add(&p->job->warnings, "drops_due_times", "/concurrency",
                      "drops due times if a run is slow, also with every_run_counts; queue_all keeps them");
 }
@@ -706,16 +765,14 @@ static void warn_of_mistakes(struct parsing *p)
     if (defaults->is_notifier || defaults->is_trial || p->job->spec.rules.watched)
         return;
 
-    const struct mistakes_job job = {
-        .input = p->input,
-        .stored = p->stored,
-        .find_shells = p->job->spec.rules.hosts.size == 0 ? mistakes_find_local_shells : NULL,
-        .has_parameter = has_parameter,
-        .arg = p,
-        .spec = &p->job->spec,
-        .default_timeout_ms = defaults->settings->execution_timeout_ms,
-        .default_multiplier_thousandths = defaults->settings->retry.multiplier_thousandths,
-        .is_blind = defaults->set != NULL && defaults->set->is_blind};
+    const struct mistakes_job job = {.input = p->input,
+                                     .stored = p->stored,
+                                     .has_parameter = has_parameter,
+                                     .arg = p,
+                                     .spec = &p->job->spec,
+                                     .default_timeout_ms = job_default_time_limit_ms(defaults->settings),
+                                     .default_multiplier_thousandths = defaults->settings->retry.multiplier_thousandths,
+                                     .is_blind = defaults->set != NULL && defaults->set->is_blind};
     mistakes_warn(&job, &p->job->warnings);
 }
 

@@ -66,6 +66,7 @@ struct job_defaults {
     bool is_of_line;                   /* a node makes a new watched job */
     const struct job_set *set;         /* NULL: the job changes alone */
     bool takes_described;              /* the description of another node's executor is enough */
+    bool is_edited;                    /* the input is a patched job, which spells out its earlier defaults */
     bool is_dry_run;                   /* variables may still be missing */
     const struct state *state; /* has the jobs that it may depend on, and variables; NULL (fuzzing): there are none */
 };

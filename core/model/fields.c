@@ -91,10 +91,11 @@ const struct job_field job_fields[] = {
      .label = "Executor options",
      .help = "Options of the executor. You can also write them at the top level of the job."},
 
-    {.name = "timeout", DURATION(100, 365 * DAYS), AT(timeout_ms), .standard = "scheduler.execution_timeout",
-     FLAG(FAILURE, "run-timeout", "DURATION", "timeout of one attempt"),
+    {.name = "timeout", OR_NEVER(100, 365 * DAYS), AT(timeout_ms), .standard = "scheduler.execution_timeout",
+     FLAG(FAILURE, "run-timeout", "DURATION", "timeout of one attempt, or never (default: never for commands, else 1h)"),
      .label = "Timeout",
-     .help = "Longest time for one attempt. Then the node stops it with status `timeout`."},
+     .help = "Longest time for one attempt. Then the node stops it with status `timeout`. The default is `1h` with "
+             "`rollout.reboots`, and for a job that is no command, program, container, unit or pod."},
     {.name = "concurrency", CHOICE(concurrency_words), AT(concurrency), .standard = "forbid",
      FLAG(OVERLAP, "concurrency", "POLICY", "if another run is still running: forbid (default), allow, replace, queue or queue_all"),
      .label = "Overlapping runs",
@@ -239,7 +240,7 @@ const struct job_field job_fields[] = {
     {.name = "ignore_advice", TEXTS(64, 64), .level = 5, IN_DOCUMENT,
      FLAG(NAME, "ignore-advice", "CODE", "do not point out this mistake; repeatable"),
      .label = "Advice to ignore",
-     .help = "Codes of [advice](../guides/preflight.md#advice-on-classic-mistakes) that you do not want for this job, such as `pipe_hides_failure`: at most 64."},
+     .help = "Codes of [advice](../guides/preflight.md#advice-on-classic-mistakes) that you do not want for this job, such as `curl_ignores_status`: at most 64."},
     {.name = "accepted_warnings", TEXTS(64, 64), .level = 8, IN_DOCUMENT,
      FLAG(NOTIFY, "accepted-warning", "ID", "do not report this warning of a success, or this kind of warning; repeatable"),
      .label = "Accepted warnings",

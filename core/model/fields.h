@@ -20,7 +20,7 @@ enum job_value {
     JOB_VALUE_DECIMAL,  /* in thousandths */
     JOB_VALUE_DURATION, /* in milliseconds */
     JOB_VALUE_DURATION_OR_UNLIMITED,
-    JOB_VALUE_DURATION_OR_NEVER, /* "never" is FAILOVER_NEVER */
+    JOB_VALUE_DURATION_OR_NEVER, /* "never" is 0, or FAILOVER_NEVER if 0 is a valid duration */
     JOB_VALUE_TIME,              /* milliseconds since 1970 */
     JOB_VALUE_NAMES,             /* at most `most` names of resources; the member is a struct bytes with texts */
     JOB_VALUE_SHARE,             /* a number of hosts in the member, or a percentage in the member after it */

@@ -8,6 +8,7 @@
 #include "lib/base/messages/cause.h"
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
+#include "model/describe/earlier_defaults.h"
 #include "model/fields.h"
 #include "model/read_member.h"
 #include "model/resource_document.h"
@@ -342,7 +343,12 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
     check_receiver(&fields, &rules);
     if (errors->count > 0)
         return false;
+    const enum defaults_era era = defaults_era_of(input);
     document.input = make_job(input, name);
+    if (document.input != NULL && era == DEFAULTS_EARLIER && !defaults_spell_out(document.input, era)) {
+        cJSON_Delete(document.input);
+        document.input = NULL;
+    }
     if (document.input == NULL) {
         field_errors_add(errors, "", "out of memory");
         *ret_code = STATUS_NO_MEMORY;

@@ -9,7 +9,7 @@ const struct scheduler_settings built_in_settings = {
     .catchup_window_ms = 0,
     .catchup_limit = 100,
     .failover_after_ms = -1,
-    .execution_timeout_ms = 3600000,
+    .execution_timeout_ms = -1,
     .retry = {.max_attempts = 1,
               .initial_interval_ms = 1000,
               .max_interval_ms = 60000,

@@ -23,7 +23,7 @@ struct scheduler_settings {
     int64_t failover_after_ms; /* -1: auto */
     int64_t clock_tolerance_ms;
     int64_t grace_ms;
-    int64_t execution_timeout_ms; /* default of a job's timeout */
+    int64_t execution_timeout_ms; /* default of a job's timeout; -1: auto */
     struct retry_policy retry;
 };
 

@@ -28,15 +28,21 @@ static void set_member(const struct job_field *field, int64_t value, struct job_
     memcpy((char *)spec + field->offset, field->size == sizeof value ? (const void *)&value : &narrow, field->size);
 }
 
+static int64_t value_of_never(const struct job_field *field)
+{
+    return field->least > 0 ? 0 : FAILOVER_NEVER;
+}
+
 static int64_t read_duration_or_never(const struct fields *object, const struct job_field *field, int64_t fallback)
 {
     const char *text = cJSON_GetStringValue(field_get(object, field->name));
-    if (text == NULL || !isdigit((unsigned char)text[0])) {
-        if (text == NULL || strcmp(text, "never") != 0)
-            field_refuse(object, field->name, "must be a duration such as \"5m\", or \"never\"");
-        return FAILOVER_NEVER;
-    }
-    return field_duration(object, field->name, fallback);
+    if (text != NULL && strcmp(text, "never") == 0)
+        return value_of_never(field);
+    if (text != NULL && !isalpha((unsigned char)text[0]))
+        return field_duration(object, field->name, fallback);
+
+    field_refuse(object, field->name, "must be a duration such as \"5m\", or \"never\"");
+    return fallback;
 }
 
 static int64_t read_given(const struct fields *object, const struct job_field *field, int64_t fallback)
@@ -85,7 +91,7 @@ void job_value_write(const struct job_field *field, int64_t value, struct json_w
         json_member_time(out, field->name, value);
     } else if (field->value == JOB_VALUE_DURATION_OR_UNLIMITED && value == 0) {
         json_member_string(out, field->name, "unlimited");
-    } else if (field->value == JOB_VALUE_DURATION_OR_NEVER && value == FAILOVER_NEVER) {
+    } else if (field->value == JOB_VALUE_DURATION_OR_NEVER && value == value_of_never(field)) {
         json_member_string(out, field->name, "never");
     } else {
         json_member_duration(out, field->name, value);

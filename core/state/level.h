@@ -13,6 +13,8 @@
 enum { FEATURE_LEVEL = 10 };
 /* A node replays the log of any level, but schedules and accepts changes only from this one. */
 enum { LEVEL_FLOOR = 9 };
+/* From this level on, a new command is strict and has no time limit. */
+enum { LEVEL_STRICT_COMMANDS = 10 };
 /* Only for the results of old entries. */
 enum { LEVEL_ROUNDS = 3, LEVEL_POLICY = 4, LEVEL_EVERYDAY = 5, LEVEL_REPAIRS = 6, LEVEL_MACHINES = 7 };
 enum { LEVEL_OWNERS = 8, LEVEL_ALERTS = 9 };

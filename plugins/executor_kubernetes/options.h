@@ -29,6 +29,8 @@ static const struct chronos_option kubernetes_options[] = {
     {"image", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..512", "The image, such as docker.io/library/alpine:3."},
     {"command", CHRONOS_OPTION_JSON, CODE, NULL, NULL,
      "A text for /bin/sh -c, or a list instead of the image's entry point."},
+    {"strict", CHRONOS_OPTION_BOOL, PER_JOB, NULL, NULL,
+     "Stop a command that is a text at its first error, as far as the image's shell allows. Default for new commands: true."},
     {"args", CHRONOS_OPTION_JSON, CODE, NULL, NULL, "A list of arguments, instead of the image's own."},
     {"env", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_MAP | CHRONOS_OPTION_VALUES_TEXT, NULL, "0..1000",
      "Variables. They reach the pod through a Secret."},

@@ -15,7 +15,7 @@
 
 static const struct chronos_option shell_options[] = {
     {"command", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..131071",
-     "Text for /bin/sh, or for the interpreter that its first line (#!) names."},
+     "Text for the shell, or for the interpreter that its first line (#!) names."},
     {"argv", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_LIST, NULL, "1..4096",
      "Program and its arguments, started without a shell."},
     {"env", CHRONOS_OPTION_STRING, PER_JOB | CHRONOS_OPTION_MAP | CHRONOS_OPTION_VALUES_TEXT, NULL, "0..1024",
@@ -25,7 +25,7 @@ static const struct chronos_option shell_options[] = {
     {"env_file_secrets", CHRONOS_OPTION_STRING, SINCE_LEVEL_5 | CHRONOS_OPTION_LIST, NULL, "0..1024",
      "Further variables of env_file whose values are masked in the output."},
     {"strict", CHRONOS_OPTION_BOOL, SINCE_LEVEL_5, NULL, NULL,
-     "Fail at the first failing line or pipe element of the command (set -e -o pipefail). Default: false."},
+     "Stop the command at its first error, even in a pipe, and at an unset variable. Default for new commands: true."},
     {"cwd", CHRONOS_OPTION_STRING, PER_JOB, NULL, "1..4095",
      "Working directory: an absolute path, or '~' in quotes for the user's home. Default: that home, or / on a node with no user for jobs."},
     {"umask", CHRONOS_OPTION_STRING, PER_JOB, NULL, NULL, "Octal text such as 027. Default: that of the daemon."},

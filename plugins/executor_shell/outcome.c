@@ -86,16 +86,6 @@ static void describe_limit(const struct run *run, char *out, size_t size)
     }
 }
 
-/* With pipefail, a harmless `sort | head` fails. Shells report a signal as 128 plus its number. */
-static const char *exit_code_hint(int exit_code)
-{
-    if (exit_code != 128 + SIGPIPE) {
-        return "";
-    }
-    return " (SIGPIPE): a program wrote to a pipe whose reader, such as head or grep -q, had ended; "
-           "if that is intended, write { PROGRAM || [ $? = 141 ]; } | head";
-}
-
 struct chronos_result outcome_plain(int32_t outcome, int32_t retry, const char *message)
 {
     return (struct chronos_result){.struct_size = sizeof(struct chronos_result),
@@ -160,8 +150,7 @@ struct chronos_result outcome_of_exit(const struct run *run, char message[MESSAG
         result.retry = shell_job_retry(&run->job, run->exit.exit_code);
         describe_limit(run, limit, sizeof(limit));
         result.cause = limit[0] != '\0' ? CAUSE_LIMIT : NULL;
-        (void)snprintf(message, MESSAGE_SIZE, "the process %s%s", how,
-                       limit[0] != '\0' ? limit : exit_code_hint(run->exit.exit_code));
+        (void)snprintf(message, MESSAGE_SIZE, "the process %s%s", how, limit);
     }
     return result;
 }

@@ -19,7 +19,6 @@
 #include "command_text.h"
 #include "common/guardian_protocol.h"
 #include "run_as.h"
-#include "strict.h"
 
 /* The kernel limits one argument or variable to this number of pages, including its NUL (MAX_ARG_STRLEN). A page has at
  * least 4 KiB. */
@@ -30,7 +29,6 @@ struct view {
     struct command_interpreter interpreter; /* of `command` */
     bool is_script;                         /* the command has a "#!" line, so the interpreter reads it from a file */
     bool is_strict;
-    const char *prefix; /* goes in front of the command */
     const struct chronos_param *env_file, *env_file_secret;
     const struct chronos_param *command, *cwd, *umask, *input, *kill_signal;
     const struct chronos_param *first_argument, *streams, *syslog;
@@ -248,15 +246,6 @@ static int32_t check_whole(const struct view *view, struct chronos_error *err)
     if (view->first_argument != NULL && param_text(view->first_argument)[0] == '\0') {
         return plugin_error(err, CHRONOS_INVALID, 0, "argv: the first element names the program and is empty");
     }
-    if (view->is_strict && view->command == NULL) {
-        return plugin_error(err, CHRONOS_INVALID, 0,
-                            "strict: needs \"command\", because \"argv\" runs without a shell");
-    }
-    if (view->is_strict && !strict_supports(&view->interpreter)) {
-        return plugin_error(
-            err, CHRONOS_INVALID, 0,
-            "strict: works only with sh, bash, dash, ash, ksh and zsh, but the first line of the command names another interpreter; remove strict");
-    }
     for (int code = 0; view->retry.given && code < EXIT_CODE_COUNT; code++) {
         bool success = view->success.given ? exit_codes_have(&view->success, code) : code == 0;
         if (success && exit_codes_have(&view->retry, code)) {
@@ -326,8 +315,7 @@ static int32_t view_init(struct view *view, const struct shell_node *node, const
 {
     int32_t status = CHRONOS_OK;
 
-    *view = (struct view){
-        .interpreter = {.path = "/bin/sh", .path_size = strlen("/bin/sh")}, .prefix = "", .umask_value = -1};
+    *view = (struct view){.interpreter = {.path = "/bin/sh", .path_size = strlen("/bin/sh")}, .umask_value = -1};
     run_as_init(&view->as);
     for (uint32_t i = 0; i < node->default_count && status == CHRONOS_OK; i++) {
         if (takes_default(run, node->defaults[i].name)) {
@@ -520,7 +508,6 @@ static void pack_command_text(struct packer *packer, const struct view *view)
 {
     const char *text = param_text(view->command);
 
-    pack_bytes(packer, view->prefix, strlen(view->prefix));
     packer->size += command_text_write(text, packer->at == NULL ? NULL : packer->at + packer->size);
     packer->strings++;
 }
@@ -611,16 +598,6 @@ static size_t pack_spec(char *out, const struct view *view, const struct shell_n
     return packer.size;
 }
 
-static bool accepts_failures(const struct exit_codes *success)
-{
-    for (int code = 1; success->given && code < EXIT_CODE_COUNT; code++) {
-        if (exit_codes_have(success, code)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int signal_number(const struct chronos_param *param)
 {
     static const struct {
@@ -675,8 +652,9 @@ int32_t shell_job_init(struct shell_job *job, const struct shell_node *node, con
     if (status != CHRONOS_OK) {
         return status;
     }
+    /* The node or agent rewrites the command and removes the option, unless it is older than this plugin. */
     if (view.is_strict) {
-        view.prefix = strict_prepare(&view.interpreter, param_text(view.command), accepts_failures(&view.success));
+        return plugin_error(err, CHRONOS_INVALID, 0, "strict: restart the agent to complete its upgrade");
     }
     plugin_format_time(run->scheduled_unix_ns, view.scheduled_time, sizeof(view.scheduled_time));
     (void)snprintf(view.attempt, sizeof(view.attempt), "%u", (unsigned)run->attempt);

@@ -96,6 +96,13 @@ class Pods(PodCase):
         self.assertNotIn("s3cret", first)
         self.assertEqual(base64.b64decode(second).decode(), text)
 
+    def test_a_text_is_strict(self):
+        command = 'echo "$(yes | head -1)"\nfalse | cat\necho too far'
+        strict, plain = self.start(script(command)), self.start(script(command, strict=False))
+        self.assertIn("line 2: false exited with 1; the line after it did not run", self.ends(strict, "failed", exit_code=1)["error"])
+        self.ends(plain, "success")
+        self.assertEqual((self.output(strict), self.output(plain)), ("y\n", "y\ntoo far\n"))
+
     @kube.long
     def test_out_of_memory(self):
         run = self.start(script(["dd", "if=/dev/zero", "of=/dev/null", "bs=100M", "count=1"], resources={"limits": {"memory": "32Mi"}}))

@@ -52,7 +52,7 @@ VALUES = {
     "/params": {"limit": {"type": "number", "default": 0}, "note": {"default": ""}},
     "/each": [{"region": "no"}, {"region": "se"}],
     "/outputs": ["rows", "note?"],
-    "/ignore_advice": ["pipe_hides_failure"],
+    "/ignore_advice": ["shell_hides_failure"],
     "/accepted_warnings": ["traceback", "output-3f2a9c1b"],
     "/skip_exit_codes": [3],
     "/rollout/at_once": "10%",

@@ -35,7 +35,7 @@ test("an example is no correction", () => {
   const field = "/config/command";
   assert.equal(corrected(job, {code: "background_command", field, fix: "COMMAND"}), null);
   assert.equal(corrected(job, {code: "every_minute", field: "/schedule", fix: "0 2 * * *"}), null);
-  assert.equal(corrected(job, {code: "pipe_hides_failure", field, fix: "strict: true"}).config.strict, true);
+  assert.equal(corrected(job, {code: "shell_hides_failure", field, fix: "strict: true"}).config.strict, true);
 });
 
 const KNOWN = {zones: ["EST", "America/New_York"], jobs: ["backup", "report"], durations: ["/timeout"]};

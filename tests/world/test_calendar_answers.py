@@ -59,7 +59,7 @@ class HeldRuns(CalendarCase):
 
     def test_the_alert_keeps_a_long_error_whole(self):
         self.hours((30, 600))
-        self.node.create(name="silent", schedule=AT_20, command="false", exclude=["office"], retry_policy={"max_attempts": 2, "initial_interval": "20s"})
+        self.node.create(name="silent", schedule=AT_20, command="no-such-program; true", exclude=["office"], retry_policy={"max_attempts": 2, "initial_interval": "20s"})
         self.step_to(40)
         [run] = self.node.executions("silent")
         self.assertGreater(len(run["error"]), 160)

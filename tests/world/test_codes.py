@@ -109,9 +109,9 @@ class StoredSentences(Scrambled, steps_wait.Steps):
 
 
 class StoredOutput(Scrambled, CtlCase):
-    def test_the_note_of_strict_does_not_hide_the_last_error(self):
-        self.node.create(**job("a", command="echo refused >&2\nfalse", strict=True, retry_policy={"max_attempts": 1}))
-        self.assertIn("strict", self.node.ended(self.node.trigger("a")["id"])["output"])
+    def test_the_notice_of_a_strict_command_does_not_hide_the_last_error(self):
+        self.node.create(**job("a", command="echo refused >&2\nfalse", retry_policy={"max_attempts": 1}))
+        self.assertEqual(self.node.ended(self.node.trigger("a")["id"])["output"], "refused\n")
         self.assertEqual(self.node.get("/api/v1/jobs/a/attention").json["attention"]["last_error"], "refused")
 
 

@@ -38,7 +38,7 @@ class Commands(CtlCase):
         (self.folder / ".env").write_text("A=file\nB=file\nC=$B/c\n")
         command = f'{self.note("$A $B $C")}\n(exit 3) | cat\n{self.note("too far")}'
         for name, place in PLACES.items():
-            self.create(name, schedule="@hourly", command=command, strict=True, cwd=str(self.folder), env_file=".env", env={"A": "job"}, **place)
+            self.create(name, schedule="@hourly", command=command, cwd=str(self.folder), env_file=".env", env={"A": "job"}, **place)
         self.node.clock.step(HOUR_S / 2)
         for name in PLACES:
             with self.subTest(name):
@@ -46,36 +46,8 @@ class Commands(CtlCase):
                 self.assertEqual([run["status"] for run in self.node.executions(name)], ["failed"])
                 self.assertEqual(self.node.log().count(f"run failed job={name} "), 1)
 
-    def test_strict(self):
-        cases = {"false\ntrue": 1, "x=$(false; echo a)": 1, "false || true": 0, "# comment\necho $UNSET": 0, "yes | head -1": 141,
-                 "{ yes || [ $? = 141 ]; } | head -1": 0}
-        for number, (command, code) in enumerate(cases.items()):
-            with self.subTest(command):
-                run = self.run_once(f"job-{number}", command=command, strict=True)
-                self.assertEqual((run["exit_code"], "SIGPIPE" in (run["error"] or "")), (code, code == 141))
-        self.assertEqual(self.run_once("lenient", command="false | true", strict=False)["status"], "success")
-
-        self.node.patch("/api/v1/jobs/job-0", {"command": "(exit 4) | true"})
-        self.assertEqual(self.fleet.run("job-0")["exit_code"], 4)
-
-    def test_strict_names_the_failing_line(self):
-        cases = {"true\n[ a = b ]\ntrue": "strict: stopped at line 2\n", "false\n": "", "true\nexit 1": "",
-                 "set +e\nfalse | (exit 3)\necho $? ${PIPESTATUS[*]}\nfalse a\necho $_; false": "3 1 3\na\n",
-                 "trap 'echo own' ERR\nfalse": "own\n", "trap 'echo $?' EXIT; exec 2>&-\nfalse": "1\n"}
-        for number, (command, output) in enumerate(cases.items()):
-            run = self.run_once(f"job-{number}", command=command, strict=True)
-            self.assertEqual((run["exit_code"], run["output"] or ""), (1, output), command)
-        self.assertFalse(self.run_once("accepted", command="true\nfalse", strict=True, success_exit_codes=[0, 1])["output"])
-
-    def test_the_note_of_strict_does_not_hide_the_last_error(self):
-        for name, first, error in ("talks", "echo refused >&2", "refused"), ("silent", "true", "strict: stopped at line 2"):
-            self.run_once(name, command=f"{first}\nfalse", strict=True)
-            self.assertEqual(self.node.get(f"/api/v1/jobs/{name}/attention").json["attention"]["last_error"], error)
-
     def test_options_that_cannot_work_are_refused(self):
-        for config, words in (({"argv": ["true"], "strict": True}, "without a shell"),
-                              ({"command": "#!/usr/bin/env python3\npass", "strict": True}, "another interpreter"),
-                              ({"command": "true", "env_file": ".env"}, "absolute path"),
+        for config, words in (({"command": "true", "env_file": ".env"}, "absolute path"),
                               ({"command": "true", "env_file": "~/.env", "cwd": "/srv"}, "absolute path"),
                               ({"command": "true", "env_file": "/${param:a}", "params": {"a": {"default": "a"}}}, "env_file"),
                               ({"command": "true", "env_file_secrets": ["A"]}, "needs env_file")):

@@ -9,7 +9,7 @@ from support.laws.inbox import Inbox
 from support.world_cases.retry import ALL_HOSTS, HOUR, RetryCase
 
 REGION = {"region": {"default": "eu", "pattern": "[a-z]+"}}
-WORD = "$CHRONOS_PARAM_REGION"
+WORD = "${CHRONOS_PARAM_REGION:-}"
 
 
 class Corrections(RetryCase):

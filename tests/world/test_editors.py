@@ -36,7 +36,7 @@ class Turns(Case):
 
     def command(self, author, then="exit 1"):
         """In the world, a command on the node lacks LOGNAME only outside the sandbox."""
-        return f'echo "{author} $CHRONOS_NODE_ID$([ $CHRONOS_NODE_ID$LOGNAME != {Node.name} ] || echo :db)" >>{self.journal}; {then}'
+        return f'echo "{author} $CHRONOS_NODE_ID$([ $CHRONOS_NODE_ID${{LOGNAME:-}} != {Node.name} ] || echo :db)" >>{self.journal}; {then}'
 
     def effects(self):
         """The lines of the journal since the last call."""

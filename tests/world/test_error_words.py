@@ -27,7 +27,7 @@ class Case(on_call.Case):
         self.notifier("chat", on=["warning"])
 
     def job(self, name, before="", **fields):
-        command = f'cd {self.folder}; cat {name} "$CHRONOS_NODE_ID" "w$CHRONOS_PARAM_WHO" 2>/dev/null; exit $(cat code 2>/dev/null || echo 0)'
+        command = f'cd {self.folder}; cat {name} "$CHRONOS_NODE_ID" "w${{CHRONOS_PARAM_WHO:-}}" 2>/dev/null || true; exit $(cat code 2>/dev/null || echo 0)'
         self.node.create(name=name, command=command, skip_exit_codes=[IDLE], retry_policy={"max_attempts": 1}, **{"schedule": "@manually"} | fields)
 
     def prints(self, text, name="backup", code=0):

@@ -62,7 +62,7 @@ class FirstHour(CtlCase):
     def test_the_defaults_are_shown(self):
         said = self.ctl("add", "dump", "0 3 1 1 *", "sleep 5")[0]
         for text in (said, self.out("status", "dump")):
-            self.assertRegex(text, "(?s)UTC.*Runs +on node-1, as .*Timeout +a run is stopped after 1h\n.* is skipped .*Alerts +none")
+            self.assertRegex(text, "(?s)UTC.*Runs +on node-1, as .*Timeout +none\n.* is skipped .*Alerts +none")
         self.ctl("notifier", "set", "ops", "--command", "true")
         self.ctl("notifier", "set", "db", "--command", "true", "--tag", "team=db")
         self.assertIn("a failure alerts ops\n", self.out("job", "get", "dump"))

@@ -73,11 +73,12 @@ class Guards(CtlCase):
             (self.fleet.folder / name).chmod(0o755)
         fcntl.flock(self.enterContext((self.fleet.folder / "taken").open("w")), fcntl.LOCK_EX)
 
-    def run_command(self, command, **fields):
+    def run_command(self, command, strict=False, **fields):
+        """By default, the job is as that of a crontab line."""
         self.count += 1
         command = command.replace("flock", "/usr/bin/flock")  # that of the world can only wait
         self.node.create(name=f"job-{self.count}", schedule="@manually", command=command, cwd=str(self.fleet.folder), observe_guards=True,
-                         retry_policy={"max_attempts": 1}, **fields)
+                         strict=strict, retry_policy={"max_attempts": 1}, **fields)
         return self.fleet.run(f"job-{self.count}")
 
     def result(self, command, **fields):
@@ -92,6 +93,11 @@ class Guards(CtlCase):
 
     def test_guards(self):
         self.assertEqual({command: self.result(command) for command in GUARDS}, GUARDS)
+
+    def test_guards_of_a_strict_command(self):
+        """A failure before a filter is no mere warning, except in the shell of `flock -c`."""
+        expected = {command: FAILED if result == WARNING and " -c " not in command else result for command, result in GUARDS.items()}
+        self.assertEqual({command: self.result(command, strict=True) for command in GUARDS}, expected)
 
     def test_the_owner_accepts_each_second_guard_once(self):
         self.fleet.add("web-1")
@@ -154,18 +160,15 @@ class Guards(CtlCase):
         self.assertEqual([self.result(f"{command} | grep -v noise", env={"CODE": code}) for code in "03415"], [NOTHING] * 3 + [FAILED] * 2)
 
     def test_the_correction_for_an_earlier_command_keeps_the_observation(self):
-        lines = {"./work $A; ./work $B 2>&1 | grep -v noise": {("0", "0"): NOTHING, ("0", "2 error"): WARNING, ("1", "0"): FAILED},
-                 "[ -e $B ] && ./work $A; flock -n taken ./work 0": {("0", "absent"): NOTHING, ("1", "."): FAILED},
-                 "flock -n free -c './work $A; ./work $B 2>&1 | grep -v noise'": {("0", "0"): NOTHING, ("0", "2 error"): WARNING, ("1", "0"): FAILED}}
-        for line, expected in lines.items():
-            def advice(command):
-                job = {"name": "a", "schedule": "@yearly", "command": command, "observe_guards": True}
-                return [one["fix"] for one in self.node.post("/api/v1/jobs?dry_run=true", job).json.get("warning_details", []) if one.get("advice")]
+        def advice(command, strict):
+            job = {"name": "a", "schedule": "@yearly", "command": command, "observe_guards": True, "strict": strict}
+            return [one["fix"] for one in self.node.post("/api/v1/jobs?dry_run=true", job).json.get("warning_details", []) if one.get("advice")]
 
-            fix, = advice(line)
-            fixed = line.replace("./work $A", fix.replace("COMMAND", "./work $A")) if "COMMAND" in fix else fix
-            self.assertEqual(advice(fixed), [], fixed)
-            self.assertEqual({(a, b): self.result(fixed, env={"A": a, "B": b}) for a, b in expected}, expected, fixed)
+        lines = {"./work $A; ./work $B 2>&1 | grep -v noise": {("0", "0"): NOTHING, ("0", "2 error"): FAILED, ("1", "0"): FAILED},
+                 "[ -e $B ] && ./work $A; flock -n taken ./work 0": {("0", "absent"): NOTHING, ("1", "."): FAILED}}
+        for line, expected in lines.items():
+            self.assertEqual((advice(line, False), advice(line, True)), (["strict: true"], []), line)
+            self.assertEqual({(a, b): self.result(line, strict=True, env={"A": a, "B": b}) for a, b in expected}, expected, line)
 
 
 if __name__ == "__main__":

@@ -91,27 +91,9 @@ class Hints(CtlCase):
         for command in (f"false >{log}", f"false 2>&1 >{log}", f"echo >{log}; false 2>&1", "true 2>/dev/null; false", "false '2>x'", "echo why; false 2>/dev/null"):
             self.assertNotRegex(self.run_once(command=command)["error"], "to a file|/dev/null", command)
 
-    def test_a_silent_exit_code_1_names_guarded_until_the_first_success(self):
-        self.fleet.add("web-1")
-        plain = "the process exited with code 1"
-        for place, fields in PLACES.items():
-            with self.subTest(place):
-                marker = self.fleet.folder / place
-                name = self.run_once(command=f"cd / && true && sh -c 'test -e {marker}'", **fields)["job_name"]
-                self.assertRegex(self.out("run", "get", self.fleet.run(name)["id"]), r"(?s)--guarded,\s+which\s+also\s+hides\s+a\s+silent\s+failure")
-                marker.touch()
-                self.node.clock.step(1)
-                self.fleet.run(name)
-                marker.unlink()
-                self.node.clock.step(1)
-                self.assertNotIn("--guarded", self.out("run", "get", self.fleet.run(name)["id"]))
-
-        name = self.run_once(command="false")["job_name"]
-        self.out("job", "update", name, "--guarded")
-        self.assertEqual(self.fleet.run(name)["status"], "success")
-        self.assertEqual(self.run_once(command="echo why; false")["error"], plain)
-        for fields in {"command": "exit 2"}, {"command": "false 2>/dev/null"}, {"executor": "shell", "argv": ["sh", "-c", "false 2>/dev/null"]}:
-            self.assertNotIn("--guarded", self.run_once(**fields)["error"], fields)
+    def test_no_failure_recommends_guarded(self):
+        for fields in {}, {"strict": False}:
+            self.assertNotIn("--guarded", self.out("run", "get", self.run_once(command="false", **fields)["id"]))
 
     def test_a_command_with_a_guard_gets_only_the_hint_at_observe_guards(self):
         self.fleet.add("web-1")
@@ -129,13 +111,13 @@ class Hints(CtlCase):
                 self.assertEqual(run["status"], "failed")
                 self.assertNotRegex(self.out("run", "get", run["id"]), r"--\S*guard")
 
-    def test_the_hint_for_a_converted_pkill_leads_to_no_further_advice(self):
+    def test_guarded_for_a_converted_pkill_leads_to_no_further_advice(self):
         (self.fleet.folder / "pkill").write_text("#!/bin/sh\nexit 1\n")
         (self.fleet.folder / "pkill").chmod(0o755)
         crontab = self.file("crontab", f"0 3 1 1 * {self.fleet.folder}/pkill -f name\n")
         self.out("job", "apply", "-f", self.file("jobs.yaml", self.out("migrate", "crontab", crontab)))
         name, = (job["name"] for job in self.node.get("/api/v1/jobs").json["jobs"])
-        self.assertIn("set --guarded", self.fleet.run(name)["error"])
+        self.assertEqual(self.fleet.run(name)["status"], "failed")
         self.assertNotIn("guard_hides_failure", "".join(self.ctl("job", "update", name, "--guarded")))
         self.assertEqual(self.fleet.run(name)["status"], "success")
 
@@ -164,12 +146,12 @@ class Hints(CtlCase):
                         self.assertIn("`set -e`", run["warning"])
                     script.write_text("set -e\n" + script.read_text())
                     self.assertEqual(self.run_once(command=f"{shell} {script}")["status"], "failed")
-        for command in "echo 'cache: key: not found'", "ls /no/such; true":
+        for command in "echo 'cache: key: not found'", "ls /no/such || true":
             self.assertIn("its output reports an error", self.run_once(command=command)["warning"])
         self.assertNotIn("warning", self.run_once(command="no-such-program 2>/dev/null || true"))
 
     def test_other_programs_in_a_script_that_continues(self):
-        self.assertIn("set cwd", self.run_once(command="tar cf - no-such | wc -c")["warning"])
+        self.assertIn("set cwd", self.run_once(command="tar cf - no-such | wc -c", strict=False)["warning"])
         self.assertIn("needs a terminal", self.run_once(command="echo 'the input device is not a TTY' >&2")["warning"])
 
     def test_which_output_is_searched_for_error_words(self):
@@ -205,7 +187,7 @@ class Hints(CtlCase):
         self.node.create(name="a", schedule="0 8 * * MON-FRI/2", timezone="Asia/Kuala_Lumpur", command="true")
 
     def test_explain_has_the_warning(self):
-        self.node.create(name="hourly", schedule="@hourly", command="no-such-program; true")
+        self.node.create(name="hourly", schedule="@hourly", command="no-such-program || true")
         self.node.clock.step(26 * 60)
         self.assertIn("It has a warning", "".join(self.ctl("job", "explain", "hourly")))
 

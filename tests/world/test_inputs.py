@@ -236,7 +236,7 @@ class Storage(Case):
             fleet.add("db-1")
             for i in range(self.STEPS):
                 self.make(f"step-{i}", f"step-{i - 1}" if i % 2 else "first", params={f"own{i}": str(i)}, team="a" if i == 2 else None,
-                          command='echo "${#CHRONOS_PARAM_TEXT} $CHRONOS_PARAM_DAY"', **({"placement": {"hosts": ["db-1"]}} if i == 5 else {}))
+                          command='text=${CHRONOS_PARAM_TEXT:-}; echo "${#text} ${CHRONOS_PARAM_DAY:-}"', **({"placement": {"hosts": ["db-1"]}} if i == 5 else {}))
             first = self.post("ann", "jobs/first/trigger", {"params": {"text": self.LARGE}})["id"]
             self.ended_round(first)
             self.post("ann", f"rounds/{first}/resume", {"from": ["first"]})
@@ -338,7 +338,7 @@ class Protection(Case):
         self.make("first", params={**self.DB, "extra": "e"})
         old = self.node.ended(self.post("eve", "jobs/first/trigger", {"params": {"extra": "chosen"}})["id"])["id"]
         self.must("root", "PATCH", "jobs/first", {"params": {"extra": None}})
-        self.make("drop", "first", user=JOB_USER, command='echo "$CHRONOS_PARAM_DB [$CHRONOS_PARAM_EXTRA]"')
+        self.make("drop", "first", user=JOB_USER, command='echo "$CHRONOS_PARAM_DB [${CHRONOS_PARAM_EXTRA:-}]"')
         self.post("ann", f"executions/{old}/replay")
         self.assertEqual(self.last("drop")["output"], "eu []\n")
 

@@ -10,7 +10,7 @@ from support.harness import Receiver, wait_for
 from support.world_cases.problems import Case
 
 # A run notes "JOB" or "JOB-ITEM". Files of that name make it wait (slow-), have nothing to do (idle-) or fail (bad-).
-WORK = """cd {folder}; word="{name}${{CHRONOS_PARAM_WHO:+-$CHRONOS_PARAM_WHO}}"; echo "$word" >>did; printf %s "$GOT" >"got-$word"
+WORK = """cd {folder}; word="{name}${{CHRONOS_PARAM_WHO:+-$CHRONOS_PARAM_WHO}}"; echo "$word" >>did; printf %s "${{GOT:-}}" >"got-$word"
 if [ -e "slow-$word" ] || [ -e slow-{name} ]; then sleep 60; fi
 if [ -e "idle-$word" ]; then exit 3; fi
 if [ -e "bad-$word" ]; then exit 1; fi

@@ -79,7 +79,7 @@ class Descriptions(Case):
         self.assertEqual([defaults[key] for key in ("/timeout", "/timezone", "/retry_policy/max_attempts", "/enabled")], ["10m", "Asia/Tokyo", 3, True])
 
         self.node.create(name="usual", **JOB)
-        self.assertEqual(self.api("GET", "jobs/usual/file")["short_yaml"], "name: usual\nschedule: '@manually'\ncommand: \"true\"\n")
+        self.assertEqual(self.api("GET", "jobs/usual/file")["short_yaml"], "name: usual\nschedule: '@manually'\ncommand: \"true\"\nstrict: true\n")
         self.assertNotRegex(self.out("job", "get", "usual"), "Timezone|Retry policy|Retries")
 
         self.node.create(name="own", timeout="1h", timezone="UTC", retry_policy={"max_attempts": 1}, hook=True, **JOB)
@@ -121,13 +121,13 @@ class Descriptions(Case):
 
     def test_flags_of_booleans_lists_and_options(self):
         self.ctl("job", "create", "--name", "a", "--schedule", "@daily", "--command", "true", "--strict", "--env-file", "/srv/.env",
-                 "--env-file-secret", "DSN", "--one-round-at-a-time", "--ignore-advice", "pipe_hides_failure")
+                 "--env-file-secret", "DSN", "--one-round-at-a-time", "--ignore-advice", "shell_hides_failure")
         job = self.job("a")
         self.assertEqual(job["config"], {"command": "true", "strict": True, "env_file": "/srv/.env", "env_file_secrets": ["DSN"]})
-        self.assertEqual((job["one_round_at_a_time"], job["ignore_advice"]), (True, ["pipe_hides_failure"]))
+        self.assertEqual((job["one_round_at_a_time"], job["ignore_advice"]), (True, ["shell_hides_failure"]))
 
         self.ctl("job", "update", "a", "--strict=false", "--env-file", "", "--one-round-at-a-time=false", "--ignore-advice", "")
-        self.assertEqual(self.job("a")["config"], {"command": "true"})
+        self.assertEqual(self.job("a")["config"], {"command": "true", "strict": False})
         self.assertFalse(self.job("a").keys() & {"one_round_at_a_time", "ignore_advice"})
 
 

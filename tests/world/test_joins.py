@@ -15,13 +15,13 @@ MIDNIGHT = START // DAY * DAY
 class JoinCase(RetryCase):
     def source(self, name, schedule="@manually", **fields):
         """Its output is its name, the day of its due time and its region. It fails for the word NAME-REGION."""
-        write = f'echo "file={name}$(echo $CHRONOS_SCHEDULED_TIME | cut -c9-10)$CHRONOS_PARAM_REGION" >>$CHRONOS_OUTPUTS'
+        write = f'echo "file={name}$(echo $CHRONOS_SCHEDULED_TIME | cut -c9-10)${{CHRONOS_PARAM_REGION:-}}" >>$CHRONOS_OUTPUTS'
         self.node.create(name=name, schedule=schedule, outputs=["file"], **fields,
-                         command=f'{write}; test ! -e "{self.folder}/bad-{name}-$CHRONOS_PARAM_REGION"')
+                         command=f'{write}; test ! -e "{self.folder}/bad-{name}-${{CHRONOS_PARAM_REGION:-}}"')
 
     def join(self, **fields):
         self.node.create(name="report", depends_on=["a", "b"], env={"A": "${output:a.file}", "B": "${output:b.file}"},
-                         command=self.command("$CHRONOS_PARAM_REGION:$A+$B"), **fields)
+                         command=self.command("${CHRONOS_PARAM_REGION:-}:$A+$B"), **fields)
 
     def run_for(self, job, region=None):
         return self.trigger(job, **({"params": {"region": region}} if region else {}))
@@ -236,9 +236,9 @@ class Batches(JoinCase):
         names = sorted({word[0] for word in words.split()})
         for name in names:
             self.node.create(name=name, schedule="@manually", outputs=["n"], **fields, command=f'echo "n=$(cat {self.folder}/n)" >>$CHRONOS_OUTPUTS; '
-                             f'test "$CHRONOS_PARAM_REGION" = eu -o ! -e {self.folder}/bad-now')
+                             f'test "${{CHRONOS_PARAM_REGION:-}}" = eu -o ! -e {self.folder}/bad-now')
         self.node.create(name="report", depends_on=names, env={"N": "".join(f"${{output:{name}.n}}" for name in names)},
-                         command=self.command("$CHRONOS_PARAM_REGION$N"))
+                         command=self.command("${CHRONOS_PARAM_REGION:-}$N"))
         for word in words.split():
             self.fail_for(*["now"] * word.endswith("!"))
             if word in names:

@@ -132,7 +132,7 @@ class WarningsOfOtherKinds(Case):
         self.trigger("report")
 
     def report(self, **fields):
-        self.node.create(name="report", schedule="@manually", command=f'cd {self.folder}; cat report "$CHRONOS_NODE_ID" 2>/dev/null; true', **fields)
+        self.node.create(name="report", schedule="@manually", command=f'cd {self.folder}; cat report "$CHRONOS_NODE_ID" 2>/dev/null || true', **fields)
 
     def warned(self):
         return [event["warning_kind"] for event in self.events()]

@@ -10,21 +10,20 @@ import unittest
 
 from support.world import CtlCase
 
-from support.ctl import DONE, REFUSED, RUN_FAILED
+from support.ctl import DONE, REFUSED
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 URL = "http://127.0.0.1:9/cron"
 LONG = "date\n" * 20
-SAVE = "COMMAND || failed=$?"
-FILTERED = "backup | { grep -v noise || [ $? = 1 ]; }"
+PIPEFAIL = "set -eo pipefail;"
 
 
-def strict(command):
-    return {"command": command, "strict": True}
+def lenient(command):
+    return {"command": command, "strict": False}
 
 
 def observed(command):
-    return {"command": command, "observe_guards": True}
+    return {"command": command, "observe_guards": True, "strict": False}
 
 
 def with_parameter(command, **more):
@@ -47,49 +46,26 @@ MISTAKES = [
     ("shell_syntax", "first\n&& second", "'&&'"),
     *(("guard_hides_failure", {"command": command, "guarded": True}, fix) for command, fix in (
         ("flock -n lock backup", "observe_guards: true"), ("test -e new && backup", "observe_guards: true"), ("status | grep -q OK", "guarded: false"))),
-    ("bash_redirect", "backup &>> log", "backup >> log 2>&1"),
-    *(("bash_syntax", command, "#!/bin/bash") for command in (
-        "source env && run", "[[ -f a ]] && run", "diff <(a) <(b)", "a=(1 2)", "sleep $((RANDOM % 60)) && run", "run <<< a", "rm a.{1,2}",
-        "#!/bin/sh\nset -eo pipefail\na | b", '[ a == b ] && run', "run ${HOME//a/b}", "function f { a; }")),
-    ("bash_syntax", {"executor": "shell", "argv": ["sh", "-c", "source a && b"]}, "/bin/bash"),
     ("redirect_typo", "backup >log 2&>1", "backup >log 2>&1"),
     ("escaped_percent", r'backup "$(date "+\%m-\%d")"', 'backup "$(date "+%m-%d")"'),
     ("crontab_fields", "0 2 * * * root backup", "backup"),
     ("argv_without_shell", {"executor": "shell", "argv": ["backup", ">", "log"]}, "command: PROGRAM ARGUMENT ..."),
-    *(("pipe_hides_failure", command, "strict: true") for command in (
-        "sudo -u postgres pg_dump shop | gzip > a.gz", "#!/bin/bash\nset -e\nmake 2>&1 | tee log", "(cd a && make) | logger", "cat a.sql | psql")),
-    ("pipe_hides_failure", {"executor": "shell", "argv": ["/bin/bash", "-c", "make | tee log"]}, "set -o pipefail;"),
-    *(("line_hides_failure", command, SAVE) for command in ("tar cf a b\r\necho done\r\n", "if a; then backup; fi; date")),
-    ("line_hides_failure", "open; backup && echo ok; close", "open || failed=$?; backup && echo ok || failed=$?; close; exit ${failed:-$?}"),
-    ("line_hides_failure", "test -e a && backup; date", "test -e a && { backup || failed=$?; }; date; exit ${failed:-$?}"),
-    ("line_hides_failure", "backup; exit 0", None),
-    ("pipe_hides_failure", "app stop && dump | gzip; code=$?; app start; exit $code", "set -o pipefail;"),
-    ("line_hides_failure", "backup; echo $?", None),
-    ("line_hides_failure", "fetch; load; if [ $? != 0 ]; then alert; fi", SAVE),
-    ("line_hides_failure", LONG + "rsync -a a b\ndate", SAVE),
-    ("pipe_hides_failure", LONG + "pg_dump a | gzip", "set -o pipefail;"),
-    ("pipe_hides_failure", "backup | grep -v noise", FILTERED),
-    ("pipe_hides_failure", observed("backup | gzip >a && tar tf a | grep -v noise"), "strict: true"),
-    ("pipe_hides_failure", observed("date\nbackup | grep -v noise"), FILTERED),
-    ("filter_fails_run", strict("backup | grep -v noise"), FILTERED),
-    *(("shell_hides_failure", form(f"{call} 'dump | gzip'"), fix) for form in (str, strict) for call, fix in (
-        ("bash -lc", "bash -o pipefail -lc '...'"), ("flock lock /bin/sh -c", "bash -o pipefail -c '...'"),
-        ("flock -w 5 lock -c", "flock ... bash -o pipefail -c '...'"), ("su - app -s /bin/sh -c", "su ... -s /bin/bash -c 'set -o pipefail; ...'"))),
-    ("shell_hides_failure", strict("sh -c 'backup; date'"), SAVE),
-    ("export_hides_failure", strict('export T="$(login)"; run'), "T=$(...); export T"),
+    *(("shell_hides_failure", lenient(command), "strict: true") for command in (
+        "sudo -u postgres pg_dump shop | gzip > a.gz", "#!/bin/bash\nset -e\nmake 2>&1 | tee log", "(cd a && make) | logger", "cat a.sql | psql",
+        "tar cf a b\r\necho done\r\n", "if a; then backup; fi; date", "backup; exit 0", "backup; echo $?", LONG + "rsync -a a b\ndate",
+        "backup | grep -v noise")),
+    ("shell_hides_failure", observed("backup | gzip >a && tar tf a | grep -v noise"), "strict: true"),
+    ("shell_hides_failure", {"executor": "shell", "argv": ["/bin/bash", "-c", "make | tee log"]}, PIPEFAIL),
+    *(("shell_hides_failure", f"{call} 'dump | gzip'", PIPEFAIL) for call in (
+        "bash -lc", "flock lock /bin/sh -c", "flock -w 5 lock -c", "su - app -s /bin/sh -c", "docker exec app sh -c")),
+    ("shell_hides_failure", "sh -c 'backup; date'", PIPEFAIL),
+    ("export_hides_failure", 'export T="$(login)"; run', "T=$(...); export T"),
     *(("wait_hides_failure", command, "FIRST & a=$!; SECOND & b=$!; wait $a || failed=$?; wait $b || failed=$?; ...; exit ${failed:-0}")
-      for command in ("a & b & wait", strict("a & b & wait"), "for i in 1 2; do a $i & done; wait")),
-    *(("script_directory", strict(command), "cwd: /path/to/directory") for command in (
+      for command in ("a & b & wait", lenient("a & b & wait"), "for i in 1 2; do a $i & done; wait")),
+    *(("script_directory", command, "cwd: /path/to/directory") for command in (
         'cd "$(dirname "$0")"', 'cd "${0%/*}"', 'D="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"', 'cd "$(dirname "$(readlink -f "$0")")"')),
-    ("unknown_variable", "run $CHRONOS_SCHEDULE_DATE", "$CHRONOS_SCHEDULED_DATE"),
-    ("bash_redirect", "mysqldump -pS3cretpw db &> out", "COMMAND > FILE 2>&1"),
-    ("bash_redirect", "mysqldump -pS3cretpw db &>> out", "COMMAND >> FILE 2>&1"),
     ("and_hides_failure", "set -e\ncd /srv && make\ndate", "cd /srv && make || exit"),
     ("or_hides_failure", "backup || echo failed", "backup || { echo failed; exit 1; }"),
-    ("unchecked_cd", "cd /srv/cache; rm -r *", "cd /srv/cache || exit; rm -r *"),
-    ("words_after_cd", "cd /srv/app make report\n", "cd /srv/app && make report"),
-    ("words_after_cd", "cd -P '/srv/my app' ./run >log 2>&1", "cd -P '/srv/my app' && ./run >log 2>&1"),
-    ("words_after_cd", "cd /srv mysqldump -pS3cretpw db", "cd DIRECTORY && COMMAND"),
     *(("dispatcher_skips_minute", {"schedule": "* * * * *", **fields}, "concurrency: allow") for fields in (
         {"command": "cd /srv && php artisan schedule:run >> /dev/null 2>&1"}, {"command": "su app -c 'php artisan schedule:run'", "concurrency": "queue"},
         {"executor": "shell", "argv": ["php", "artisan", "schedule:run"], "schedule": "@every 1m", "concurrency": "replace"})),
@@ -105,12 +81,11 @@ MISTAKES = [
     ("wget_keeps_copies", f"wget -q {URL} >/dev/null 2>&1", "wget -O /dev/null ..."),
     ("asks_for_input", "apt-get update && apt-get upgrade", "apt-get update && apt-get -y upgrade"),
     ("asks_for_input", "mysqldump -p shop", "mysqldump --defaults-extra-file=FILE ..."),
-    ("pgrep_finds_itself", "pgrep -f worker || worker", "#!/bin/sh"),
+    ("pgrep_finds_itself", "pgrep -f worker || worker", "#!/bin/bash"),
     *(("stops_own_node", command, "on_node_loss: fail") for command in (
         "rotate && sudo systemctl restart chronos", "service chronos stop", "upgrade && reboot", "shutdown -r now", "pkill chronos")),
     ("unquoted_pattern", "find /srv -name *.log -delete", "find /srv -name '*.log' -delete"),
     ("unquoted_pattern", "find /srv -name *.$USER", 'find /srv -name "*.$USER"'),
-    ("unset_variable", 'psql "$DATABASE_URL"', 'env: {DATABASE_URL: "${var:DATABASE_URL}"}'),
     ("env_not_expanded", {"command": "run", "env": {"PATH": "$PATH:/opt/bin"}}, 'export PATH="$PATH:/opt/bin";'),
     ("env_not_expanded", {"command": "run", "env": {"TARGET": "~/dumps"}}, 'export TARGET="$HOME/dumps";'),
     ("env_not_expanded", {"command": "run", "env": {"DIR": "$DIR/a"}, "placement": {"hosts": ["web-*"]}}, 'env: {DIR: "${var:DIR}/a"}'),
@@ -130,13 +105,7 @@ MISTAKES = [
     ("url_as_command", f"{URL}?a=1&b=2", "webhook: {url: URL, method: GET}"),
     ("prune_needs_force", "docker image prune -a --filter until=24h", "docker image prune -f -a --filter until=24h"),
     *(("invalid_json", {"webhook": URL, "body": body}, '{"name": "value"}') for body in ("{'a': 1}", '{"a": "b "c""}', "[1,]")),
-    *(("parameter_by_name", with_parameter(command), "$CHRONOS_PARAM_CUSTOMER") for command in (
-        "rm -rf exports/$customer", 'run --customer "${customer}"', "run customer=$customer", "run $CUSTOMER", "run ${customer:-all}",
-        "run $CHRONOS_PARAM_customer", ". ./env && run $customer", 'ssh db1 "run $customer"',
-        "bash -c 'rm -rf exports/$customer'", "sh -c 'run $customer'", "flock -n l sh -c 'run $customer'", "flock l -c 'run $customer'",
-        'sh -c "run \\$customer"', "nice sh -c 'flock l sh -c \"run \\$customer\"'")),
     ("unknown_parameter", with_parameter("sh -c 'run $CHRONOS_PARAM_CUSTOMR'"), "$CHRONOS_PARAM_CUSTOMER"),
-    *(("parameter_by_name", with_parameter(f"ssh db1 'run ${name}'"), None) for name in ("customer", "CHRONOS_PARAM_CUSTOMER")),
     ("unknown_parameter", with_parameter("run $CHRONOS_PARAM_CUSTOMR"), "$CHRONOS_PARAM_CUSTOMER"),
     ("unknown_parameter", "run $CHRONOS_PARAM_DAY", None),
     ("foreign_template", with_parameter("run {{ params.customer }}"), "$CHRONOS_PARAM_NAME"),
@@ -149,11 +118,10 @@ MISTAKES = [
         {**retried(None), "executor": "shell", "argv": ["ssh", "db1", "cd /srv && ./b.sh"]})),
     *(("ssh_outlives_attempt", retried(command), "ssh HOST flock -n LOCK_FILE timeout 600 SCRIPT") for command in (
         "ssh db1 \"cd /srv && ./b.sh 'a b'\"", "ssh db1 cd /srv '&&' ./b.sh", "flock lock -c 'ssh db1 \"cd /srv && ./b.sh\"'")),
-    *(("pipe_hides_failure", fields, None) for fields in (
-        "ssh db1 'pg_dump shop | gzip > a.gz'", strict('ssh -i key -p$PPID db1 -- "pg_dump shop | gzip > a.gz"'),
+    *(("shell_hides_failure", fields, PIPEFAIL) for fields in (
+        "ssh db1 'pg_dump shop | gzip > a.gz'", 'ssh -i key -p$PPID db1 -- "pg_dump shop | gzip > a.gz"',
         {"executor": "shell", "argv": ["ssh", "db1", "pg_dump shop | gzip > a.gz"]})),
-    ("line_hides_failure", "ssh db1 'backup; date'", SAVE),
-    ("line_hides_failure", 'ssh db1 "backup; date"', None),
+    ("shell_hides_failure", "ssh db1 'backup; date'", PIPEFAIL),
     ("docker_needs_terminal", "ssh db1 'docker exec -it app backup'", "docker exec -i app backup"),
     ("unknown_advice", {"command": "run", "ignore_advice": ["every_minut"]}, "every_minute"),
 ]
@@ -165,12 +133,15 @@ SOUND = [
         "flock -n lock php artisan schedule:run", "php artisan schedule:run-reports", "php artisan queue:work --once", "echo schedule:run")),
     *map(observed, ("backup 2>&1 | sort | grep -v noise", "flock -n lock -c 'backup | grep -v noise'", "{ backup || [ $? = 2 ]; } | grep -v noise",
                     "( backup || exit $(($?==2?0:$?)) ) | grep -v noise")),
-    "app stop && backup; code=$?; app start; exit $code", "bash -o pipefail -c 'a | b'", "su app -c 'set -o pipefail; a | b'", "sh -ec 'a; b'",
+    *map(lenient, ("app stop && backup; code=$?; app start; exit $code", LONG + "helper a | sort\nhelper b\ndate", "dpkg -L a | sort", "a | b || true",
+                   "[ -x a ] && exec a; b", "cd /srv; ./run", "sleep 30; run", "echo a | mail ops", "status | grep -q ok", "if a | b; then c; fi")),
+    "bash -o pipefail -c 'a | b'", "su app -c 'set -o pipefail; a | b'", "sh -ec 'a; b'",
     "flock lock psql -c 'vacuum; analyze'", "bash run.sh -c 'a | b'", "a & p=$!; wait $p", 'echo "usage: $(basename "$0")"', "java $JAVA_OPTS a",
     "run ${CHRONOS_PARAM_DAY:-1} $CHRONOS_OUTPUTS", LONG + "helper a | sort\nhelper b\ndate", "dpkg -L a | sort", "a | b || true", "[ -x a ] && exec a; b",
-    *map(strict, ("app stop; trap 'app start' EXIT; backup", "app stop; backup || failed=$?; app start; exit ${failed:-0}", FILTERED,
+    *("dump | gzip", "cd /srv/cache; rm -r *", "backup &>> log", "source env && run $TARGET", "app stop; trap 'app start' EXIT; backup", "app stop; backup || failed=$?; app start; exit ${failed:-0}", "backup | grep -v noise",
                   "app stop; sleep 5; app start", "docker stop old; move; docker start new", "export DAY=$(date +%F) N=$((1 + 2)); run",
-                  "if a; then app stop; b; c; else app start; fi", "T=$(login); export T; run")),
+                  "if a; then app stop; b; c; else app start; fi", "T=$(login); export T; run"),
+    {"command": "pkill worker", "guarded": True},
     "cd /srv && ./run >> log 2>&1", "cd /srv; ./run", "sleep 30; run", "run || true", "run; code=$?; rm a; exit $code",
     "echo 'a | b; c &' \"(\" # it's", "echo a | mail ops", "status | grep -q ok", "if a | b; then c; fi", r"run $(date +\%F)",
     "cat <<END\nit's $A | b &\nEND", 'echo "$(echo ")")"', "a=$(case b in b) echo c;; esac)", "case $1 in a|b) run;; (*) other;; esac",
@@ -191,11 +162,7 @@ SOUND = [
     {"webhook": URL, "body": '{"a": "b=c"}'},
     {"webhook": URL, "body": '{"a": ${param:a}, "b": "${param:a}"}', "params": {"a": {"default": "1"}}},
     {"webhook": URL, "body": "{}\n{}", "headers": {"Content-Type": "application/x-ndjson"}},
-    *map(with_parameter, ("run $CHRONOS_PARAM_CUSTOMER", "customer=$CHRONOS_PARAM_CUSTOMER; run $customer", "for customer in a b; do run $customer; done",
-                          "echo a | while read -r id customer; do run $customer; done", "run $customers '$customer'",
-                          "sh -c 'run $CHRONOS_PARAM_CUSTOMER'", "sh -c 'customer=$1; run $customer' sh a", "customer=a sh -c 'run $customer'",
-                          'echo "$CHRONOS_PARAM_CUSTOMER" | ssh db1 \'read -r customer && run "$customer"\'')),
-    with_parameter("run $customer", env={"customer": "${param:customer}"}), {"command": "run $USER", "params": {"user": {"default": "a"}}},
+    *map(with_parameter, ("run $CHRONOS_PARAM_CUSTOMER", "sh -c 'run $CHRONOS_PARAM_CUSTOMER'")),
     "docker ps --format '{{ .Names }}'", "ssh db1 backup", *map(retried, ("ssh -tt db1 backup", "ssh db1 'timeout 9m backup'", "ssh -V")),
     "ssh db1 'set -o pipefail; dump | gzip'", "ssh db1 'source env && run $TARGET &> log'", "ssh -tt db1 'docker exec -it app backup'",
     "ssh -o 'ProxyCommand a | b' db1 backup",
@@ -223,7 +190,7 @@ class Mistakes(CtlCase):
     def test_the_parameters_of_earlier_jobs_count(self):
         self.node.create(**document(with_parameter("true"), name="first"))
         self.node.create(name="second", depends_on=["first"], command="true")
-        commands = {"run $customer": ["parameter_by_name"], "run $CHRONOS_PARAM_CUSTOMER": [], "run $CHRONOS_PARAM_DAY": ["unknown_parameter"]}
+        commands = {"run $CHRONOS_PARAM_CUSTOMER": [], "run $CHRONOS_PARAM_DAY": ["unknown_parameter"]}
         for command, codes in commands.items():
             self.assertEqual([one["code"] for one in self.advice(command, schedule=None, depends_on=["second"])], codes)
 
@@ -237,8 +204,8 @@ class Mistakes(CtlCase):
             path = self.file("job.json", json.dumps(document({"executor": executor, "config": config, "params": {"customer": {"default": "a"}}})))
             return re.findall(r"\[(\w+)\]", "".join(self.ctl("validate", path, "--fail-on", "warning")))
 
-        for script, expected in (("pg_dump shop | gzip > a.gz", ["pipe_hides_failure"]), ("backup; date", ["line_hides_failure"]),
-                                 ("rm -r exports/$customer", ["parameter_by_name"]), ("source env && run $PGDATA", [])):
+        for script, expected in (("pg_dump shop | gzip > a.gz", ["shell_hides_failure"]), ("backup; date", ["shell_hides_failure"]),
+                                 ("source env && run $PGDATA", [])):
             self.assertEqual(codes("container", exec="db", args=["sh", "-c", script]), expected)
             self.assertEqual(codes("container", image="db", entrypoint=["/bin/sh", "-c"], args=[script]), expected)
             self.assertEqual(codes("kubernetes", image="db", command=["sh", "-c", script]), expected)
@@ -246,8 +213,8 @@ class Mistakes(CtlCase):
         self.assertEqual(codes("container", exec="db", args=["pg_dump", "shop", ">", "a"]), ["argv_without_shell"])
 
     def test_a_job_can_ignore_advice_about_values(self):
-        fields = {"command": "dump | gzip", "params": {"day": {"default": "$(date)"}}}
-        for ignored, codes in (([], ["value_not_expanded", "pipe_hides_failure"]), (["value_not_expanded"], ["pipe_hides_failure"])):
+        fields = {"command": "dump | gzip", "strict": False, "params": {"day": {"default": "$(date)"}}}
+        for ignored, codes in (([], ["value_not_expanded", "shell_hides_failure"]), (["value_not_expanded"], ["shell_hides_failure"])):
             self.assertEqual([one["code"] for one in self.advice(fields, ignore_advice=ignored)], codes)
 
     def test_sound_jobs_get_no_advice(self):
@@ -262,57 +229,39 @@ class Mistakes(CtlCase):
         self.assertEqual(codes, set(re.findall(r"(?m)^\| `(\w+)`", tables)))
 
     def test_advice_shows_no_secret(self):
-        for fields in ("mysqldump -phunter2 shop &> log", "PGPASSWORD=hunter2 psql &", "run --password a&hunter2", "run --token a;hunter2 | b",
+        for fields in ("PGPASSWORD=hunter2 psql &", "run --password a&hunter2", lenient("run --token a;hunter2 | b"),
                        "docker exec -it -e TOKEN=hunter2 app run", "psql postgres://a:hunter2@db/shop || echo failed", f"wget {URL}/hunter2 &",
-                       f"curl {URL}?a=1&k=hunter2", "mysql -pa$HUNTER2", "{ a; } hunter2", {"command": "run", "env": {"PASSWORD": "$HUNTER2"}},
+                       f"curl {URL}?a=1&k=hunter2", "{ a; } hunter2", {"command": "run", "env": {"PASSWORD": "$HUNTER2"}},
                        {"command": "run", "env": {"DB": "postgres://a:hunter2@db/$NAME"}}, {"webhook": URL, "body": "token=hunter2"},
-                       "app stop; run; app start --password hunter2", "sh -c 'mysqldump -phunter2 | gzip'", "mysqldump -phunter2 | grep -v a"):
+                       lenient("app stop; run; app start --password hunter2"), "sh -c 'mysqldump -phunter2 | gzip'"):
             with self.subTest(fields):
                 advice = self.advice(fields)
                 self.assertTrue(advice)
                 self.assertNotIn("hunter2", json.dumps(advice).lower())
 
-    def test_the_correction_cleans_up_and_keeps_the_failure(self):
-        state = self.file("state", "")
-        setup = f"app() {{ echo $1 > {state}; }}; app stop"
-        advice, = self.advice(f"{setup}; false; app start")
-        self.node.create(**document(advice["fix"]))
-        self.ctl("job", "run", "a", "--wait", code=RUN_FAILED)
-        self.assertEqual(pathlib.Path(state).read_text(), "start\n")
-
-    def test_advice_says_that_strict_does_not_reach_into_a_file(self):
-        self.assertIn("does not reach into", self.advice("/opt/backup.sh | logger")[0]["message"])
-
     def test_a_correction_that_stops_names_what_it_skips(self):
-        for fields in ("cd /a; rm -r *; umount /a", strict("cd /a && make; rm b; umount /a"), strict("export T=$(login); rm b; umount /a")):
+        for fields in ("cd /a && make; rm b; umount /a", "export T=$(login); rm b; umount /a"):
             self.assertRegex(self.advice(fields)[0]["message"], "skips .*: rm, umount")
         self.assertEqual(self.advice("run", ignore_advice=["cleanup_skipped"]), [])
 
-    def test_each_variable_of_a_run_is_known(self):
-        self.node.create(**document("env"))
-        self.ctl("job", "run", "a", "--wait")
-        names = re.findall(r"(?m)^CHRONOS_\w+", self.out("run", "output", self.node.executions("a")[0]["id"]))
-        self.assertTrue(names)
-        self.assertEqual(self.advice("run $" + " $".join(names), name="b"), [])
-
     def test_an_edit_gets_advice(self):
-        self.node.create(**document("run"))
+        self.node.create(**document(lenient("run")))
         self.assertIn("[either_day]", self.ctl("job", "update", "a", "--schedule", "30 8 1-7 * 1")[1])
         self.assertIn("line 2: tar can fail", self.ctl("job", "update", "a", "--command", "date\ntar cf a b\ndate")[1])
         self.assertEqual(self.ctl("job", "update", "a", "--ignore-advice", "line_hides_failure")[1], "")
 
     def test_a_notifier_gets_no_advice_because_it_cannot_ignore_any(self):
-        self.assertNotIn("pipe_hides", self.ctl("notifier", "set", "ops", "--command", "format | send", "--dry-run")[1])
+        self.assertNotIn("hides", self.ctl("notifier", "set", "ops", "--command", "send || echo failed", "--dry-run")[1])
 
     def test_ci_fails_on_advice_only_on_request(self):
-        path = self.file("job.json", json.dumps(document("dump | gzip")))
+        path = self.file("job.json", json.dumps(document(lenient("dump | gzip"))))
         for level, code in (("advice", REFUSED), ("warning", DONE)):
             self.assertEqual(self.node.get("/api/v1/jobs/a").status, 404)
             for command in (["validate"], ["job", "diff"], ["job", "apply", "--dry-run"], ["job", "apply"]):
-                self.assertIn("[pipe_hides_failure]", "".join(self.ctl(*command, "-f", path, "--fail-on", level, code=code)))
+                self.assertIn("[shell_hides_failure]", "".join(self.ctl(*command, "-f", path, "--fail-on", level, code=code)))
         self.assertEqual(json.loads(self.out("validate", path, "-o", "json"))["warnings"], 0)
 
-        path = self.file("job.json", json.dumps(document("dump | gzip", description="the advice is not new")))
+        path = self.file("job.json", json.dumps(document(lenient("dump | gzip"), description="the advice is not new")))
         self.ctl("job", "apply", "-f", path, "--fail-on", "advice")
 
     def test_bash_agrees_with_each_syntax_error(self):

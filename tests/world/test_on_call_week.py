@@ -157,7 +157,7 @@ class Law(Case):
         self.assertLessEqual(len(noise), 10 if DAYS == 7 else 4, f"seed {seed}")
 
 
-HIDDEN = {  # name: the kind of its warning, the command; each works while the file `password` exists
+HIDDEN = {  # name: the kind of its warning, a command from a crontab; each works while the file `password` exists
     "pipeline": ("output", "{ [ -e password ] && echo rows || { echo 'mysqldump: Got error: 1045: Access denied' >&2; exit 2; }; } | gzip > dump.gz"),
     "no-set-e": ("missing_command", "echo building; [ -e password ] || npm-of-nvm run build; echo deployed"),
     "traceback": ("traceback", "echo importing; [ -e password ] || python3 -S -c 'raise KeyError(7)'; echo done"),
@@ -175,7 +175,7 @@ class Week(Case):
         work = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (work / "password").touch()
         for name, (_, command) in HIDDEN.items():
-            self.node.create(name=name, schedule="10 * * * *", command=f"cd {work}; {command}")
+            self.node.create(name=name, schedule="10 * * * *", command=f"cd {work}; {command}", strict=False)
 
         midnight = START - START % DAY_S
         for second in range(int(START - midnight) + STEP_S, DAYS * DAY_S + 4 * HOUR_S, STEP_S):

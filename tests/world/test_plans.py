@@ -417,10 +417,11 @@ TEXT = """\
     config/command:
       - b
       + B
-    timeout: 1h  ->  5m
+    timeout: never  ->  5m
 
 + job "new" would be created
     config/command: make
+    config/strict: true
     schedule: @manually
 
 - job "gone" would be deleted

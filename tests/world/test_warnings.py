@@ -30,7 +30,7 @@ class Case(on_call.Case):
         self.notifier("chat", on=["recommended"])
 
     def job(self, name, before="", **fields):
-        command = f'{before} cd {self.folder}; cat {name} "$CHRONOS_NODE_ID" "w$CHRONOS_PARAM_WHO" 2>/dev/null; true'
+        command = f'{before} cd {self.folder}; cat {name} "$CHRONOS_NODE_ID" "w${{CHRONOS_PARAM_WHO:-}}" 2>/dev/null || true'
         self.node.create(name=name, command=command, **{"schedule": "@manually"} | fields)
 
     def prints(self, text="", name="backup", where=None, times=1):
@@ -216,7 +216,7 @@ class Filters(Case):
         (self.folder / program).write_text('#!/bin/sh\ncat said; exit "$(cat code)"\n')
         (self.folder / program).chmod(0o755)
         command = f"[ ! -e idle ] && ./{program} 2>&1 | grep -v noise"
-        self.node.create(name="line", schedule="@manually", command=command, cwd=str(self.folder), observe_guards=True)
+        self.node.create(name="line", schedule="@manually", command=command, cwd=str(self.folder), observe_guards=True, strict=False)  # as a crontab line
 
     def ends(self, code, text="", times=1):
         (self.folder / "code").write_text(str(code))

@@ -39,7 +39,7 @@ class Views(CtlCase):
 
         def labels(text):
             return {label.lower().replace(" ", "_") for label in re.findall(r"(?m)^  (\w+(?: \w+)*)  ", text)}
-        summary = {"command", "env", "runs", "overlap", "alerts"}
+        summary = {"command", "env", "strict", "runs", "overlap", "alerts"}
         self.assertEqual(labels(shown) - summary, {"schedule", "next_run", "timeout", "locks", "retries"})
         job = self.node.get("/api/v1/jobs/report").json
         self.assertEqual(labels(self.out("job", "get", "report", "--wide")) - summary, set(job) - {"config", "name", "health", "last_run", "last_status"})

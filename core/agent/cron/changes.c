@@ -109,9 +109,9 @@ static bool is_copied(const struct crontab *crontab, const struct crontab_line *
 static bool has_manners_of_cron(const struct job_spec *spec)
 {
     const struct job_rules *rules = &spec->rules;
-    return spec->concurrency == CONCURRENCY_ALLOW && spec->missed_policy == MISSED_POLICY_IGNORE &&
-           spec->timeout_ms == INT64_C(365) * 86400000 && spec->retry.max_attempts == 1 &&
-           rules->exclude.size + rules->only.size == 0 &&
+    const bool has_no_limit = spec->timeout_ms == 0 || spec->timeout_ms == INT64_C(365) * 86400000;
+    return spec->concurrency == CONCURRENCY_ALLOW && spec->missed_policy == MISSED_POLICY_IGNORE && has_no_limit &&
+           spec->retry.max_attempts == 1 && rules->exclude.size + rules->only.size == 0 &&
            (rules->start_ms | rules->end_ms | rules->jitter_ms | rules->spread_ms) == 0;
 }
 

@@ -326,7 +326,7 @@ static void write_result(struct supervisor *s)
     }
     const bool needs_store = report_output(s);
     if (!s->given.host->replaces_cron) /* Nobody can edit the job of such a line. */
-        verdict_hint_at_guarded(attempt);
+        verdict_hint_at_guards(attempt);
     report->error = (struct bytes){attempt->message, strlen(attempt->message)};
     guards_judge(report);
     if (s->given.host->failed_output != NULL && report->outcome != RUN_SUCCESS)

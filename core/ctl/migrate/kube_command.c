@@ -99,7 +99,7 @@ static bool add_exec_line(const struct kube_command *command, cJSON *job, struct
         append_word(&line, word->valuestring);
     remark_changes_by_shell(command, remarks);
     const char *text = line.failed == STATUS_OK ? line.data : ""; /* migration_fit reports that it is too long */
-    const bool done = line.failed != STATUS_NO_MEMORY && cJSON_AddItemToObject(job, "command", shell_literal(text));
+    const bool done = line.failed != STATUS_NO_MEMORY && shell_add_command(job, text);
     buffer_deinit(&line);
     return done;
 }
@@ -113,6 +113,5 @@ bool kube_command_add(const struct kube_command *command, cJSON *job, struct buf
     if (has_holes(command->words))
         return add_exec_line(command, job, remarks);
     const char *script = plain_script(command->words);
-    return script != NULL ? cJSON_AddItemToObject(job, "command", shell_literal(script))
-                          : add_arguments(command->words, job);
+    return script != NULL ? shell_add_command(job, script) : add_arguments(command->words, job);
 }

@@ -26,10 +26,17 @@ cJSON *shell_literal(const char *text)
     return literal;
 }
 
+bool shell_add_command(cJSON *job, const char *script)
+{
+    if (!cJSON_AddItemToObjectCS(job, "command", shell_literal(script)))
+        return false;
+    return cJSON_AddFalseToObject(job, "strict") != NULL;
+}
+
 bool shell_add_script(cJSON *job, const char *shell, const char *script)
 {
     if (strcmp(shell, "/bin/sh") == 0 && cron_command_is_plain(script))
-        return cJSON_AddItemToObjectCS(job, "command", shell_literal(script));
+        return shell_add_command(job, script);
     cJSON *argv =
         cJSON_AddStringToObject(job, "executor", "shell") != NULL ? cJSON_AddArrayToObject(job, "argv") : NULL;
     return argv != NULL && cJSON_AddItemToArray(argv, shell_literal(shell)) &&

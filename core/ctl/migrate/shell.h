@@ -8,6 +8,9 @@
 /* A JSON string in which nothing is a reference to a secret. NULL: out of memory. */
 cJSON *shell_literal(const char *text);
 
+/* Adds `command`, and `strict: false`, so that /bin/sh runs it as the other scheduler has. False: out of memory. */
+bool shell_add_command(cJSON *job, const char *script);
+
 /* Adds `command`, or `argv` if `command` would give the shell other arguments. False: out of memory. */
 bool shell_add_script(cJSON *job, const char *shell, const char *script);
 

@@ -63,6 +63,7 @@ static void free_attempt(struct attempt *attempt)
     buffer_deinit(&attempt->outputs);
     buffer_deinit(&attempt->found);
     buffer_wipe(&attempt->kept_script);
+    buffer_wipe(&attempt->strict_command);
     config_files_deinit(&attempt->files);
     buffer_deinit(&attempt->team_users);
     buffer_wipe(&attempt->order);
@@ -802,26 +803,32 @@ bool attempts_note_kept(struct attempts *attempts, const struct dispatcher *disp
     return is_active_run;
 }
 
-/* Returns how many bytes at the end are no output of the job. */
-static size_t take_guard_notice(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
-                                struct bytes output)
+/* Reads the notices that Chronos has added to a command. Returns the output of the job at the beginning of *rest, and
+ * moves *rest behind that output and the notices after it. */
+static struct bytes take_notices(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
+                                 struct bytes *rest)
 {
+    struct bytes own = *rest;
+    size_t taken = rest->size;
     lock(attempts);
     struct attempt *attempt = at(attempts, token);
-    const bool is_expected = is_active(attempt, dispatcher) && attempt->observes_guards;
-    const size_t size = is_expected ? guard_notices_read(&attempt->guards, output) : 0;
+    if (is_active(attempt, dispatcher) && attempt->has_strict_notices && rest->size > 0) {
+        const struct bytes notice = strict_notices_take(&attempt->strict_notices, *rest);
+        own.size = (size_t)((const char *)notice.data - (const char *)own.data);
+        taken = own.size + notice.size;
+    }
+    if (is_active(attempt, dispatcher) && attempt->observes_guards)
+        own.size -= guard_notices_read(&attempt->guards, own);
     unlock(attempts);
-    return size;
+
+    if (taken > 0)
+        *rest = (struct bytes){(const char *)rest->data + taken, rest->size - taken};
+    return own;
 }
 
-int32_t attempts_output(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, int32_t stream,
-                        const void *data, uint64_t size)
+static int32_t write_output(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
+                            int32_t stream, const void *data, uint64_t size)
 {
-    const size_t notice_size = take_guard_notice(attempts, dispatcher, token, (struct bytes){data, (size_t)size});
-    size -= notice_size;
-    if (notice_size > 0 && size == 0)
-        return CHRONOS_OK;
-
     int64_t at_ms = clock_read_wall_ms(attempts->clock);
     struct outlet outlet = {.capture = NULL};
     int32_t code = open_outlet(attempts, dispatcher, token, &outlet);
@@ -841,6 +848,19 @@ int32_t attempts_output(struct attempts *attempts, const struct dispatcher *disp
     default: /* closed in between */
         return CHRONOS_NOTFOUND;
     }
+}
+
+int32_t attempts_output(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, int32_t stream,
+                        const void *data, uint64_t size)
+{
+    int32_t code = CHRONOS_OK;
+    struct bytes rest = {data, (size_t)size};
+    do {
+        const struct bytes own = take_notices(attempts, dispatcher, token, &rest);
+        if (own.size > 0 || size == 0)
+            code = write_output(attempts, dispatcher, token, stream, own.data, own.size);
+    } while (rest.size > 0);
+    return code;
 }
 
 int32_t attempts_mask(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, int32_t stream,

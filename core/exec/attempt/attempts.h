@@ -21,6 +21,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/heap.h"
 #include "lib/base/map.h"
+#include "lib/shell/strict_failure.h"
 #include "state/command.h"
 
 struct attempt_queue;
@@ -138,10 +139,12 @@ struct attempt {
     bool is_of_program;         /* the command is an executor that is a program */
     bool reports_last_line;     /* see struct program */
     bool observes_guards;       /* the script has got notices (guard_notice.h) */
+    bool has_strict_notices;    /* likewise, from strict_run.h */
     bool has_default_directory; /* neither cwd nor the command chooses one */
     bool runs_ssh;              /* the work continues on the other machine if the command is stopped */
     enum script_errors script_errors;
-    struct buffer kept_script; /* see guard_keep_script; only until the first success of the job */
+    struct buffer kept_script;    /* see guard_keep_script; only until the first success of the job */
+    struct buffer strict_command; /* for the error; empty: the command is not strict */
 
     /* For the dispatcher, under its lock. */
     struct attempt *queue_next, *queue_previous;
@@ -169,13 +172,21 @@ struct attempt {
     struct capture *capture;     /* NULL: no output yet */
     struct output_watch *watch;  /* NULL: likewise, or the job expects nothing of its output */
     struct guard_notices guards; /* what the script has reported, if it observes its guards */
-    bool has_dropped_output;     /* for lack of memory */
+    struct strict_notices strict_notices;
+    bool has_dropped_output; /* for lack of memory */
 };
 
 static inline bool attempt_needs_lease(const struct attempt *attempt)
 {
     const bool has_no_limit = attempt->is_bound && attempt->lease_extra_ms == 0;
     return !attempt->outlives_lease && !has_no_limit;
+}
+
+/* How long the start of an attempt may hang, as on a file system that does not respond. */
+static inline int64_t attempt_start_limit_ms(const struct attempt *attempt)
+{
+    enum { HOUR_MS = 60 * 60 * 1000 };
+    return attempt->timeout_ms > 0 ? attempt->timeout_ms : HOUR_MS;
 }
 
 struct attempts {

@@ -123,7 +123,8 @@ static int64_t patience_of(const struct attempt *attempt)
 {
     if (attempt->check != 0)
         return FILES_OF_CHECK_MS;
-    return attempt->timeout_ms > 0 ? attempt->timeout_ms - attempt->timeout_ms / 10 : INT64_MAX;
+    const int64_t limit_ms = attempt_start_limit_ms(attempt);
+    return limit_ms - limit_ms / 10;
 }
 
 static void look_at_file(struct dispatcher *dispatcher, struct attempt *attempt)

@@ -15,6 +15,7 @@
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
 #include "exec/attempt/run_variables.h"
+#include "exec/attempt/strict_run.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/logging.h"
 #include "lib/plugin/call.h"
@@ -57,10 +58,20 @@ static int32_t start_noted(const struct dispatcher *dispatcher, struct attempt *
         command_notes_take(attempt, run);
 
     __attribute__((cleanup(observed_run_deinit))) struct observed_run observed = {.params = NULL};
+    const bool is_strict = strict_run_is_wanted(dispatcher->config.component->id, run);
     if (attempt->is_of_shell && run_values_of(buffer_bytes(&attempt->values)).observes_guards)
-        attempt->observes_guards = observed_run_init(&observed, run);
+        attempt->observes_guards = observed_run_init(&observed, run, is_strict);
     if (attempt->observes_guards)
         run = &observed.run;
+
+    __attribute__((cleanup(strict_run_deinit))) struct strict_run strict = {.params = NULL};
+    const enum status status = is_strict ? strict_run_init(&strict, run, attempt) : STATUS_OK;
+    if (status == STATUS_TOO_LARGE)
+        return plugin_error(err, CHRONOS_TOOBIG, 0, "command: is too long to be strict; move it into a file");
+    if (status != STATUS_OK)
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
+    if (is_strict)
+        run = &strict.run;
 
     const uint64_t token = attempt->token;
     struct plugin_call call = {.component = dispatcher->config.component,
@@ -123,7 +134,7 @@ static int32_t start_or_order(const struct dispatcher *dispatcher, struct attemp
     if (!attempt->is_supervised)
         return start_noted(dispatcher, attempt, run, err);
 
-    command_notes_take(attempt, run); /* for verdict_hint_at_guarded */
+    command_notes_take(attempt, run); /* for verdict_hint_at_guards */
     if (!dispatcher->config.write_order(attempt, run))
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
     return CHRONOS_OK;

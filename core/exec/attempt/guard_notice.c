@@ -59,7 +59,7 @@ bool guard_is_in_script(const struct buffer *kept)
     return guard_script_has_notices(shell + strlen(shell) + 1, shell);
 }
 
-bool observed_run_init(struct observed_run *ret, const struct chronos_run *run)
+bool observed_run_init(struct observed_run *ret, const struct chronos_run *run, bool is_strict)
 {
     const char *shell;
     const struct chronos_param *script = find_script(run, &shell);
@@ -67,7 +67,11 @@ bool observed_run_init(struct observed_run *ret, const struct chronos_run *run)
         return false;
 
     buffer_init(&ret->script, ARGUMENT_BYTES_MAX);
-    const bool has_notices = guard_script_write_notices(script->value.data, shell, &ret->script);
+    bool has_notices;
+    if (is_strict && strcmp(script->name, "command") == 0)
+        has_notices = guard_script_write_strict_notices(script->value.data, &ret->script);
+    else
+        has_notices = guard_script_write_notices(script->value.data, shell, &ret->script);
     if (!has_notices || ret->script.failed != STATUS_OK)
         return false;
 

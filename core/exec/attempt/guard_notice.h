@@ -18,7 +18,7 @@ void guard_keep_script(const struct chronos_run *run, struct buffer *ret);
 /* Whether that copy has a guard that observe_guards would see. */
 bool guard_is_in_script(const struct buffer *kept);
 /* Copies a run of the shell executor into the zeroed *ret. False: it has no guard to observe, or memory is short. */
-bool observed_run_init(struct observed_run *ret, const struct chronos_run *run);
+bool observed_run_init(struct observed_run *ret, const struct chronos_run *run, bool is_strict);
 void observed_run_deinit(struct observed_run *observed); /* accepts a zeroed one */
 
 /* What the output of an observed script has reported so far. It begins with all zeros. */

@@ -16,6 +16,7 @@ enum {
     EXIT_SYNTAX = 2,
     EXIT_CANNOT_RUN = 126,
     EXIT_NOT_FOUND = 127,
+    EXIT_CLOSED_PIPE = 141,
     EXIT_OF_SSH = 255,
 };
 
@@ -33,6 +34,9 @@ static const char is_off_path[] = "a program is not in the job's PATH, which can
                                   "write its full path, or set PATH for the job";
 static const char needs_terminal[] =
     "a program needs a terminal, which a job does not have; see the output, and for docker remove -t";
+static const char is_closed_pipe[] =
+    "this code means SIGPIPE: a program wrote to a pipe whose reader, such as head, had "
+    "ended; if that is intended, write { PROGRAM || [ $? = 141 ]; } | head";
 static const char skipped_command[] = "the shell did not find a command" CONTINUED;
 static const char skipped_file[] = "the shell could not use a file or directory" CONTINUED;
 static const char has_traceback[] = "Python printed a traceback, but the exit code was 0; see the output";
@@ -181,6 +185,8 @@ static const char *hint_of_ssh(const char *line)
 
 const char *script_hint(int exit_code, struct capture *output)
 {
+    if (exit_code == EXIT_CLOSED_PIPE)
+        return is_closed_pipe;
     if (exit_code == EXIT_OF_SSH)
         return inspect(output, hint_of_ssh);
 

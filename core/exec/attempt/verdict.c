@@ -10,6 +10,7 @@
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
 #include "exec/attempt/run_variables.h"
+#include "exec/attempt/strict_run.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/logging.h"
 #include "state/notices/notices.h"
@@ -126,7 +127,7 @@ static void add_script_hint(struct attempt *attempt)
         append_error(attempt, hint);
 }
 
-void verdict_hint_at_guarded(struct attempt *attempt)
+void verdict_hint_at_guards(struct attempt *attempt)
 {
     const struct run_report *report = &attempt->report;
     const bool is_exit_1 = report->outcome == RUN_FAILED && report->exit_code == 1 && report->cause.size == 0;
@@ -152,9 +153,6 @@ void verdict_hint_at_guarded(struct attempt *attempt)
     if (guard_is_in_script(&attempt->kept_script))
         append_error(attempt, "it printed nothing and has never succeeded; if 1 only means that a test, flock -n or "
                               "grep in the command found nothing to do, set --observe-guards");
-    else
-        append_error(attempt, "it printed nothing and has never succeeded; if 1 only means that there was nothing to "
-                              "do, as for pkill, set --guarded, which also hides a silent failure");
 }
 
 /* `message`: that of the executor. Returns "" if there is nothing to add. */
@@ -226,6 +224,24 @@ static bool has_ended_unwatched(const struct attempt *attempt)
            (attempt->report.outcome == RUN_FAILED || attempt->report.outcome == RUN_LOST);
 }
 
+/* A code in success_exit_codes stops a strict command like any other, so the work after it is not done. */
+static void fail_unfinished_success(struct attempt *attempt)
+{
+    struct run_report *report = &attempt->report;
+    if (report->reason != REASON_NONE || !strict_run_has_skipped_work(attempt))
+        return;
+
+    report->outcome = RUN_FAILED;
+    report->outputs = (struct bytes){NULL, 0};
+    describe_failure(attempt);
+    strict_run_describe_failure(attempt);
+
+    char advice[ERROR_TEXT_SIZE];
+    (void)snprintf(advice, sizeof advice, "to continue after that exit code, end that line with || [ $? = %d ]",
+                   report->exit_code);
+    append_error(attempt, advice);
+}
+
 /* Combines the executor's result with what it was asked to do. A success stays one, even if a cancel was in flight. */
 static void judge(struct attempt *attempt, bool has_met_limit)
 {
@@ -234,13 +250,15 @@ static void judge(struct attempt *attempt, bool has_met_limit)
     report->outputs = buffer_bytes(&attempt->outputs);
     if (judge_nothing_to_do(attempt))
         attempt->message[0] = '\0';
-    if (report->outcome == RUN_SUCCESS)
+    if (report->outcome == RUN_SUCCESS) {
+        fail_unfinished_success(attempt);
         return;
+    }
     if (attempt->cancel == REASON_TIMEOUT && has_ended_unwatched(attempt))
         attempt->cancel = REASON_NONE;
     if (attempt->cancel == REASON_TIMEOUT) {
         char text[DURATION_TEXT_SIZE], error[ERROR_TEXT_SIZE + DURATION_TEXT_SIZE + 48];
-        duration_format(attempt->timeout_ms, text);
+        duration_format(attempt_start_limit_ms(attempt), text);
         const size_t progress = run_progress_size(attempt->message);
         const char *message = attempt->message + progress;
         const char *detail = may_still_run(attempt) ? message : timeout_detail(attempt, message);
@@ -273,6 +291,8 @@ static void judge(struct attempt *attempt, bool has_met_limit)
         describe_failure(attempt);
     } else {
         take_last_line(attempt, has_met_limit);
+        if (!has_met_limit)
+            strict_run_describe_failure(attempt);
         add_script_hint(attempt);
     }
 }

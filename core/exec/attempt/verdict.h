@@ -16,9 +16,10 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
 /* Sets the report's error_lines, to fit its other warning. verdict_of_result does so; call it again after a change of
  * that warning. `output` may be NULL. */
 void verdict_find_error_lines(struct attempt *attempt, struct capture *output);
-/* Adds the hint about `guarded` to the error of a failure, if attempt->facts say that the job has never succeeded. Call
- * it when the report has its output. The supervisor of a node has no facts, so verdict_of_result cannot do this. */
-void verdict_hint_at_guarded(struct attempt *attempt);
+/* Adds the hint about `observe_guards` to the error of a failure, if attempt->facts say that the job has never
+ * succeeded. Call it when the report has its output. The supervisor of a node has no facts, so verdict_of_result cannot
+ * do this. */
+void verdict_hint_at_guards(struct attempt *attempt);
 /* After attempts_write_off. */
 void verdict_without_result(struct attempt *attempt, const struct attempt_times *times, uint64_t now_ns,
                             enum run_status outcome, enum reason reason, const char *error);

@@ -68,6 +68,7 @@ static void write_command(struct json_writer *w, const struct cron_entry *entry)
     shell = shell != NULL ? shell : "/bin/sh";
     if (strcmp(shell, "/bin/sh") == 0 && cron_command_is_plain(entry->command)) {
         write_literal(w, "command", entry->command);
+        json_member_bool(w, "strict", false);
         return;
     }
     json_member_string(w, "executor", "shell");

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "lib/base/cleanup.h"
-#include "lib/base/encoding.h"
 #include "lib/sandbox/probe/reading.h"
+#include "lib/shell/strict.h"
 
 enum { SYNTAX_BYTES_MAX = 16 * 1024 };
 
@@ -67,20 +67,10 @@ static void follow_first_line(struct reading *r, const char *text, char shell[CO
     probe_take_options(r, &options);
 }
 
-/* The shell executor removes these from a command, too. */
-static void drop_editor_marks(const char *text, struct buffer *out)
-{
-    for (text = string_without_mark(text); *text != '\0'; text++) {
-        const bool ends_line = text[1] == '\n' || text[1] == '\0';
-        if (*text != '\r' || !ends_line)
-            buffer_append_char(out, *text);
-    }
-}
-
 /* Whether the text has only words, and operators between them. */
 static bool is_plain_list(const struct script *script)
 {
-    if (script->state != SCRIPT_VALID || script->bash_at != NULL)
+    if (script->state != SCRIPT_VALID || script->needs_bash)
         return false;
 
     for (const struct script_token *token = script->tokens; token->kind != WORD_END; token++) {
@@ -108,7 +98,7 @@ static void write_calls(const struct probe_subject *subject, bool is_screening, 
         probe_write_call(&r, "program", !r.is_blind, subject->shell);
         (void)snprintf(shell, sizeof shell, "%s", subject->shell);
     } else {
-        drop_editor_marks(text, &cleaned);
+        command_append_clean(&cleaned, text);
         text = cleaned.size > 0 && !cleaned.failed ? cleaned.data : "";
         follow_first_line(&r, text, shell);
     }
@@ -138,6 +128,18 @@ static void stamp_env_file(const struct probe_subject *subject, struct buffer *o
     buffer_append_string(out, "; stamp \"$path\"\n");
 }
 
+/* A strict command runs in sh if the machine has no bash. */
+static void look_for_pipefail(const struct probe_subject *subject, struct buffer *out)
+{
+    const bool needs_pipefail = subject->is_strict && subject->shell == NULL && strchr(subject->command, '|') != NULL;
+    if (!needs_pipefail || !strict_applies(subject->command))
+        return;
+
+    buffer_append_string(out, "for shell in " STRICT_BASH_PATHS "; do [ ! -x $shell ] || break; done\n"
+                              "[ -x $shell ] || (set -o pipefail) 2>/dev/null || note 'bash is missing and /bin/sh has "
+                              "no pipefail, so only the last program of a pipe can fail the run; install bash'\n");
+}
+
 void probe_write(const struct probe_subject *subject, struct buffer *out)
 {
     buffer_append_string(out, probe_functions);
@@ -150,6 +152,7 @@ void probe_write(const struct probe_subject *subject, struct buffer *out)
         command_append_quoted(out, subject->lesser_user);
         buffer_appendf(out, "\n%s", probe_rewrite_functions);
     }
+    look_for_pipefail(subject, out);
     write_calls(subject, false, out);
     if (subject->remark != NULL) {
         buffer_append_string(out, "remark=");

@@ -486,6 +486,16 @@ void command_uses_find(const char *command, const struct command_reader *reader)
 
 /* --- the command of a job --- */
 
+void command_append_clean(struct buffer *out, const char *command)
+{
+    for (const char *at = string_without_mark(command); *at != '\0';) {
+        const size_t size = strcspn(at, "\r");
+        const bool keeps_return = at[size] == '\r' && at[size + 1] != '\n' && at[size + 1] != '\0';
+        buffer_append(out, at, size + keeps_return);
+        at += size + (at[size] == '\r');
+    }
+}
+
 void command_append_quoted(struct buffer *out, const char *text)
 {
     buffer_append_char(out, '\'');

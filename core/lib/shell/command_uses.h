@@ -59,6 +59,9 @@ bool command_is_among(const char *word, const char *list);
 
 /* Appends `command` of a job's config, or else its `argv` as a command. */
 void command_of_config(const cJSON *config, struct buffer *out);
+/* Appends a command as the shell executor runs it: without a byte order mark, and without CR at the end of lines. */
+void command_append_clean(struct buffer *out, const char *command);
+
 /* Appends the text as one word for a shell. */
 void command_append_quoted(struct buffer *out, const char *text);
 

@@ -3,6 +3,8 @@
 #include <stdint.h>
 #include <string.h>
 
+enum { SUBSTITUTION_DEPTH_MAX = 16 };
+
 static inline bool is_at(const struct command_words *words, const char *set)
 {
     for (; words->at < words->end && *set != '\0'; set++)
@@ -133,6 +135,38 @@ static void skip_nested(struct command_words *words, char open, char close)
         words->unclosed = begin - 2;
 }
 
+/* Moves behind the ")" that ends a command substitution. Quotes, comments and here-documents can hold further ones. */
+static void skip_substitution(struct command_words *words)
+{
+    const char *opening = words->at - strlen("$(");
+    struct command_words inner = {.at = words->at, .end = words->end, .depth = words->depth + 1};
+    inner.is_unsure = inner.depth > SUBSTITUTION_DEPTH_MAX;
+
+    int open_count = 1;
+    bool has_here_document = false;
+    while (open_count > 0 && inner.at < inner.end && !inner.is_unsure) {
+        struct command_word word;
+        command_words_next(&inner, &word);
+        if (word.kind == WORD_GROUP)
+            open_count += *word.begin == '(' ? 1 : -1;
+        has_here_document |= inner.here_end[0] != '\0';
+
+        /* The ")" after a pattern has no partner. */
+        inner.is_unsure |= word.kind == WORD_PLAIN && !word.is_cut && strcmp(word.text, "case") == 0;
+    }
+    if (inner.is_unsure) {
+        skip_nested(words, '(', ')');
+        words->is_unsure = true;
+        return;
+    }
+
+    /* Shells disagree on a here-document that does not end with a line of its own within the parentheses. */
+    words->is_unsure |= has_here_document && (open_count > 0 || inner.here_end[0] != '\0');
+    words->at = inner.at;
+    if (open_count > 0)
+        words->unclosed = inner.unclosed != NULL ? inner.unclosed : opening;
+}
+
 static bool take_home(struct command_words *words)
 {
     struct command_words after = {.at = words->at, .end = words->end};
@@ -158,7 +192,10 @@ static bool read_expansion(struct command_words *words, struct command_word *wor
         words->dollar(words->arg, begin);
     if (take(words, "$(")) {
         const bool is_arithmetic = is_at(words, "(");
-        skip_nested(words, '(', ')');
+        if (is_arithmetic)
+            skip_nested(words, '(', ')');
+        else
+            skip_substitution(words);
         report(words, is_arithmetic ? EXPANSION_VARIABLES : EXPANSION_COMMAND, begin + 2,
                words->at - (words->at[-1] == ')'));
     } else if (take(words, "${")) {
@@ -176,6 +213,13 @@ static bool read_expansion(struct command_words *words, struct command_word *wor
     }
     word->is_cut = true;
     return true;
+}
+
+void command_words_skip_expansion(struct command_words *words)
+{
+    struct command_word word;
+    clear_text(&word);
+    (void)read_expansion(words, &word);
 }
 
 static bool is_ordinary(char c)

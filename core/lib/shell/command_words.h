@@ -48,10 +48,13 @@ struct command_words {
     void *arg;
 
     const char *unclosed; /* the quote, "$(" or "${" that the text does not close; NULL: none */
-    bool is_unsure;       /* a shell may split the text differently, as for $(echo ")") */
+    bool is_unsure;       /* a shell may split the text differently, as for `case` within $(...) */
+    int depth;            /* of the $(...) around the text */
 };
 
 /* Skips comments and the text of here-documents. */
 void command_words_next(struct command_words *words, struct command_word *ret);
+/* Reads only the expansion that begins with the "$" or "`" at words->at, such as one in a here-document. */
+void command_words_skip_expansion(struct command_words *words);
 
 #endif

@@ -70,14 +70,6 @@ static enum status expect(struct parser *p, const char *word)
     return STATUS_OK;
 }
 
-static void note_bash(struct parser *p, const char *syntax)
-{
-    if (p->script->bash_at != NULL)
-        return;
-    p->script->bash_at = p->at->begin;
-    p->script->bash_syntax = syntax;
-}
-
 /* For arithmetic, arrays and patterns, which have grammars of their own. */
 static enum status skip_parentheses(struct parser *p)
 {
@@ -116,10 +108,7 @@ static enum status parse_word(struct parser *p)
     const struct script_token *word = p->at++;
     const char last = word->end[-1];
     if (*word->end == '(' && strchr("=<>@?*+!", last) != NULL) {
-        if (script_is_redirection(word))
-            note_bash(p, "process substitution");
-        else
-            note_bash(p, last == '=' ? "an array" : "an extended pattern");
+        p->script->needs_bash = true; /* for process substitution, an array or an extended pattern */
         return skip_parentheses(p);
     }
 
@@ -196,7 +185,7 @@ static enum status parse_for(struct parser *p)
 {
     p->at++;
     if (script_token_is(p->at, " ( ")) {
-        note_bash(p, "for ((...))");
+        p->script->needs_bash = true;
         TRY(skip_parentheses(p));
     } else if (p->at->kind == WORD_PLAIN) {
         p->at++;
@@ -254,7 +243,7 @@ static enum status parse_group(struct parser *p)
 static enum status parse_test(struct parser *p)
 {
     const struct script_token *first = p->at;
-    note_bash(p, "[[");
+    p->script->needs_bash = true;
     while (!take(p, " ]] ")) {
         if (p->at->kind == WORD_END)
             return STATUS_MALFORMED;
@@ -273,7 +262,7 @@ static bool is_function_name(const struct script_token *token)
 static enum status parse_function(struct parser *p)
 {
     if (take(p, " function "))
-        note_bash(p, "the keyword function");
+        p->script->needs_bash = true;
     if (p->at->kind != WORD_PLAIN)
         return STATUS_MALFORMED;
     p->at += is_function_name(p->at) ? 3 : 1;
@@ -359,7 +348,7 @@ static enum status parse_pipeline(struct parser *p)
         if (first->after == NULL)
             first->after = p->at;
         if (script_token_is(p->at, " |& "))
-            note_bash(p, "|&");
+            p->script->needs_bash = true;
     } while (take(p, " | |& "));
 
     p->negations = outer;

@@ -6,17 +6,15 @@
 #include "lib/base/cleanup.h"
 #include "lib/shell/calls.h"
 #include "lib/shell/command_uses.h"
+#include "lib/shell/script_edit.h"
 
 enum { MARKED_TOKENS_MAX = 1024 }; /* each guard looks at the rest of its list */
 
-#define GREPS " grep egrep fgrep zgrep "
-
 struct writer {
     const char *directory; /* of the marks; NULL: the script gets notices */
-    const char *copied;    /* the script is in `out` up to here */
-    struct buffer *out;
+    struct script_edit edit;
     struct guard_plan plan;
-    bool is_posix;
+    bool is_posix, is_strict;
     bool has_spare_descriptor; /* the script does not use number 9, and for notices neither number 8 */
 
     /* For notices: the pipeline before a last grep, or NULL if the script has no filter. */
@@ -54,8 +52,8 @@ static bool is_program(const struct script_token *token, const char *list)
 static bool starts_background(const struct script_token *token, enum guard_shell shell)
 {
     if (script_is_redirection(token))
-        return *token->begin == '&' && shell != GUARD_SHELL_BASH;
-    return script_token_is(token, shell == GUARD_SHELL_BASH ? " & " : " & |& ");
+        return *token->begin == '&' && shell < GUARD_SHELL_STRICT;
+    return script_token_is(token, shell >= GUARD_SHELL_STRICT ? " & " : " & |& ");
 }
 
 static bool can_take_marks(const struct script *script, enum guard_shell shell)
@@ -72,14 +70,6 @@ static bool can_take_marks(const struct script *script, enum guard_shell shell)
         if (starts_background(token, shell))
             return false;
     return true;
-}
-
-/* The operator after the pipeline that begins with `first`. */
-static const struct script_token *pipeline_end(const struct script_token *first)
-{
-    while (first->after->kind == WORD_PIPE)
-        first = first->after + 1;
-    return first->after;
 }
 
 /* Passes over wrappers that keep the user and the exit code. */
@@ -104,7 +94,7 @@ static bool runs_program(const struct script_command *command, const char *list)
 
 static bool is_grep(const struct script_command *command)
 {
-    return runs_program(command, GREPS);
+    return runs_program(command, SCRIPT_GREPS);
 }
 
 /* Whether the command sends its standard output to /dev/null. */
@@ -259,7 +249,8 @@ static bool is_probe(const struct script_token *first)
     first += script_token_is(first, " ! ");
 
     if (script_is_group(first)) {
-        for (const struct script_token *inner = first + 1; inner < first->closing; inner = pipeline_end(inner) + 1)
+        for (const struct script_token *inner = first + 1; inner < first->closing;
+             inner = script_pipeline_end(inner) + 1)
             if (role_of(inner) != ROLE_TEST && !is_probe(inner))
                 return false;
         return true;
@@ -275,7 +266,7 @@ static bool declines(enum role guard, bool is_true, const struct script_token *s
 {
     const bool is_lock = guard == ROLE_LOCK || guard == ROLE_DESCRIPTOR_LOCK;
     bool leaves_work_out = guard == ROLE_LOCK, has_exited = false;
-    for (; sign + 1 < end; sign = pipeline_end(sign + 1)) {
+    for (; sign + 1 < end; sign = script_pipeline_end(sign + 1)) {
         const enum role role = role_of(sign + 1);
         /* "flock -n 9 || exit 1" is the usual way to give up. After a test, "exit 1" asks for a failure. */
         const bool gives_up = role == ROLE_EXIT || (role == ROLE_FAILURE && guard == ROLE_DESCRIPTOR_LOCK);
@@ -301,10 +292,8 @@ static bool declines(enum role guard, bool is_true, const struct script_token *s
 /* Returns the buffer to which the caller appends what belongs before this place. */
 static struct buffer *insert_at(struct writer *w, const char *place)
 {
-    buffer_append(w->out, w->copied, (size_t)(place - w->copied));
-    w->copied = place;
     w->plan.has_marks = true;
-    return w->out;
+    return script_edit_insert_at(&w->edit, place);
 }
 
 /* The shell performs redirections in their order, so this one shows that those of the line have worked. */
@@ -316,7 +305,7 @@ static void mark_start(struct writer *w, const struct script_token *end, const c
 static void mark_test(struct writer *w, enum role role, const struct script_token *first,
                       const struct script_token *end)
 {
-    const struct script_token *sign = pipeline_end(first);
+    const struct script_token *sign = script_pipeline_end(first);
     if (declines(role, false, sign, end)) {
         /* Another code than 1 is a mistake in the test. The subshell keeps the variable from the line. */
         buffer_append_string(insert_at(w, first->begin), " { ");
@@ -331,7 +320,7 @@ static void mark_test(struct writer *w, enum role role, const struct script_toke
 /* A second flock creates the mark, closes it, and starts the command exactly as the first would. */
 static void mark_lock(struct writer *w, const struct script_token *first, const struct script_token *end)
 {
-    const struct script_token *sign = pipeline_end(first), *pipe = first->after;
+    const struct script_token *sign = script_pipeline_end(first), *pipe = first->after;
     const struct script_call call = main_call_of(first->command);
     const struct script_token *program = call.program;
     const struct lock lock = read_lock(call);
@@ -363,7 +352,7 @@ static void mark_if(struct writer *w, const struct script_token *first)
 static void mark_guards(struct writer *w, const struct script_token *first, const struct script_token *end)
 {
     while (first < end) {
-        const struct script_token *sign = pipeline_end(first);
+        const struct script_token *sign = script_pipeline_end(first);
         const enum role role = role_of(first);
         const bool is_last = sign + 1 >= end;
         if (is_last && script_is_group(first)) {
@@ -388,8 +377,8 @@ static void mark_guards(struct writer *w, const struct script_token *first, cons
 static void mark_grep(struct writer *w, const struct script *script, const struct script_command *grep)
 {
     const struct script_token *end = grep->end;
-    w->plan.always_greps = !grep->is_nested && pipeline_end(script->tokens) == end;
-    const bool can_mark = w->is_posix && w->has_spare_descriptor && end[-1].end >= w->copied;
+    w->plan.always_greps = !grep->is_nested && script_pipeline_end(script->tokens) == end;
+    const bool can_mark = w->is_posix && w->has_spare_descriptor && end[-1].end >= w->edit.copied;
     if (can_mark && !w->plan.always_greps)
         mark_start(w, end, MARK_GREP);
 }
@@ -411,15 +400,15 @@ static void begin_notice(struct writer *w, const char *place, int code)
 static void end_notice(struct writer *w)
 {
     const bool is_output_of_guard = w->has_printing_probe && !w->may_ignore_error;
-    buffer_appendf(w->out, "echo '%s' >&2", is_output_of_guard ? GUARD_NOTICE_WITH_OUTPUT : GUARD_NOTICE);
+    buffer_appendf(w->edit.out, "echo '%s' >&2", is_output_of_guard ? GUARD_NOTICE_WITH_OUTPUT : GUARD_NOTICE);
 
     /* Before a pipe, nothing else reads the exit code, and it must not count as a failure before grep. */
-    buffer_append_string(w->out, w->is_in_filtered ? " && exit 0; (exit $s); }; }" : "; exit $s); }");
+    buffer_append_string(w->edit.out, w->is_in_filtered ? " && exit 0; (exit $s); }; }" : "; exit $s); }");
 }
 
 static bool has_role(const struct script_token *first, const struct script_token *end, enum role role)
 {
-    for (; first < end; first = pipeline_end(first) + 1)
+    for (; first < end; first = script_pipeline_end(first) + 1)
         if (role_of(first) == role)
             return true;
     return false;
@@ -429,7 +418,7 @@ static bool has_role(const struct script_token *first, const struct script_token
 static bool has_probe_program(const struct script_token *first, const struct script_token *end)
 {
     for (; first < end; first++)
-        if (runs_program(first->command, GREPS "pgrep pidof cmp "))
+        if (runs_program(first->command, SCRIPT_GREPS "pgrep pidof cmp "))
             return true;
     return false;
 }
@@ -437,7 +426,7 @@ static bool has_probe_program(const struct script_token *first, const struct scr
 static void notice_test(struct writer *w, enum role role, const struct script_token *first,
                         const struct script_token *end)
 {
-    const struct script_token *sign = pipeline_end(first);
+    const struct script_token *sign = script_pipeline_end(first);
     for (const struct script_token *token = first; token < sign; token++)
         w->has_printing_probe |= runs_program(token->command, " pgrep pidof cmp ") && !is_quiet(token->command);
     w->probe_count += role == ROLE_PROBE;
@@ -452,7 +441,7 @@ static void notice_test(struct writer *w, enum role role, const struct script_to
     buffer_append_string(insert_at(w, first->begin), " { ");
     begin_notice(w, sign[-1].end, 1);
     if (role == ROLE_PROBE && has_probe_program(first, sign))
-        buffer_appendf(w->out, "echo '" GUARD_NOTICE_OF_PROBE "%d' >&2 && ",
+        buffer_appendf(w->edit.out, "echo '" GUARD_NOTICE_OF_PROBE "%d' >&2 && ",
                        w->probe_count < GUARD_PROBES_MAX ? w->probe_count : GUARD_PROBES_MAX);
     end_notice(w);
 }
@@ -483,9 +472,8 @@ static void notice_inner_script(struct writer *w, const struct script_token *tex
         return;
 
     auto_script struct script script;
-    auto_buffer struct buffer noticed = {.limit = w->out->limit};
-    struct writer inner_writer = {.copied = inner,
-                                  .out = &noticed,
+    auto_buffer struct buffer noticed = {.limit = w->edit.out->limit};
+    struct writer inner_writer = {.edit = {.copied = inner, .out = &noticed},
                                   .is_posix = true,
                                   .has_guard = true,
                                   .has_spare_descriptor = w->has_spare_descriptor};
@@ -493,7 +481,7 @@ static void notice_inner_script(struct writer *w, const struct script_token *tex
     if (!can_take_marks(&script, GUARD_SHELL_POSIX))
         return;
     write_notices(&inner_writer, &script);
-    buffer_append_string(&noticed, inner_writer.copied);
+    buffer_append_string(&noticed, inner_writer.edit.copied);
     if (!inner_writer.plan.has_marks || noticed.failed != STATUS_OK)
         return;
 
@@ -505,7 +493,7 @@ static void notice_inner_script(struct writer *w, const struct script_token *tex
         buffer_append_char(out, *at);
     }
     buffer_append_char(out, '\'');
-    w->copied = text->end;
+    w->edit.copied = text->end;
     if (inner_writer.plan.filtered != NULL)
         w->plan.filtered = text->begin + 1 + (inner_writer.plan.filtered - inner);
 }
@@ -563,7 +551,7 @@ static bool lock_ends_list(const struct writer *w, const struct script_token *si
         return declines(ROLE_LOCK, false, sign, end);
 
     const bool accepts_code =
-        script_token_is(sign, " || ") && examines_code(sign + 1) && pipeline_end(sign + 1) + 1 >= end;
+        script_token_is(sign, " || ") && examines_code(sign + 1) && script_pipeline_end(sign + 1) + 1 >= end;
     return accepts_code || (declines(ROLE_LOCK, false, sign, end) && !has_role(sign + 1, end, ROLE_MESSAGE));
 }
 
@@ -593,7 +581,8 @@ static bool note_optional_work(struct writer *w, const struct script_token *firs
         return false;
 
     bool has_later_guard = false;
-    for (const struct script_token *sign = pipeline_end(first); sign + 1 < end; sign = pipeline_end(sign + 1)) {
+    for (const struct script_token *sign = script_pipeline_end(first); sign + 1 < end;
+         sign = script_pipeline_end(sign + 1)) {
         const enum role role = notice_role_of(w, sign + 1);
         has_later_guard |= script_token_is(sign, " ; ") && (is_test_role(role) || role == ROLE_LOCK);
     }
@@ -601,7 +590,7 @@ static bool note_optional_work(struct writer *w, const struct script_token *firs
         return false;
 
     buffer_append_string(insert_at(w, first->begin), " { chronos_worked=1; ");
-    buffer_append_string(insert_at(w, pipeline_end(first)[-1].end), "; }");
+    buffer_append_string(insert_at(w, script_pipeline_end(first)[-1].end), "; }");
     w->has_optional_work = true;
     return true;
 }
@@ -611,7 +600,7 @@ static void notice_guards(struct writer *w, const struct script_token *first, co
 {
     const struct script_token *const start = first;
     while (first < end) {
-        const struct script_token *sign = pipeline_end(first);
+        const struct script_token *sign = script_pipeline_end(first);
         const bool is_last = sign + 1 >= end, has_pipe = first->after != sign;
         if (first == w->filtered) {
             w->may_filtered_decline = true;
@@ -648,7 +637,7 @@ static void notice_guards(struct writer *w, const struct script_token *first, co
 static const struct script_token *pipeline_begin(const struct script *script, const struct script_command *last)
 {
     const struct script_token *token = script->tokens;
-    while (token < last->first && (token->after == NULL || pipeline_end(token) != last->end))
+    while (token < last->first && (token->after == NULL || script_pipeline_end(token) != last->end))
         token++;
     return token;
 }
@@ -662,7 +651,7 @@ static const char *harmless_codes(const struct script_command *command)
     struct script_call call = main_call_of(command);
     while (call.program != NULL && is_program(call.program, " flock ") && call.text == NULL)
         script_next_call(&call);
-    const bool answers_with_1 = call.program != NULL && is_program(call.program, GREPS "cmp diff pgrep ");
+    const bool answers_with_1 = call.program != NULL && is_program(call.program, SCRIPT_GREPS "cmp diff pgrep ");
     return answers_with_1 ? "0|141|1" : "0|141";
 }
 
@@ -697,7 +686,7 @@ static void report_failure_in_pipe(struct writer *w, const struct script_token *
 
 static void notice_grep(struct writer *w, const struct script_command *grep)
 {
-    if (w->filtered->begin < w->copied)
+    if (w->filtered->begin < w->edit.copied)
         return;
 
     w->plan.filtered = w->filtered->begin;
@@ -706,11 +695,11 @@ static void notice_grep(struct writer *w, const struct script_command *grep)
     if (grep->is_fallback) /* In `backup || grep ERROR log`, the work has failed. */
         return;
 
-    /* With pipefail, exit code 1 may also come from a program before grep. */
+    /* A script that turns pipefail on by itself asks for the exit codes as they are. */
     buffer_append_string(insert_at(w, grep->first->begin), " { ");
-    buffer_append_string(insert_at(w, grep->end[-1].end),
-                         " || (s=$?; [ $s = 1 ] && (false | true) && echo '" GUARD_NOTICE_OF_FILTER
-                         "' >&2; exit $s); }");
+    buffer_appendf(insert_at(w, grep->end[-1].end),
+                   " || (s=$?; [ $s = 1 ] && %secho '" GUARD_NOTICE_OF_FILTER "' >&2; exit $s); }",
+                   w->is_strict ? "" : "(false | true) && ");
 }
 
 /* --- the script --- */
@@ -753,7 +742,9 @@ static void write_marks(struct writer *w, const struct script *script)
 struct guard_plan guard_script_write(const char *script, enum guard_shell shell, const char *directory,
                                      struct buffer *out)
 {
-    struct writer w = {.directory = directory, .copied = script, .out = out, .is_posix = shell != GUARD_SHELL_OTHER};
+    struct writer w = {
+        .directory = directory, .edit = {.copied = script, .out = out}, .is_posix = shell != GUARD_SHELL_OTHER};
+    w.is_strict = shell == GUARD_SHELL_STRICT;
     w.has_spare_descriptor = strstr(script, "9>") == NULL && strstr(script, "9<") == NULL;
     if (directory == NULL)
         w.has_spare_descriptor &= strstr(script, "8>") == NULL && strstr(script, "8<") == NULL;
@@ -766,7 +757,7 @@ struct guard_plan guard_script_write(const char *script, enum guard_shell shell,
     else if (can_change && w.is_posix)
         write_notices(&w, &read);
 
-    buffer_append_string(out, w.copied);
+    buffer_append_string(out, w.edit.copied);
     return w.plan;
 }
 
@@ -781,6 +772,11 @@ static enum guard_shell shell_of_name(const char *shell)
 bool guard_script_write_notices(const char *script, const char *shell, struct buffer *out)
 {
     return guard_script_write(script, shell_of_name(shell), NULL, out).has_marks;
+}
+
+bool guard_script_write_strict_notices(const char *script, struct buffer *out)
+{
+    return guard_script_write(script, GUARD_SHELL_STRICT, NULL, out).has_marks;
 }
 
 bool guard_script_has_notices(const char *script, const char *shell)

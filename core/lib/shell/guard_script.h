@@ -14,7 +14,7 @@
 #define MARK_LOCKED "locked"     /* flock has got the lock */
 #define MARK_GREP "grep"         /* the shell was about to start the last command, which is grep */
 
-enum guard_shell { GUARD_SHELL_OTHER, GUARD_SHELL_POSIX, GUARD_SHELL_BASH };
+enum guard_shell { GUARD_SHELL_OTHER, GUARD_SHELL_POSIX, GUARD_SHELL_STRICT, GUARD_SHELL_BASH };
 
 struct guard_plan {
     bool has_marks;
@@ -49,6 +49,8 @@ enum { GUARD_TAR_CHANGED = 1, GUARD_RSYNC_VANISHED = 24 };
 
 /* Appends the script with its notices; check out->failed. False: it has no such guard. `shell` is a path or a name. */
 bool guard_script_write_notices(const char *script, const char *shell, struct buffer *out);
+/* The same for a script that strict.h rewrites afterwards. */
+bool guard_script_write_strict_notices(const char *script, struct buffer *out);
 bool guard_script_has_notices(const char *script, const char *shell);
 /* Returns the beginning of the pipeline in `script` whose commands write GUARD_PIPE_LINE, or NULL. */
 const char *guard_script_find_filtered(const char *script, const char *shell);

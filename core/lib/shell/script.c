@@ -33,6 +33,13 @@ const struct script_token *script_skip_newlines(const struct script_token *token
     return token;
 }
 
+const struct script_token *script_pipeline_end(const struct script_token *first)
+{
+    while (first->after->kind == WORD_PIPE)
+        first = script_skip_newlines(first->after + 1);
+    return first->after;
+}
+
 bool script_is_group(const struct script_token *token)
 {
     const bool is_compound = token->after != NULL && token->command == NULL;

@@ -64,7 +64,7 @@ struct script {
         const char *unexpected; /* an operator or a keyword; or NULL */
     } error;
 
-    const char *bash_at, *bash_syntax; /* the first construct that only the grammar of bash has; or NULL */
+    bool needs_bash; /* it has a construct that only the grammar of bash has */
 };
 
 /* The state is SCRIPT_UNREAD if the text exceeds a limit, if the parser is unsure, or without memory. */
@@ -85,6 +85,8 @@ const struct script_command *script_next(const struct script *script, const stru
 /* The last command that pipes connect to this one. */
 const struct script_command *script_end_of_pipe(const struct script *script, const struct script_command *command);
 const struct script_token *script_skip_newlines(const struct script_token *token);
+/* The operator after the pipeline that begins with `first`. */
+const struct script_token *script_pipeline_end(const struct script_token *first);
 /* Whether a command begins with this token, and each shell agrees on where it ends. */
 bool script_is_sure_command(const struct script_token *token);
 bool script_is_group(const struct script_token *token); /* whether it begins "( LIST )" or "{ LIST; }" */

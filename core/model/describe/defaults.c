@@ -7,12 +7,26 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
+#include "lib/shell/command_uses.h"
 #include "model/values.h"
 #include "state/sets/sets.h"
 
+#define PROCESS_EXECUTORS " shell container kubernetes unit "
+
+bool executor_runs_process(const char *executor)
+{
+    return command_is_among(executor, PROCESS_EXECUTORS);
+}
+
+int64_t job_default_time_limit_ms(const struct scheduler_settings *settings)
+{
+    enum { HOUR_MS = 60 * 60 * 1000 };
+    return settings->execution_timeout_ms < 0 ? HOUR_MS : settings->execution_timeout_ms;
+}
+
 void job_spec_set_defaults(struct job_spec *spec, const struct scheduler_settings *settings)
 {
-    spec->timeout_ms = settings->execution_timeout_ms;
+    spec->timeout_ms = job_default_time_limit_ms(settings);
     spec->concurrency = CONCURRENCY_FORBID;
     spec->max_concurrent = JOB_CONCURRENT_MAX;
     spec->missed_policy = (enum missed_policy)settings->missed_run_policy;
@@ -72,6 +86,8 @@ cJSON *job_default_document(const struct scheduler_settings *settings)
 {
     struct job_spec spec = {.enabled = true};
     job_spec_set_defaults(&spec, settings);
+    if (settings->execution_timeout_ms < 0)
+        spec.timeout_ms = 0; /* It is that of a command. */
     (void)snprintf(spec.timezone, sizeof spec.timezone, "%s", settings->timezone);
 
     auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
@@ -86,9 +102,31 @@ cJSON *job_default_document(const struct scheduler_settings *settings)
 
 /* --- differences --- */
 
+/* `job` may have the shorthand of its executor. */
+static bool has_executor(const cJSON *job, const char *executors, const char *shorthands)
+{
+    const cJSON *member;
+    cJSON_ArrayForEach(member, job)
+        if (command_is_among(member->string, shorthands))
+            return true;
+    return command_is_among(json_get_text(job, "executor"), executors);
+}
+
+static void choose_default_timeout(const cJSON *job, cJSON *defaults)
+{
+    const bool has_limit = has_executor(job, " http sql smtp mqtt ", " webhook sql mqtt ping ") ||
+                           json_has_true(json_get(job, "rollout"), "reboots");
+    if (has_limit)
+        (void)cJSON_SetValuestring(json_get(defaults, "timeout"), "1h"); /* A shorter text needs no memory. */
+    else if (!has_executor(job, PROCESS_EXECUTORS, " command container kubernetes unit "))
+        cJSON_DeleteItemFromObjectCaseSensitive(defaults, "timeout"); /* Only a node knows whether it is a program. */
+}
+
 static cJSON *defaults_for(const cJSON *job, const struct scheduler_settings *settings)
 {
     cJSON *defaults = job_default_document(settings);
+    if (defaults != NULL && settings->execution_timeout_ms < 0)
+        choose_default_timeout(job, defaults);
     if (defaults != NULL && cJSON_GetArraySize(json_get(job, "each")) > 0)
         (void)cJSON_SetNumberHelper(json_get(defaults, "max_concurrent"), SETS_CONCURRENT_DEFAULT);
     return defaults;

@@ -7,6 +7,11 @@
 #include "model/settings.h"
 #include "state/rows/record.h"
 
+/* Whether this bundled executor runs a command, container, unit or pod. Those have no time limit by default. */
+bool executor_runs_process(const char *executor);
+/* The default timeout of other jobs, and of all jobs if scheduler.execution_timeout is set. */
+int64_t job_default_time_limit_ms(const struct scheduler_settings *settings);
+
 /* Sets the members whose default is not 0. */
 void job_spec_set_defaults(struct job_spec *spec, const struct scheduler_settings *settings);
 

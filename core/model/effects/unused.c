@@ -89,9 +89,9 @@ static void warn_of_partners(const cJSON *input, const struct scheduler_settings
 /* `migrate` gives a crontab line a window of one minute, which also ends the wait for a lock or in a queue. */
 static void warn_of_short_window(struct job_document *job)
 {
-    const int64_t minute_ms = 60 * 1000, year_ms = 365 * 24 * 60 * minute_ms;
+    const int64_t minute_ms = 60 * 1000;
     const struct job_spec *spec = &job->spec;
-    const bool has_settings_of_cron = spec->timeout_ms == year_ms || spec->on_node_loss == NODE_LOSS_FAIL;
+    const bool has_settings_of_cron = spec->on_node_loss == NODE_LOSS_FAIL;
     const bool has_queue = spec->concurrency == CONCURRENCY_QUEUE || spec->concurrency == CONCURRENCY_QUEUE_ALL;
     const bool has_lock = spec->rules.locks.size > 0;
     if (spec->catchup_window_ms != minute_ms || !has_settings_of_cron || (!has_queue && !has_lock))

@@ -293,15 +293,16 @@ static enum status write_item(struct json_writer *w, const struct manifest_item 
 {
     const char *name = json_get_text(renames, json_get_text(item->json, "name"));
     const bool is_renamed = item->kind == KIND_JOB && name[0] != '\0';
-    const bool needs_old_guard =
-        is_for_digest && json_has_true(item->json, "observe_guards") && jobs_item_is_line(item);
-    if (!is_renamed && !needs_old_guard) {
+    const bool needs_old_form = is_for_digest && jobs_item_is_line(item); /* Nodes of all releases compare it. */
+    if (!is_renamed && !needs_old_form) {
         json_tree(w, item->json);
         return STATUS_OK;
     }
 
     auto_json cJSON *job = cJSON_Duplicate(item->json, true);
-    if (needs_old_guard)
+    if (needs_old_form)
+        cJSON_DeleteItemFromObjectCaseSensitive(job, "strict");
+    if (needs_old_form && json_has_true(job, "observe_guards"))
         TRY(use_old_guard(job, err));
     if (is_renamed) {
         cJSON_DeleteItemFromObjectCaseSensitive(job, "name");

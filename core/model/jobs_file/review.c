@@ -26,7 +26,6 @@ void jobs_review_line(const cJSON *job, enum cron_dialect dialect, const char *(
     const struct mistakes_job line = {
         .source = dialect == CRON_DIALECT_CRON ? MISTAKES_IN_ESCAPED_CRONTAB : MISTAKES_IN_CRONTAB,
         .input = input,
-        .find_shells = mistakes_find_local_shells,
         .spec = &spec,
         .inherited = inherits ? inherited : inherit_nothing};
     mistakes_warn(&line, warnings);

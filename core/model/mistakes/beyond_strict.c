@@ -1,4 +1,4 @@
-/* Checks for failures that stay hidden even with strict: in another shell, and behind export, wait or `guarded`. */
+/* Checks for failures that `strict` does not reach: in another shell, and behind export, wait or `guarded`. */
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/shell/calls.h"
@@ -16,105 +16,56 @@ bool mistake_is_quoted(const struct script_token *token)
     return strchr(token->begin + 1, quote) == token->end - 1;
 }
 
-/* The shell keeps its other options, such as -e and -l. */
-static void write_call(const struct script_call *call, struct buffer *out)
+/* Returns whether the script after `sh -c` hides a failure, and names its program. */
+static bool inner_shell_hides_failure(const struct review *review, const struct script_command *command,
+                                      struct mistake *out)
 {
-    if (call->wrapping.wrapper != NULL) {
-        const bool takes_shell = (call->wrapping.traits & WRAPPER_CHANGES_USER) != 0;
-        buffer_appendf(out, "%s ... %s", call->name,
-                       takes_shell ? "-s /bin/bash -c 'set -o pipefail; ...'" : "bash -o pipefail -c '...'");
-        return;
-    }
-
-    const struct script_token *last = call->text - 1;
-    while (last > call->program + 1 && !script_token_has_option(last, 'c'))
-        last--;
-    buffer_append_string(out, "bash");
-    for (const struct script_token *option = call->program + 1; option < last; option++)
-        buffer_appendf(out, " %s", option->text);
-    buffer_append_string(out, " -o pipefail");
-    for (const struct script_token *option = last; option < call->text; option++)
-        buffer_appendf(out, " %s", option->text);
-    buffer_append_string(out, " '...'");
-}
-
-static bool can_start_bash(const struct review *review, const struct script_call *call)
-{
-    if (strcmp(call->name, "bash") == 0)
-        return true;
-    const bool is_elsewhere = script_command_is(call->command, " docker docker-compose podman kubectl lxc incus ssh ");
-    return !is_elsewhere && mistake_find_shells(review) == MISTAKES_HAS_BASH;
-}
-
-/* `observed`: as from mistake_find_observed_pipe, in the inner script. */
-static bool advise_inner_shell(const struct review *inner, const struct script_call *call, const char *observed,
-                               struct mistake *out)
-{
-    const struct script *script = &inner->shell.script;
-    if (script->state != SCRIPT_VALID)
+    struct script_call call;
+    if (!mistake_is_work(command) || !script_find_inner_shell(command, &call))
+        return false;
+    if (command_is_among(call.name, " ash ksh zsh ") || !mistake_is_quoted(call.text))
+        return false;
+    auto_free char *text = strndup(call.text->begin + 1, (size_t)(call.text->end - call.text->begin) - 2);
+    if (text == NULL)
         return false;
 
-    const struct script_command *command = mistake_find_hidden_by_pipe(inner);
-    if (command != NULL && !mistake_is_in_pipe(script, command, observed)) {
-        if (mistake_find_filter(script, command) != NULL)
-            out->remedy = "write the filter as `{ grep ... || [ $? = 1 ]; }`, and use bash with pipefail, as in";
-        mistake_name_command(inner, command, out);
-        write_call(call, &out->fix);
-        mistake_weigh_pipefail(inner, command, out);
-        if (!can_start_bash(inner, call))
-            mistake_only_explain(REMEDY_WITHOUT_PIPEFAIL, out);
-        return true;
-    }
+    struct review inner = {
+        .job = review->job,
+        .shell = {.has_errexit = call.options.has_errexit, .has_pipefail = call.options.has_pipefail}};
+    job_shell_read_text(text, &inner.shell);
+    const char *observed = mistake_find_observed_pipe(review);
+    const bool is_inside = observed != NULL && observed > call.text->begin && observed < call.text->end;
+    observed = is_inside ? text + (observed - call.text->begin - 1) : NULL;
 
-    if (!finds_line_hides_failure(inner, out))
-        return false;
-    if (out->general_fix == NULL)
-        out->general_fix = "COMMAND || failed=$?";
-    if (call->text->text[0] == '"') /* the outer shell would expand $? */
-        mistake_only_explain(
-            "move the script after -c into a file, save each exit code there, and exit with it at the end", out);
-    else if (!out->has_no_fix && observed != NULL)
-        mistake_advise_trap(script, out);
-    else if (!out->has_no_fix)
-        out->remedy =
-            "end the script after -c with `exit ${failed:-$?}`, and write each of its commands that must succeed as";
-    return true;
+    const bool is_valid = inner.shell.script.state == SCRIPT_VALID;
+    const struct script_command *hidden = is_valid ? mistake_find_hidden(&inner, observed) : NULL;
+    if (hidden != NULL) {
+        mistake_name_command(&inner, hidden, out);
+        out->at = call.text->begin;
+    }
+    script_deinit(&inner.shell.script);
+    return hidden != NULL;
 }
 
 bool finds_shell_hides_failure(const struct review *review, struct mistake *out)
 {
-    if (strstr(review->shell.script.text, "SHELLOPTS") != NULL)
-        return false;
-
-    SCRIPT_EACH_COMMAND(command, &review->shell.script) {
-        struct script_call call;
-        if (strpbrk(command->first->begin, "'\"") == NULL)
-            return false;
-        if (!mistake_is_work(command) || !script_find_inner_shell(command, &call))
-            continue;
-        const bool may_lack_bash = command_is_among(call.name, " ash ksh zsh ");
-        if (may_lack_bash || !mistake_is_quoted(call.text))
-            continue;
-
-        auto_free char *text = strndup(call.text->begin + 1, (size_t)(call.text->end - call.text->begin) - 2);
-        if (text == NULL)
-            return false;
-
-        struct review inner = {.job = review->job,
-                               .shell = {.is_argv = true,
-                                         .place = review->shell.place,
-                                         .has_errexit = call.options.has_errexit,
-                                         .has_pipefail = call.options.has_pipefail}};
-        job_shell_read_text(text, &inner.shell);
-        const char *observed = mistake_find_observed_pipe(review);
-        const bool is_inside = observed != NULL && observed > call.text->begin && observed < call.text->end;
-        observed = is_inside ? text + (observed - call.text->begin - 1) : NULL;
-        const bool is_found = advise_inner_shell(&inner, &call, observed, out);
-        script_deinit(&inner.shell.script);
-        if (is_found) {
-            out->at = call.text->begin;
-            return true;
+    const struct job_shell *shell = &review->shell;
+    const struct script_command *hidden =
+        shell->script.command_count > 1 ? mistake_find_hidden(review, mistake_find_observed_pipe(review)) : NULL;
+    if (hidden != NULL) {
+        mistake_name_command(review, hidden, out);
+        if (!shell->is_argv && !shell->is_line) {
+            out->remedy = "to stop at the first error, set";
+            out->general_fix = "strict: true";
         }
+        return true;
+    }
+
+    if (strpbrk(shell->script.text, "'\"") == NULL || strstr(shell->script.text, "SHELLOPTS") != NULL)
+        return false;
+    SCRIPT_EACH_COMMAND(command, &shell->script) {
+        if (inner_shell_hides_failure(review, command, out))
+            return true;
     }
     return false;
 }
@@ -200,7 +151,7 @@ bool finds_wait_hides_failure(const struct review *review, struct mistake *out)
 }
 
 /* Whether exit code 1 of the script can come from another command than a test or a filter. */
-static bool has_work_with_status(const struct script *script, bool has_guards)
+static bool has_work_with_status(const struct script *script, bool has_guards, bool has_pipefail)
 {
     if (script->state != SCRIPT_VALID)
         return true;
@@ -209,7 +160,7 @@ static bool has_work_with_status(const struct script *script, bool has_guards)
         const bool is_filter = has_guards && script_command_is(command, " grep egrep fgrep zgrep ") &&
                                script_find_option(command, 'q') == NULL;
         const bool is_harmless = is_filter || script_command_is(command, " test [ [[ echo cd exit true : pkill ");
-        if (!is_harmless && command->end->kind != WORD_PIPE)
+        if (!is_harmless && (has_pipefail || command->end->kind != WORD_PIPE))
             return true;
     }
     return false;
@@ -223,7 +174,7 @@ bool finds_guard_hides_failure(const struct review *review, struct mistake *out)
     const struct script *script = &review->shell.script;
     const char *shell = review->shell.is_argv && review->shell.is_bash ? "bash" : "sh";
     const bool has_guards = script->state == SCRIPT_VALID && guard_script_has_notices(script->text, shell);
-    if (!review->shell.has_pipefail && !has_work_with_status(script, has_guards))
+    if (!has_work_with_status(script, has_guards, review->shell.has_pipefail))
         return false;
 
     if (has_guards) {

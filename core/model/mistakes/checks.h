@@ -6,10 +6,7 @@
 #include "model/mistakes/mistakes.h"
 #include "lib/shell/script.h"
 
-/* A later SHELL line would undo the first one. */
-#define PLACE_OF_SHELL_LINE "at the top of the crontab and in place of each line that sets SHELL to sh"
-
-/* Such a timeout stands for "no limit", as in the jobs that come from a crontab. */
+/* Advice does not repeat such a timeout in a command, because no run should reach it. */
 enum { LONG_TIMEOUT_MS = 7 * 24 * 3600 * 1000 };
 
 /* Only on the job's own machine are the shell, the programs and the environment known. */
@@ -22,11 +19,10 @@ struct job_shell {
     bool is_argv; /* the job has `argv: [sh, -c, SCRIPT]`, so it cannot use `strict` or "#!" */
     bool is_line; /* it is in a crontab, which has neither of them */
     bool is_file; /* the script has "#!", so it is no argument of the shell */
-    bool has_errexit, has_pipefail, reads_profile;
+    bool has_errexit, has_pipefail;
     bool is_elaborate; /* see mistake_is_elaborate */
     enum script_place place;
-    bool has_terminal;        /* behind `ssh -tt` */
-    bool is_expanded_locally; /* behind ssh, in double quotes */
+    bool has_terminal; /* behind `ssh -tt` */
 };
 /* Free ret->script with script_deinit. */
 void job_shell_read(const cJSON *config, struct job_shell *ret);
@@ -40,9 +36,6 @@ struct review {
     const cJSON *config;
     struct job_shell shell;
 };
-
-/* May look at files, so call it only for a mistake that was found. */
-enum mistakes_shells mistake_find_shells(const struct review *review);
 
 /* A check may fill in each member. For the others, the row of the table applies. */
 struct mistake {
@@ -83,8 +76,6 @@ void mistake_only_explain(const char *remedy, struct mistake *out);
 void mistake_name_command(const struct review *review, const struct script_command *command, struct mistake *out);
 /* For a fix that stops the script after this command: sets the effect, with the names of the later programs. */
 void mistake_name_skipped(const struct review *review, const struct script_command *command, struct mistake *out);
-/* Sets the general advice for a failure before a guard or filter that must stay at the end of this script. */
-void mistake_advise_trap(const struct script *script, struct mistake *out);
 bool mistake_may_show(const char *text); /* false: it may contain a secret */
 
 /* Whether the user would want to know of a failure of this command. That is not so for echo or grep. */
@@ -96,30 +87,17 @@ bool mistake_is_elaborate(const struct script *script);
 bool mistake_matters(const struct review *review, const struct script_command *command);
 bool mistake_is_script_file(const struct script_command *command);
 
-#define REMEDY_WITHOUT_PIPEFAIL "the shell may lack pipefail, so write the output to a file instead of the pipe"
-/* Replaces the correction if pipefail would fail a good run, and says what else it changes for this command's pipe. */
-void mistake_weigh_pipefail(const struct review *review, const struct script_command *command, struct mistake *out);
-/* Both can return NULL. A filter is a grep later in the pipe, which fails if it prints no line. */
-const struct script_command *mistake_find_hidden_by_pipe(const struct review *review);
+/* Returns a command whose failure a later one hides, in a pipe or in another line; or NULL. */
+const struct script_command *mistake_find_hidden(const struct review *review, const char *observed_pipe);
 /* With observe_guards, a failure before a last grep fails the run or gives it a warning, so that pipeline needs no
  * advice. Returns its beginning in the script, or NULL. */
 const char *mistake_find_observed_pipe(const struct review *review);
-/* Whether the command is a part of the script's last pipeline, which begins at `pipe`. False if that is NULL. */
-bool mistake_is_in_pipe(const struct script *script, const struct script_command *command, const char *pipe);
-const struct script_command *mistake_find_filter(const struct script *script, const struct script_command *command);
 
 /* Whether "2&1" begins at this token, which is a typo and not meant to start a program in the background. */
 bool mistake_lacks_arrow(const struct script_token *token);
 
 /* Whether the whole word stands between one pair of quotes. */
 bool mistake_is_quoted(const struct script_token *token);
-
-/* `name` may be in any case. */
-enum mistakes_answer mistake_has_parameter(const struct review *review, const char *name);
-/* Whether each command has this variable. */
-bool mistake_is_always_set(const char *name);
-/* Whether only bash sets the variable whose name begins the text. */
-bool mistake_is_bash_variable(const char *text);
 
 /* Whether one of the job's schedules is due in each minute of an hour. */
 bool mistake_is_due_each_minute(const struct review *review);
@@ -128,11 +106,10 @@ bool mistake_is_due_each_minute(const struct review *review);
 typedef bool mistake_check(const struct review *review, struct mistake *out);
 
 /* syntax.c */
-mistake_check finds_shell_syntax, finds_bash_redirect, finds_bash_syntax, finds_redirect_typo, finds_escaped_percent,
-    finds_crontab_fields, finds_url_as_command, finds_argv_without_shell;
+mistake_check finds_shell_syntax, finds_redirect_typo, finds_escaped_percent, finds_crontab_fields,
+    finds_url_as_command, finds_argv_without_shell;
 /* failures.c */
-mistake_check finds_pipe_hides_failure, finds_line_hides_failure, finds_and_hides_failure, finds_or_hides_failure,
-    finds_unchecked_cd, finds_words_after_cd, finds_background_command, finds_unquoted_url, finds_filter_fails_run;
+mistake_check finds_and_hides_failure, finds_or_hides_failure, finds_background_command, finds_unquoted_url;
 /* beyond_strict.c */
 mistake_check finds_shell_hides_failure, finds_export_hides_failure, finds_wait_hides_failure,
     finds_guard_hides_failure;
@@ -143,10 +120,9 @@ mistake_check finds_docker_needs_terminal, finds_prune_needs_force, finds_exec_o
 /* dispatchers.c */
 mistake_check finds_dispatcher_skips_minute;
 /* environment.c */
-mistake_check finds_unset_variable, finds_unknown_variable, finds_script_directory, finds_env_not_expanded,
-    finds_env_reference_on_hosts, finds_webhook_not_expanded;
+mistake_check finds_script_directory, finds_env_not_expanded, finds_env_reference_on_hosts, finds_webhook_not_expanded;
 /* parameters.c */
-mistake_check finds_parameter_by_name, finds_unknown_parameter, finds_foreign_template;
+mistake_check finds_unknown_parameter, finds_foreign_template;
 /* ssh.c */
 mistake_check finds_ssh_outlives_attempt;
 /* schedules.c */

@@ -1,20 +1,14 @@
-/* Checks for variables that are empty, or that nothing expands. */
+/* Checks for variables that nothing expands, or that mean something else in a job. */
 #include <ctype.h>
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
-#include "lib/options/line_user.h"
 #include "lib/options/secret_name.h"
 #include "lib/options/secret_text.h"
 #include "lib/shell/command_uses.h"
 #include "model/mistakes/checks.h"
-#include "state/sources/jobs_file.h"
 
-enum {
-    VARIABLE_SIZE = 64,
-    USES_JUDGED_MAX = 64,      /* a name that occurs more often counts as handled */
-    VARIABLES_JUDGED_MAX = 64, /* each one needs a search of the whole script */
-};
+enum { VARIABLE_SIZE = 64 };
 
 /* Copies the name of $NAME or ${NAME}. False for other forms, and for names with small letters, which the environment
  * rarely has. */
@@ -35,7 +29,7 @@ static bool read_variable(const char *dollar, char out[VARIABLE_SIZE])
 
 /* --- in the script --- */
 
-bool mistake_is_always_set(const char *name)
+static bool is_always_set(const char *name)
 {
     static const char always[] =
         " PATH HOME USER LOGNAME SHELL LANG TRACEPARENT PWD OLDPWD PPID IFS OPTARG OPTIND LINENO"
@@ -51,170 +45,6 @@ bool mistake_is_always_set(const char *name)
 static const char *find_inherited(const struct review *review, const char *name)
 {
     return review->job->inherited != NULL ? review->job->inherited(name) : NULL;
-}
-
-static bool is_provided(const struct review *review, const char *name)
-{
-    if (mistake_is_always_set(name) || mistake_is_bash_variable(name))
-        return true;
-    return json_get(json_get(review->config, "env"), name) != NULL || find_inherited(review, name) != NULL;
-}
-
-/* By convention, these are empty unless the caller wants extra options or another root directory. */
-static bool is_optional(const char *name)
-{
-    const char *last_part = strrchr(name, '_');
-    if (last_part != NULL && command_is_among(last_part + 1, " OPTS OPTIONS ARGS FLAGS "))
-        return true;
-    return command_is_among(name, " DESTDIR DPKG_ROOT CFLAGS LDFLAGS ");
-}
-
-static bool follows(const char *text, const char *at, const char *before)
-{
-    const size_t size = strlen(before);
-    return (size_t)(at - text) >= size && memcmp(at - size, before, size) == 0;
-}
-
-/* An optional setting may well be empty. */
-static bool is_tested(const char *text, const char *dollar)
-{
-    static const char *const tests[] = {"[ ",    "[ x",   "[ \"x",    "[ -z ",    "[ -n ",
-                                        "! -z ", "test ", "test -z ", "test -n ", "case "};
-    const char *word = dollar - follows(text, dollar, "\"");
-    for (size_t i = 0; i < sizeof tests / sizeof *tests; i++)
-        if (follows(text, word, tests[i]))
-            return true;
-    return false;
-}
-
-/* NAME="$NAME" leaves an unset variable empty. NAME=$NAME:more extends a list, which may well be empty. */
-static bool is_set_from_itself(const char *name, size_t size)
-{
-    if (name[size] != '=')
-        return false;
-    const char *dollar = name + size + 1 + (name[size + 1] == '"');
-    char read[VARIABLE_SIZE];
-    if (*dollar != '$' || !read_variable(dollar, read))
-        return false;
-
-    const char *after = dollar + strlen(read) + (dollar[1] == '{' ? strlen("${}") : 1);
-    const bool is_list = *after == ':' || (*after == ' ' && dollar[-1] == '"');
-    return strlen(read) == size && memcmp(read, name, size) == 0 && !is_list;
-}
-
-/* Whether the script does more with the name than read it: it may set it, test it, or give it a default. */
-static bool is_handled(const char *text, const char *name)
-{
-    const size_t size = strlen(name);
-    int uses = 0;
-    for (const char *at = strstr(text, name); at != NULL; at = strstr(at + size, name)) {
-        if (++uses > USES_JUDGED_MAX)
-            return true;
-
-        const bool continues = isalnum((unsigned char)at[size]) || at[size] == '_';
-        if (continues || follows(text, at, "_"))
-            continue;
-        if (is_set_from_itself(at, size))
-            continue;
-
-        const bool has_braces = follows(text, at, "${") && at[size] == '}';
-        if (!has_braces && !follows(text, at, "$"))
-            return true;
-        if (is_tested(text, at - has_braces - 1))
-            return true;
-    }
-    return false;
-}
-
-static bool has_unknown_environment(const struct review *review)
-{
-    const struct script *script = &review->shell.script;
-    if (json_get(review->config, "env_file") != NULL || json_get(json_get(review->config, "env"), "BASH_ENV") != NULL)
-        return true;
-    if (strstr(script->text, "export $") != NULL || strstr(script->text, "export `") != NULL ||
-        strstr(script->text, "export \"$") != NULL)
-        return true;
-    return review->shell.reads_profile || script_runs(script, " . source eval ");
-}
-
-bool finds_unset_variable(const struct review *review, struct mistake *out)
-{
-    const struct script *script = &review->shell.script;
-    if (script->dollar_count == 0 || has_unknown_environment(review))
-        return false;
-    const bool inherits =
-        json_get(json_get(json_get(review->job->input, "placement"), "tags"), JOBS_FILE_TAG_KEY) != NULL;
-    if (inherits && review->job->inherited == NULL)
-        return false;
-    if (review->shell.is_line) {
-        out->consequence = "is empty, because neither the crontab nor the environment of Chronos sets it";
-        mistake_only_explain("set it in one of them", out);
-    }
-    const bool loses_environment =
-        json_get(review->config, "user") != NULL && !line_user_keeps_environment(json_get(review->job->input, "tags"));
-    if (review->shell.is_line && loses_environment) {
-        out->consequence = "is empty, because a line for another user does not get the environment of Chronos";
-        mistake_only_explain("set it in the crontab", out);
-    }
-
-    int searches = 0;
-    for (uint32_t i = 0; i < script->dollar_count && searches < VARIABLES_JUDGED_MAX; i++) {
-        const char *dollar = script->dollars[i];
-        char name[VARIABLE_SIZE];
-        if (!read_variable(dollar, name) || follows(script->text, dollar, "$"))
-            continue;
-        searches++;
-        if (is_provided(review, name) || is_optional(name) || is_handled(script->text, name))
-            continue;
-        if (mistake_has_parameter(review, name) == MISTAKES_YES) /* parameter_by_name has the right fix */
-            continue;
-
-        /* Within a word, the name may be the rest of a password that has a "$". */
-        out->at = dollar;
-        if (dollar > script->text && strchr(" \t\n\"=/:(>", dollar[-1]) == NULL) {
-            buffer_append_string(&out->subject, "a variable");
-            return true;
-        }
-        buffer_appendf(&out->subject, "$%s", name);
-        buffer_appendf(&out->fix, "env: {%s: \"${var:%s}\"}", name, name);
-        return true;
-    }
-    return false;
-}
-
-bool finds_unknown_variable(const struct review *review, struct mistake *out)
-{
-    static const char prefix[] = "CHRONOS_";
-    static const char *const known[] = {"JOB_ID",           "JOB_NAME",          "EXECUTION_ID",
-                                        "SCHEDULED_TIME",   "SCHEDULED_DATE",    "ATTEMPT",
-                                        "IDEMPOTENCY_KEY",  "NODE_ID",           "FENCING_NUMBER",
-                                        "TIMEZONE",         "LAST_SUCCESS_TIME", "FAILED_STEP",
-                                        "FAILED_EXIT_CODE", "OUTPUTS",           NULL};
-
-    const struct script *script = &review->shell.script;
-    int searches = 0;
-    for (uint32_t i = 0; i < script->dollar_count && searches < VARIABLES_JUDGED_MAX; i++) {
-        char name[VARIABLE_SIZE];
-        if (!read_variable(script->dollars[i], name) || strncmp(name, prefix, strlen(prefix)) != 0)
-            continue;
-        searches++;
-
-        const char *rest = name + strlen(prefix);
-        const char *meant = nearest_word(rest, known);
-        if (strncmp(rest, "PARAM_", 6) == 0 || (meant != NULL && strcmp(meant, rest) == 0))
-            continue;
-        if (meant == NULL && has_unknown_environment(review))
-            continue;
-        if (json_get(json_get(review->config, "env"), name) != NULL || is_handled(script->text, name))
-            continue;
-
-        out->at = script->dollars[i];
-        buffer_appendf(&out->subject, "$%s", name);
-        if (meant != NULL)
-            buffer_appendf(&out->fix, "$%s%s", prefix, meant);
-        return true;
-    }
-    return false;
 }
 
 /* Also through another program, as in dirname "$(readlink -f "$0")". */
@@ -299,7 +129,7 @@ static struct dollar_counts rewrite_value(const struct review *review, const cJS
         }
 
         const bool is_own = strcmp(name, variable->string) == 0;
-        if (mistake_is_always_set(name) || (!is_own && json_get(json_get(review->config, "env"), name) != NULL)) {
+        if (is_always_set(name) || (!is_own && json_get(json_get(review->config, "env"), name) != NULL)) {
             counts.by_shell++;
             buffer_append_char(out, *at++);
             continue;

@@ -10,8 +10,6 @@
 #include "lib/shell/guard_script.h"
 #include "model/mistakes/checks.h"
 
-static const char remedy_for_file[] =
-    "a script file needs its own set -e, because strict does not reach into it; to count its exit code, set";
 static const char remedy_by_hand[] =
     "later commands must still run, so save the exit code in a variable, and exit with it at the end";
 
@@ -31,15 +29,6 @@ static bool is_grep(const struct script_command *command)
     return script_command_is(command, " grep egrep fgrep ");
 }
 
-const struct script_command *mistake_find_filter(const struct script *script, const struct script_command *command)
-{
-    const struct script_command *last = script_end_of_pipe(script, command);
-    for (command++; command <= last; command++)
-        if (is_grep(command) && command->end->kind != WORD_ELSE)
-            return command;
-    return NULL;
-}
-
 /* grep without -v fails by itself without input, and with pipefail, head would make a good run fail. */
 static bool needs_pipefail(const struct script *script, const struct script_command *command)
 {
@@ -54,7 +43,7 @@ static bool needs_pipefail(const struct script *script, const struct script_comm
     return !is_grep(last) || (script_find_option(last, 'v') != NULL && script_find_option(last, 'q') == NULL);
 }
 
-const struct script_command *mistake_find_hidden_by_pipe(const struct review *review)
+static const struct script_command *find_hidden_by_pipe(const struct review *review)
 {
     const struct script *script = &review->shell.script;
     if (review->shell.has_pipefail || strstr(script->text, "PIPESTATUS") != NULL)
@@ -92,146 +81,12 @@ const char *mistake_find_observed_pipe(const struct review *review)
     return shell != NULL ? guard_script_find_filtered(review->shell.script.text, shell) : NULL;
 }
 
-bool mistake_is_in_pipe(const struct script *script, const struct script_command *command, const char *pipe)
+/* Whether the command is a part of the script's last pipeline, which begins at `pipe`. False if that is NULL. */
+static bool is_in_pipe(const struct script *script, const struct script_command *command, const char *pipe)
 {
     if (pipe == NULL || command->first->begin < pipe)
         return false;
     return script_next(script, script_end_of_pipe(script, command)) == NULL;
-}
-
-static bool is_status_handled(const struct script *script, const struct script_command *command);
-
-static void fix_filter(const struct review *review, const struct script_command *filter, struct mistake *out)
-{
-    const struct script *script = &review->shell.script;
-    const struct script_command *last = script_end_of_pipe(script, filter);
-    const bool is_dropped = last->is_status_dropped && !last->is_condition && !review->shell.has_errexit;
-    if (is_dropped && !is_status_handled(script, last)) {
-        mistake_only_explain(
-            "later commands must still run, so write the output to a file, save the exit code in a variable, and exit with it at the end",
-            out);
-        return;
-    }
-
-    const char *begin = filter->first->begin, *end = filter->end[-1].end;
-    auto_buffer struct buffer tolerant = {.limit = SCRIPT_BYTES_MAX};
-    buffer_appendf(&tolerant, "{ %.*s || [ $? = 1 ]; }", (int)(end - begin), begin);
-    mistake_fix_line(review, begin, end, tolerant.data, out);
-    out->general_fix = "COMMAND | { grep ... || [ $? = 1 ]; }";
-}
-
-void mistake_weigh_pipefail(const struct review *review, const struct script_command *command, struct mistake *out)
-{
-    const struct script *script = &review->shell.script;
-    if (script_runs(script, " yes head ")) {
-        mistake_only_explain(
-            "pipefail could fail a good run because of yes or head, so write the output to a file instead of the pipe",
-            out);
-        return;
-    }
-
-    const struct script_command *last = script_end_of_pipe(script, command);
-    if (review->shell.has_errexit && script_next(script, last) != NULL) {
-        mistake_name_skipped(review, last, out);
-        return;
-    }
-
-    bool follows_pipe = false;
-    for (const struct script_token *token = script->tokens; token->kind != WORD_END; token++) {
-        follows_pipe |= token->kind == WORD_PIPE;
-        if (follows_pipe && script_token_is(token, " && || then do ")) {
-            buffer_append_string(
-                &out->effect,
-                "; a failure in a pipe then skips the commands after && or then, and starts those after ||");
-            return;
-        }
-    }
-}
-
-/* Whether `set -e` could keep a command from running. */
-static bool may_continue_after_failure(const struct script *script)
-{
-    for (const struct script_token *token = script->tokens; token->kind != WORD_END; token++) {
-        if (!script_token_is(token, " ; \n ") || token < script->commands[0].first)
-            continue;
-        const struct script_token *next = script_skip_newlines(token + 1);
-        if (next->kind != WORD_END && !script_token_is(next, " } ) "))
-            return true;
-    }
-    return false;
-}
-
-#define BEFORE_COMMAND "begin the command with"
-#define BEFORE_FILTER BEFORE_COMMAND " `set -o pipefail;` and, because grep fails if it prints no line, write"
-#define BASH_FOR_LINE "put `SHELL=/bin/bash` " PLACE_OF_SHELL_LINE "; then "
-#define BASH_FOR_ARGV "begin argv with /bin/bash; then "
-#define BASH_FOR_COMMAND "make `#!/bin/bash` the first line; then "
-
-static const char *remedy_with_pipefail(const struct job_shell *shell, bool needs_bash, bool has_filter)
-{
-    if (!needs_bash)
-        return has_filter ? BEFORE_FILTER : BEFORE_COMMAND;
-    if (shell->is_line)
-        return has_filter ? BASH_FOR_LINE BEFORE_FILTER : BASH_FOR_LINE BEFORE_COMMAND;
-    if (shell->is_argv)
-        return has_filter ? BASH_FOR_ARGV BEFORE_FILTER : BASH_FOR_ARGV BEFORE_COMMAND;
-    return has_filter ? BASH_FOR_COMMAND BEFORE_FILTER : BASH_FOR_COMMAND BEFORE_COMMAND;
-}
-
-bool finds_pipe_hides_failure(const struct review *review, struct mistake *out)
-{
-    const struct job_shell *shell = &review->shell;
-    const struct script_command *command = mistake_find_hidden_by_pipe(review);
-    if (command == NULL || mistake_is_in_pipe(&shell->script, command, mistake_find_observed_pipe(review)))
-        return false;
-
-    mistake_name_command(review, command, out);
-    const enum mistakes_shells shells = mistake_find_shells(review);
-    if (shells == MISTAKES_ONLY_SH && !shell->is_bash) {
-        mistake_only_explain(REMEDY_WITHOUT_PIPEFAIL, out);
-        return true;
-    }
-
-    const struct script_command *filter = mistake_find_filter(&shell->script, command);
-    const bool has_setting = !shell->is_line && !shell->is_argv;
-    const bool would_strict_skip = !shell->has_errexit && may_continue_after_failure(&shell->script);
-    if (!has_setting || would_strict_skip) {
-        out->remedy = remedy_with_pipefail(shell, !shell->is_bash && shells == MISTAKES_HAS_BASH, filter != NULL);
-        out->general_fix = "set -o pipefail;";
-    } else if (filter != NULL) {
-        out->remedy = "set `strict: true` and, because grep fails if it prints no line, write";
-    } else if (mistake_is_script_file(command)) {
-        out->remedy = remedy_for_file;
-    }
-
-    if (filter != NULL)
-        fix_filter(review, filter, out);
-    mistake_weigh_pipefail(review, command, out);
-    return true;
-}
-
-bool finds_filter_fails_run(const struct review *review, struct mistake *out)
-{
-    const struct script *script = &review->shell.script;
-    if (!review->shell.has_pipefail)
-        return false;
-
-    SCRIPT_EACH_COMMAND(command, script) {
-        if (!mistake_matters(review, command))
-            continue;
-
-        const struct script_command *filter = mistake_find_filter(script, command);
-        command = script_end_of_pipe(script, command);
-        if (filter == NULL || script_find_option(filter, 'v') == NULL || script_find_option(filter, 'q') != NULL)
-            continue;
-
-        const bool stops_script = review->shell.has_errexit && command->is_status_dropped;
-        if (stops_script || script_next(script, command) == NULL) {
-            fix_filter(review, filter, out);
-            return true;
-        }
-    }
-    return false;
 }
 
 /* --- lines --- */
@@ -308,105 +163,14 @@ static bool follows_guard(const struct script *script, const struct script_comma
     return false;
 }
 
-/* Whether "|| failed=$?" after `last` changes no other command, and the variable reaches the end of the script. */
-static bool can_save_status(const struct script *script, const struct script_command *last)
+const struct script_command *mistake_find_hidden(const struct review *review, const char *observed_pipe)
 {
-    for (const struct script_token *token = script->tokens; token < last->first; token++) {
-        if (token->closing == NULL || token->closing < last->end)
-            continue;
-        const bool reads_pipe = token > script->tokens && token[-1].kind == WORD_PIPE;
-        const bool runs_beside = token->after != NULL && script_token_is(token->after, " | |& & ");
-        const bool is_subshell = token->kind == WORD_GROUP || reads_pipe || runs_beside;
-        if (is_subshell)
-            return false;
-    }
-
-    const struct script_command *next = script_next(script, last);
-    if (script_token_has(&(struct script_token){.begin = last->end->begin, .end = next->end->begin}, "$?"))
-        return false;
-    for (; next != NULL; next = script_next(script, next)) {
-        const bool exits_with_failure = next->is_fallback && script_find_argument(next, " 0 ") == NULL;
-        if (script_token_is(next->first, " exec ") || (script_command_is(next, " exit ") && !exits_with_failure))
-            return false;
-    }
-    return true;
-}
-
-/* Appends the script from *copied up to `place`, and then the text. */
-static void insert_text(const char **copied, const char *place, const char *text, struct buffer *out)
-{
-    buffer_append(out, *copied, (size_t)(place - *copied));
-    buffer_append_string(out, text);
-    *copied = place;
-}
-
-/* A guard or a filter is observed only if it ends the line, so no `exit` may follow it. The code is not the command's
- * own, because 1 would count as the answer of that guard or filter. */
-#define FAIL_AT_END " || trap \"exit 2\" EXIT"
-
-void mistake_advise_trap(const struct script *script, struct mistake *out)
-{
-    out->remedy = "to change only the exit code, write each earlier command that must succeed as";
-    out->general_fix = "{ COMMAND" FAIL_AT_END "; }";
-    if (script_runs(script, " trap "))
-        mistake_only_explain("let the script's own trap on EXIT end with code 2 if this command has failed", out);
-}
-
-/* Turns "a; b" into "a || failed=$?; b; exit ${failed:-$?}". Other scripts than one plain line get the general form. */
-static void fix_dropped(const struct review *review, struct mistake *out)
-{
-    const struct script *script = &review->shell.script;
-    const struct script_command *final = &script->commands[script->command_count - 1], *last = NULL;
-    bool is_plain = strchr(script->text, '\n') == NULL && !final->is_nested && !script_token_is(final->end, " & ");
-
-    const char *observed_shell = find_observed_shell(review);
-    const bool is_observed = observed_shell != NULL && guard_script_has_notices(script->text, observed_shell);
-    if (is_observed)
-        mistake_advise_trap(script, out);
-
-    auto_buffer struct buffer line = {.limit = (size_t)2 * SCRIPT_BYTES_MAX};
-    const char *copied = script->text;
-    for (const struct script_command *work = find_dropped(review, is_work_of_line, &last); work != NULL;
-         work = find_dropped(review, is_work_of_line, &last)) {
-        if (!can_save_status(script, last)) {
-            mistake_only_explain(remedy_by_hand, out);
-            return;
-        }
-
-        while (work > script->commands && work[-1].end->kind == WORD_PIPE)
-            work--;
-        const bool is_guarded = follows_guard(script, work);
-        is_plain &= !work->is_nested && !last->is_nested && !work->is_negated;
-        if (is_guarded && !is_observed)
-            out->general_fix = "{ COMMAND || failed=$?; }";
-        insert_text(&copied, work->first->begin, is_guarded ? "{ " : "", &line);
-        insert_text(&copied, last->end[-1].end, is_observed ? FAIL_AT_END : " || failed=$?", &line);
-        buffer_append_string(&line, is_guarded ? "; }" : "");
-    }
-    if (out->has_no_fix)
-        return;
-    if (!is_plain || review->config == NULL) /* the text after "sh -c" is no line of the job */
-        return;
-
-    insert_text(&copied, final->end[-1].end, is_observed ? "" : "; exit ${failed:-$?}", &line);
-    mistake_fix_line(review, script->text, copied, line.data, out);
-    if (mistake_has_own_fix(review, out))
-        out->remedy = "to change only the exit code, write";
-}
-
-bool finds_line_hides_failure(const struct review *review, struct mistake *out)
-{
-    if (review->shell.has_errexit)
-        return false;
+    const struct script_command *command = find_hidden_by_pipe(review);
+    if (command != NULL && !is_in_pipe(&review->shell.script, command, observed_pipe))
+        return command;
 
     const struct script_command *last = NULL;
-    const struct script_command *command = find_dropped(review, is_work_of_line, &last);
-    if (command == NULL)
-        return false;
-
-    mistake_name_command(review, command, out);
-    fix_dropped(review, out);
-    return true;
+    return review->shell.has_errexit ? NULL : find_dropped(review, is_work_of_line, &last);
 }
 
 /* An unknown program before && may be a test, so only these and dumps of databases count. */
@@ -469,77 +233,6 @@ bool finds_or_hides_failure(const struct review *review, struct mistake *out)
         buffer_appendf(&failing, "{ %.*s; exit 1; }", (int)(end - begin), begin);
         mistake_name_command(review, command, out);
         mistake_fix_line(review, begin, end, failing.data, out);
-        return true;
-    }
-    return false;
-}
-
-/* Most other programs fail in the wrong directory, and do no harm. */
-static bool works_on_directory(const struct script_command *command)
-{
-    if (script_command_is(command, " find "))
-        return strchr("/~$\"", command->program[1].text[0]) == NULL;
-    if (!script_command_is(command, " rm mv chmod chown rsync tar gzip "))
-        return false;
-
-    const bool removes = script_command_is(command, " rm ");
-    for (const struct script_token *token = command->program + 1; token < command->end; token++)
-        if (token->text[0] == '*' || token->text[0] == '.' || (removes && isalpha((unsigned char)token->text[0])))
-            return true;
-    return false;
-}
-
-bool finds_unchecked_cd(const struct review *review, struct mistake *out)
-{
-    if (review->shell.has_errexit)
-        return false;
-
-    const struct script *script = &review->shell.script;
-    const struct script_command *cd = NULL;
-    SCRIPT_EACH_COMMAND(command, script) {
-        if (script_command_is(command, " cd "))
-            cd = command->is_status_dropped && !is_status_handled(script, command) ? command : NULL;
-        if (cd == NULL || !works_on_directory(command))
-            continue;
-
-        mistake_name_command(review, command, out);
-        mistake_name_skipped(review, cd, out);
-        mistake_fix_line(review, cd->end[-1].end, cd->end[-1].end, " || exit", out);
-        return true;
-    }
-    return false;
-}
-
-/* Returns the first word from `token` on that is no redirection, or the end of the command. */
-static const struct script_token *skip_redirections(const struct script_command *command,
-                                                    const struct script_token *token)
-{
-    while (token < command->end && script_is_redirection(token))
-        token++;
-    return token;
-}
-
-/* Dash ignores these words, and bash refuses them. */
-bool finds_words_after_cd(const struct review *review, struct mistake *out)
-{
-    SCRIPT_EACH_COMMAND(command, &review->shell.script) {
-        if (!script_command_is(command, " cd "))
-            continue;
-
-        const struct script_token *directory = skip_redirections(command, command->program + 1);
-        while (directory < command->end && directory->text[0] == '-' && directory->text[1] != '\0')
-            directory = skip_redirections(command, directory + 1);
-        if (directory == command->end)
-            continue;
-
-        const struct script_token *further = skip_redirections(command, directory + 1);
-        if (further == command->end)
-            continue;
-
-        mistake_name_command(review, command, out);
-        if (review->shell.is_line)
-            out->remedy = "quote a directory that has spaces; otherwise write";
-        mistake_fix_line(review, further[-1].end, further[-1].end, " &&", out);
         return true;
     }
     return false;

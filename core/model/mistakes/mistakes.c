@@ -4,6 +4,7 @@
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "lib/shell/command_uses.h"
 #include "model/mistakes/checks.h"
 
 enum { SUBJECT_BYTES_MAX = 128, FIX_BYTES_MAX = 240 };
@@ -37,11 +38,6 @@ static mistake_check finds_unknown_advice;
 static const struct check checks[] = {
     {CHECK_ALSO(ELSEWHERE, shell_syntax), SHELL_JOB, NULL,
      "is a syntax error, at which the shell stops", "add", ""},
-    {CHECK(bash_redirect), VALID_SCRIPT, NULL,
-     "&> needs bash, and /bin/sh of Debian and Ubuntu starts the program in the background instead, so the run always "
-     "succeeds", "write", "COMMAND >> FILE 2>&1"},
-    {CHECK(bash_syntax), VALID_SCRIPT, NULL,
-     "needs bash, and does not work in /bin/sh of Debian and Ubuntu", "begin the command with the separate line", "#!/bin/bash"},
     {CHECK_ALSO(ELSEWHERE, redirect_typo), VALID_SCRIPT, NULL,
      "the redirection has a typo, so it writes to a file named 1 or starts the program in the background", "write", "2>&1"},
     {CHECK_ALSO(CONTAINERS, escaped_percent), VALID_SCRIPT, NULL,
@@ -54,11 +50,6 @@ static const struct check checks[] = {
     {CHECK_ALSO(CONTAINERS, argv_without_shell), SHELL_JOB, NULL,
      "reaches the program as an argument, because argv uses no shell", "write", "command: PROGRAM ARGUMENT ..."},
 
-    {CHECK_ALSO(ELSEWHERE, pipe_hides_failure), SEVERAL_COMMANDS, NULL,
-     "can fail while the run succeeds, because only the last program of a pipe counts", "set", "strict: true"},
-    {CHECK_ALSO(ELSEWHERE, line_hides_failure), SEVERAL_COMMANDS, NULL,
-     "can fail while the run succeeds, because only the last command counts",
-     "end the script with `exit ${failed:-$?}`, and write each command that must succeed as", "COMMAND || failed=$?"},
     {CHECK_ALSO(ELSEWHERE, and_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the script continues, because strict and set -e ignore a failure before &&", "write",
      "FIRST && SECOND || exit"},
@@ -66,8 +57,8 @@ static const struct check checks[] = {
      "can fail while the run succeeds, because the message after || succeeds", "write",
      "COMMAND || { MESSAGE; exit 1; }"},
     {CHECK_ALSO(ELSEWHERE, shell_hides_failure), VALID_SCRIPT, NULL,
-     "can fail while the run succeeds, because -c starts another shell, in which only the last program counts even with "
-     "strict", "use bash with pipefail, as in", "bash -o pipefail -c '...'"},
+     "can fail while the run succeeds, because its shell is not strict, so only the last program counts",
+     "to stop at the first error, run that script in bash and begin it with", "set -eo pipefail;"},
     {CHECK_ALSO(ELSEWHERE, export_hides_failure), VALID_SCRIPT, NULL,
      "succeeds even if the command in $(...) fails, so strict and set -e do not stop the script", "write",
      "NAME=$(...); export NAME"},
@@ -77,14 +68,6 @@ static const struct check checks[] = {
     {CHECK(guard_hides_failure), SHELL_JOB, "/guarded",
      "also counts a failure of the work as a success, if the work exits with 1 and prints nothing or logs to a file",
      "set", "guarded: false"},
-    {CHECK_ALSO(ELSEWHERE, filter_fails_run), SEVERAL_COMMANDS, NULL,
-     "grep -v fails if it prints no line, so a good run can fail", "write", "COMMAND | { grep ... || [ $? = 1 ]; }"},
-    {CHECK_ALSO(ELSEWHERE, unchecked_cd), SEVERAL_COMMANDS, NULL,
-     "runs in the wrong directory if cd fails", "write", "cd DIRECTORY || exit"},
-    {CHECK_ALSO(ELSEWHERE, words_after_cd), VALID_SCRIPT, NULL,
-     "takes one directory, so the words after it never run, and the run can succeed without its work",
-     "if > in YAML has joined two lines, use | instead; quote a directory that has spaces; otherwise write",
-     "cd DIRECTORY && COMMAND"},
     {CHECK_ALSO(ELSEWHERE, background_command), VALID_SCRIPT, NULL,
      "& starts the program in the background, so the run does not wait for it and misses its failure",
      "remove the &, as in", "COMMAND"},
@@ -121,15 +104,8 @@ static const struct check checks[] = {
      "one slow task makes the job miss the next minute, and schedule:run never repeats the tasks of that minute",
      "set", "concurrency: allow"},
 
-    {CHECK(unset_variable), VALID_SCRIPT, NULL,
-     "is empty, because a job does not inherit the environment of the node, the agent or your shell",
-     "set it in env_file or in env, as in", "env: {NAME: VALUE}"},
-    {CHECK_ALSO(CONTAINERS, unknown_variable), VALID_SCRIPT, NULL,
-     "is empty, because Chronos sets no variable of that name", "write a name such as", "$CHRONOS_SCHEDULED_DATE"},
-    {CHECK_ALSO(ELSEWHERE, parameter_by_name), VALID_SCRIPT, NULL,
-     "is empty, because a command gets a parameter only with a prefix and in capitals", "write", "$CHRONOS_PARAM_NAME"},
     {CHECK_ALSO(CONTAINERS, unknown_parameter), VALID_SCRIPT, NULL,
-     "is empty, because neither this job nor one before it declares that parameter",
+     "is not set, because neither this job nor one before it declares that parameter",
      "write", "$CHRONOS_PARAM_NAME"},
     {CHECK(foreign_template), SHELL_JOB, "/config",
      "is the syntax of another tool, which Chronos does not expand", "put a secret into env, and for a parameter write",
@@ -166,7 +142,7 @@ static const struct check checks[] = {
      "is sent as JSON but is not valid JSON, so the receiver cannot read it", "check its quotes and commas, as in",
      "{\"name\": \"value\"}"},
     {CHECK(unknown_advice), ANY_JOB, "/ignore_advice",
-     "is not the code of a check, so it has no effect", "write a code such as", "pipe_hides_failure"},
+     "is not the code of a check, so it has no effect", "write a code such as", "curl_ignores_status"},
 };
 /* clang-format on */
 
@@ -178,7 +154,11 @@ static bool is_ignored(const cJSON *ignored, const char *code)
 {
     const cJSON *item;
     JOB_FILE_EACH_REFERENCE(item, ignored) {
-        if (cJSON_IsString(item) && strcmp(item->valuestring, code) == 0)
+        if (!cJSON_IsString(item))
+            continue;
+        const char *name = item->valuestring;
+        const bool is_former = strcmp(name, "pipe_hides_failure") == 0 || strcmp(name, "line_hides_failure") == 0;
+        if (strcmp(is_former ? "shell_hides_failure" : name, code) == 0)
             return true;
     }
     return false;
@@ -190,8 +170,14 @@ static bool is_code(const char *text)
         if (strcmp(checks[i].code, text) == 0)
             return true;
 
-    if (strcmp(text, "cleanup_skipped") == 0) /* released versions had this check */
-        return true;
+    /* Released versions had these checks, so stored jobs name them. */
+    static const char *const former[] = {"bash_redirect",      "bash_syntax",        "cleanup_skipped",
+                                         "filter_fails_run",   "line_hides_failure", "parameter_by_name",
+                                         "pipe_hides_failure", "unchecked_cd",       "unknown_variable",
+                                         "unset_variable",     "words_after_cd"};
+    for (size_t i = 0; i < sizeof former / sizeof *former; i++)
+        if (strcmp(former[i], text) == 0)
+            return true;
 
     if (strcmp(text, "use_repeating_interval") == 0 || strcmp(text, "zone_sign_reversed") == 0) /* lib/schedule */
         return true;

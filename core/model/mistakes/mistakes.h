@@ -17,14 +17,6 @@ enum mistakes_source {
     MISTAKES_IN_ESCAPED_CRONTAB, /* % needs a backslash */
 };
 
-/* The shells of the machine that runs a job. */
-enum mistakes_shells {
-    MISTAKES_HAS_BASH,
-    MISTAKES_ONLY_BUSYBOX, /* its sh has pipefail, and some other features of bash */
-    MISTAKES_ONLY_SH,
-};
-enum mistakes_shells mistakes_find_local_shells(void); /* looks at /bin */
-
 enum mistakes_answer { MISTAKES_UNKNOWN, MISTAKES_NO, MISTAKES_YES };
 
 struct mistakes_job {
@@ -32,12 +24,11 @@ struct mistakes_job {
     const cJSON *input;  /* with its short forms expanded */
     const cJSON *stored; /* the document that the input replaces; or NULL */
     const struct job_spec *spec;
-    int64_t default_timeout_ms;
+    int64_t default_timeout_ms; /* of the jobs that have one by default */
     uint32_t default_multiplier_thousandths;
     bool is_blind; /* the advice must not depend on stored secrets */
     /* For a crontab: the value that its commands get from the node, or NULL. Optional. */
     const char *(*inherited)(const char *name);
-    enum mistakes_shells (*find_shells)(void); /* NULL: the machine is not known, and probably has bash */
     /* Whether the job, or a job before it, declares this parameter. Optional. */
     enum mistakes_answer (*has_parameter)(void *arg, const char *name);
     void *arg;

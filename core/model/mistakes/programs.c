@@ -71,7 +71,7 @@ bool finds_exec_outlives_timeout(const struct review *review, struct mistake *ou
 {
     const struct job_spec *spec = review->job->spec;
     const bool relies_on_timeout = spec->retry.max_attempts > 1 || spec->timeout_ms != review->job->default_timeout_ms;
-    if (!relies_on_timeout || spec->timeout_ms >= LONG_TIMEOUT_MS)
+    if (!relies_on_timeout || spec->timeout_ms == 0 || spec->timeout_ms >= LONG_TIMEOUT_MS)
         return false;
 
     SCRIPT_EACH_COMMAND(command, &review->shell.script) {

@@ -23,7 +23,8 @@ bool finds_cpu_is_time(const struct review *review, struct mistake *out)
         return false;
 
     /* Millicores are round decimal numbers. As a time, such a number makes sense only within the timeout. */
-    const bool exceeds_timeout = minutes > review->job->spec->timeout_ms / MINUTE_MS;
+    const int64_t timeout_ms = review->job->spec->timeout_ms;
+    const bool exceeds_timeout = minutes > (timeout_ms > 0 ? timeout_ms : review->job->default_timeout_ms) / MINUTE_MS;
     const bool is_unusual_time = minutes >= 100 && minutes % 30 != 0;
     if (minutes % 25 != 0 || !(exceeds_timeout || is_unusual_time))
         return false;

@@ -1,6 +1,4 @@
 /* Finds the script of a job, and the shell and options with which the shell executor runs it. */
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "lib/base/encoding.h"
 #include "lib/base/json_get.h"
@@ -19,7 +17,6 @@ static void add_options(const struct shell_options *options, struct job_shell *s
 {
     shell->has_errexit |= options->has_errexit;
     shell->has_pipefail |= options->has_pipefail;
-    shell->reads_profile |= options->reads_profile;
 }
 
 /* `line` begins after the "#!". */
@@ -106,27 +103,4 @@ void job_shell_read_text(const char *text, struct job_shell *shell)
         script_apply_set(command, &options);
         add_options(&options, shell);
     }
-}
-
-enum mistakes_shells mistakes_find_local_shells(void)
-{
-    if (access("/bin/bash", X_OK) == 0)
-        return MISTAKES_HAS_BASH;
-
-    struct stat shell, busybox;
-    if (stat("/bin/sh", &shell) != 0)
-        return MISTAKES_ONLY_SH;
-    if (stat("/bin/busybox", &busybox) != 0)
-        return MISTAKES_ONLY_SH;
-    const bool is_same = shell.st_dev == busybox.st_dev && shell.st_ino == busybox.st_ino;
-    return is_same ? MISTAKES_ONLY_BUSYBOX : MISTAKES_ONLY_SH;
-}
-
-enum mistakes_shells mistake_find_shells(const struct review *review)
-{
-    if (review->shell.place != SCRIPT_IS_LOCAL)
-        return MISTAKES_ONLY_SH; /* It may have more, but advice must work everywhere. */
-    if (review->job->find_shells == NULL)
-        return MISTAKES_HAS_BASH;
-    return review->job->find_shells();
 }

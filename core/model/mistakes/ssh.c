@@ -34,11 +34,9 @@ static void add_remote_script(struct remote_scripts *scripts, const struct revie
     if (script.text == NULL)
         return; /* Without memory, there is no advice. */
 
-    script.review = (struct review){.job = local->job,
-                                    .shell = {.is_argv = true,
-                                              .place = SCRIPT_BEHIND_SSH,
-                                              .has_terminal = !ssh_leaves_command(arguments),
-                                              .is_expanded_locally = script.quote == '"'}};
+    script.review = (struct review){
+        .job = local->job,
+        .shell = {.is_argv = true, .place = SCRIPT_BEHIND_SSH, .has_terminal = !ssh_leaves_command(arguments)}};
     job_shell_read_text(script.text, &script.review.shell);
     scripts->items[scripts->count++] = script;
 }

@@ -3,6 +3,7 @@
 
 #include "exec/attempt/assignment.h"
 #include "node/agent_server/server_internal.h"
+#include "state/hosts/old_agent.h"
 #include "state/trials/trials.h"
 
 enum {
@@ -99,7 +100,8 @@ void attempts_forget_assignment(struct agent_server *server)
     server->assignment = (struct cached_assignment){0};
 }
 
-static enum status load_assignment(struct agent_server *server, const struct protocol_attempt *id, struct error *err)
+static enum status load_assignment(struct agent_server *server, const struct protocol_attempt *id,
+                                   bool is_for_old_agent, struct error *err)
 {
     struct cached_assignment *cached = &server->assignment;
     struct rollout_row rollout;
@@ -107,7 +109,7 @@ static enum status load_assignment(struct agent_server *server, const struct pro
     struct run_assignment assignment;
     struct buffer memory;
     struct id saved_job = {{0}};
-    if (cached->bytes.size > 0 && is_same(&cached->id, id))
+    if (cached->bytes.size > 0 && is_same(&cached->id, id) && cached->is_for_old_agent == is_for_old_agent)
         return STATUS_OK;
     attempts_forget_assignment(server);
     enum status status = state_get_rollout(&server->view, &id->run, &rollout, err);
@@ -117,7 +119,7 @@ static enum status load_assignment(struct agent_server *server, const struct pro
         status = state_get_open(&server->view, &id->run, &run, err);
     if (status != STATUS_OK)
         return status == STATUS_NOT_FOUND ? STATUS_STALE : status;
-    status = runner_assignment(server->config.runner, &run, id->number, &assignment, &memory, err);
+    status = runner_assignment(server->config.runner, &run, id->number, is_for_old_agent, &assignment, &memory, err);
     if (status == STATUS_OK) {
         assignment.saved_job = saved_job;
         assignment.is_on_all = rollout.is_all != 0;
@@ -126,6 +128,7 @@ static enum status load_assignment(struct agent_server *server, const struct pro
         buffer_init(&cached->bytes, RUN_ASSIGNMENT_MAX);
         run_assignment_encode(&assignment, &cached->bytes);
         cached->lease_grace_ms = assignment.lease_grace_ms;
+        cached->is_for_old_agent = is_for_old_agent;
         if (cached->bytes.failed == STATUS_OK)
             cached->id = *id;
         else
@@ -144,7 +147,8 @@ static bool assign(struct agent_server *server, struct assigned *assigned, const
     int64_t lease_ms = agent_lease_ms(server, agent), age_ms = server->now_ms - agent->heard_ms;
     if (lease_ms == 0 || channel_is_congested(agent->channel))
         return false;
-    enum status status = load_assignment(server, &assigned->id, &err);
+    enum status status =
+        load_assignment(server, &assigned->id, agent_version_is_before_0_10(agent->facts.version), &err);
     if (status == STATUS_BUSY || status == STATUS_NO_MEMORY)
         return false;
     if (status != STATUS_OK) {

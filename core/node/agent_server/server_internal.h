@@ -210,6 +210,7 @@ struct outbox {
 /* The encoded assignment that was sent last, kept for one step of work. */
 struct cached_assignment {
     struct protocol_attempt id;
+    bool is_for_old_agent;
     struct buffer bytes;
     int64_t lease_grace_ms;
 };

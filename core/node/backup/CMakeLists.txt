@@ -1,1 +1,1 @@
-chronos_module(backup USES chronos_base chronos_plugin chronos_state chronos_cluster chronos_scheduler chronos_schedule PkgConfig::UV)
+chronos_module(backup USES chronos_base chronos_plugin chronos_state chronos_cluster chronos_scheduler chronos_schedule chronos_shell PkgConfig::UV)

@@ -9,11 +9,13 @@
 
 #include <chronos/plugin_error.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/system_clock.h"
 #include "lib/base/wake.h"
 #include "lib/options/schema.h"
+#include "lib/shell/strict.h"
 #include "node/backup/command.h"
 #include "node/backup/drill.h"
 #include "node/backup/folder.h"
@@ -169,8 +171,15 @@ static enum status to_command(struct run *run, const struct backup *backup, int 
     char name[BACKUP_NAME_SIZE + 16], size[40];
     (void)snprintf(name, sizeof name, "BACKUP_NAME=%s", backup->name); /* both fit */
     (void)snprintf(size, sizeof size, "BACKUP_SIZE=%llu", (unsigned long long)backup->summary.size);
+
+    auto_buffer struct buffer strict = {.limit = JOB_DOCUMENT_MAX};
+    const bool has_form = strict_write_argument(executor.config->command, STRICT_SILENT, &strict);
+    if (strict.failed != STATUS_OK)
+        return error_set(err, strict.failed, "backup.command is too long, or memory is short");
+    const char *text = has_form ? strict.data : executor.config->command;
+
     const struct backup_command command = {.what = "backup.command",
-                                           .words = (const char *[]){"/bin/sh", "-c", executor.config->command, NULL},
+                                           .words = (const char *[]){"/bin/sh", "-c", text, NULL},
                                            .variables = (const char *[]){name, size, NULL},
                                            .file = backup->file,
                                            .stop = &executor.stop,

@@ -450,9 +450,11 @@ const struct config_key config_keys[] = {
      .owner = OWNER_JOB_DEFAULT,
      .type = &config_type_duration,
      AT(scheduler.execution_timeout_ms),
+     .flags = KEY_AUTO,
      .minimum = 1 * SECONDS,
      .maximum = 365 * DAYS,
-     .help = "Timeout of one attempt, for jobs that set none."},
+     .help = "Timeout of one attempt, for jobs that set none. `auto` is no limit for commands, programs, containers, "
+             "units and pods, and one hour for other jobs."},
     {.path = "scheduler.default_retry_policy.max_attempts",
      .owner = OWNER_JOB_DEFAULT,
      .type = &config_type_integer,

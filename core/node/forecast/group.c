@@ -143,7 +143,7 @@ static void take_limits(struct forecast_group *g, struct forecast_job *job, cons
     job->runs_left = rules->max_runs > 0 ? rules->max_runs : INT64_MAX;
     job->jitter_ms =
         rules->on_all_hosts || g->model->counts_due_times ? 0 : rules->jitter_ms; /* else part of the run */
-    job->timeout_ms = job_tracks_hosts(rules) || is_awaited ? NEVER : spec->timeout_ms;
+    job->timeout_ms = job_tracks_hosts(rules) || is_awaited || spec->timeout_ms == 0 ? NEVER : spec->timeout_ms;
     job->catchup_window_ms = spec->catchup_window_ms;
     job->deadline = rules->deadline;
     job->threshold = threshold_of(rules, NULL);

@@ -5,6 +5,8 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
+#include "model/describe/defaults.h"
+#include "model/describe/earlier_defaults.h"
 #include "model/document.h"
 #include "model/fields.h"
 #include "node/job/masks.h"
@@ -116,6 +118,22 @@ static void drop_host_fields(cJSON *base, const cJSON *patch)
     cJSON_DeleteItemFromObjectCaseSensitive(json_get(base, "placement"), "for");
 }
 
+/* The stored values of these two are often defaults, which suit only the kind of work that the job had. */
+static void drop_defaults_of_work(const struct plugin_registry *registry, const char *executor, cJSON *base,
+                                  const cJSON *patch)
+{
+    char named[EXECUTOR_TEXT_SIZE];
+    job_document_executor(patch, registry, named);
+    const bool has_other_executor = named[0] != '\0' && strcmp(named, executor) != 0;
+    if (has_other_executor && executor_runs_process(executor))
+        cJSON_DeleteItemFromObjectCaseSensitive(json_get(base, "config"), "strict");
+
+    const bool begins_to_wait =
+        json_get_given(patch, "ping") != NULL || json_has_true(json_get(patch, "rollout"), "reboots");
+    if ((has_other_executor || begins_to_wait) && json_has_string(base, "timeout", "never"))
+        cJSON_DeleteItemFromObjectCaseSensitive(base, "timeout");
+}
+
 static bool add_depends(cJSON *base, const cJSON *depends)
 {
     cJSON *list = depends != NULL ? cJSON_Duplicate(depends, true) : NULL;
@@ -177,11 +195,13 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     if (!lift_options(registry, job->executor, patch))
         return NULL;
     cJSON *base = cJSON_Duplicate(job->document, true);
-    if (base == NULL || !masks_apply(registry, base, PLUGIN_READER_KNOWN) ||
+    if (base == NULL || !defaults_spell_out(base, DEFAULTS_EARLIER) ||
+        !masks_apply(registry, base, PLUGIN_READER_KNOWN) ||
         cJSON_AddBoolToObject(base, "enabled", job->enabled) == NULL || !add_depends(base, job->depends)) {
         cJSON_Delete(base);
         return NULL;
     }
+    drop_defaults_of_work(registry, job->executor, base, patch);
     drop_replaced_executor(registry, job->document, base, patch);
     drop_other_kind(registry, base, patch);
     drop_host_fields(base, patch);

@@ -2,7 +2,11 @@
 #include <assert.h>
 #include <string.h>
 
+#include "exec/attempt/params.h"
 #include "exec/attempt/run_values.h"
+#include "exec/attempt/strict_run.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
 #include "node/runner/facts.h"
 #include "node/runner/runner_internal.h"
 #include "node/runner/values.h"
@@ -80,22 +84,44 @@ static void add_config(const struct job *job, const struct run_values *values, s
     buffer_deinit(&text);
 }
 
+/* Replaces the config and the overrides in `memory` by one config, if that has a strict command. */
+static enum status adapt_for_old_agent(const struct run_values *values, struct buffer *memory, size_t *config_size,
+                                       struct error *err)
+{
+    auto_json cJSON *config = NULL, *overrides = NULL;
+    TRY(json_parse(memory->data, *config_size, &config, err));
+    if (memory->size > *config_size)
+        TRY(json_parse(memory->data + *config_size, memory->size - *config_size, &overrides, err));
+
+    auto_json cJSON *merged = overrides != NULL ? config_merge(config, overrides) : cJSON_Duplicate(config, true);
+    if (merged == NULL)
+        return error_no_memory(err);
+    if (!json_has_true(merged, "strict"))
+        return STATUS_OK;
+    if (!strict_config_for_old_agent(merged, values->observes_guards))
+        return error_no_memory(err);
+
+    buffer_clear(memory);
+    json_print(memory, merged);
+    *config_size = memory->size;
+    return STATUS_OK;
+}
+
 static enum status add_texts(struct runner *runner, const struct job *job, const struct open_run *run,
-                             struct run_assignment *assignment, struct buffer *memory, struct error *err)
+                             bool is_for_old_agent, struct run_assignment *assignment, struct buffer *memory,
+                             struct error *err)
 {
     const struct bytes overrides = run->overrides;
-    struct buffer encoded;
-    if (values_take(runner, job, run, &encoded, err) != STATUS_OK) {
-        buffer_deinit(&encoded);
-        return err->code;
-    }
+    auto_buffer struct buffer encoded = {.size = 0};
+    TRY(values_take(runner, job, run, &encoded, err));
     const struct run_values values = run_values_of(buffer_bytes(&encoded));
     add_config(job, &values, memory);
-    const size_t config_size = memory->size;
+    size_t config_size = memory->size;
     run_values_drop_defaults(&values, overrides, memory);
+    if (is_for_old_agent && memory->failed == STATUS_OK && strcmp(job->executor, "shell") == 0)
+        TRY(adapt_for_old_agent(&values, memory, &config_size, err));
     const size_t values_at = memory->size;
     buffer_append(memory, encoded.data, encoded.size);
-    buffer_deinit(&encoded);
     const size_t variables_at = memory->size;
     if (add_variables(runner, job, run, memory, err) != STATUS_OK)
         return err->code;
@@ -109,7 +135,8 @@ static enum status add_texts(struct runner *runner, const struct job *job, const
 }
 
 enum status runner_assignment(struct runner *runner, const struct open_run *run, uint32_t attempt,
-                              struct run_assignment *ret, struct buffer *memory, struct error *err)
+                              bool is_for_old_agent, struct run_assignment *ret, struct buffer *memory,
+                              struct error *err)
 {
     const struct team *team = NULL;
     struct job *job = NULL;
@@ -121,7 +148,7 @@ enum status runner_assignment(struct runner *runner, const struct open_run *run,
     if (status == STATUS_OK) {
         struct run_assignment assignment = describe(runner, run, job, team);
         assignment.attempt = attempt;
-        status = add_texts(runner, job, run, &assignment, memory, err);
+        status = add_texts(runner, job, run, is_for_old_agent, &assignment, memory, err);
         if (status == STATUS_OK)
             status = facts_collect(runner, job, run, &assignment.facts, err);
         if (status == STATUS_OK)

@@ -238,6 +238,8 @@ void attempt_started(struct runner *runner, struct attempt *attempt)
         started_at_ms -= attempt->detaching != NULL ? attempt->detaching->before_ms : 0;
         if (attempt->cancel == REASON_NONE && attempt->timeout_ms > 0)
             deadline_set(runner, attempt, started_at_ms + attempt->timeout_ms, false);
+        else if (attempt->cancel == REASON_NONE)
+            deadline_clear(runner, attempt); /* It may have had one for its start. */
     }
 }
 
@@ -282,7 +284,7 @@ void attempt_completed(struct runner *runner, struct attempt *attempt)
     else
         judge_own_result(attempt, &times);
     keep_output(runner, attempt);
-    verdict_hint_at_guarded(attempt);
+    verdict_hint_at_guards(attempt);
     fit_warning(attempt);
     runner->finished += attempt->check == 0;
     queue_finished(runner, attempt);

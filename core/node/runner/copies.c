@@ -272,7 +272,8 @@ enum status runner_job_copy(struct runner *runner, struct state_view *view, uint
     if (status == STATUS_OK) {
         struct open_run run = {.serial = serial, .job = copy->spec.id, .job_version = copy->spec.version};
         memcpy(run.job_name, copy->spec.name, sizeof run.job_name);
-        status = runner_assignment(runner, &run, 1, &copy->assignment, &memory, err);
+        const bool is_for_old_agent = agent_version_is_before_0_10(recipient->agent_version);
+        status = runner_assignment(runner, &run, 1, is_for_old_agent, &copy->assignment, &memory, err);
     }
     if (status == STATUS_OK)
         status = check_variables(runner, copy->assignment.variables, err);

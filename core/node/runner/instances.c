@@ -220,10 +220,9 @@ void instances_give_back_queues(struct runner *runner, enum reason reason)
 static void watch_start(struct runner *runner, uint64_t token)
 {
     struct attempt *attempt = attempts_by_token(&runner->attempts, token);
-    if (attempt == NULL || attempt->phase != ATTEMPT_QUEUED || attempt->timeout_ms == 0 ||
-        attempt->deadline.position != 0)
+    if (attempt == NULL || attempt->phase != ATTEMPT_QUEUED || attempt->deadline.position != 0)
         return;
-    deadline_set(runner, attempt, runner_now_ms(runner) + attempt->timeout_ms - runner->wedged_ms, false);
+    deadline_set(runner, attempt, runner_now_ms(runner) + attempt_start_limit_ms(attempt) - runner->wedged_ms, false);
 }
 
 static void say_wedged(const struct runner *runner, const struct plugin_component *component,

@@ -73,6 +73,8 @@ static int64_t read_timeout(const cJSON *document, const struct job_spec *spec)
     if (is_notifier && json_has_string(document, "executor", "smtp"))
         return MAIL_TIMEOUT_MS;
 
+    if (json_has_string(document, "timeout", "never"))
+        return 0;
     const cJSON *timeout = json_get(document, "timeout");
     struct error ignored; /* valid since the job was saved; if it is missing, the job's default applies */
     int64_t ms;

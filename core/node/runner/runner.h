@@ -113,10 +113,12 @@ struct open_run;
 struct run_assignment;
 /* Makes the assignment (exec/attempt/assignment.h) of an attempt of this run, from the applied state. It has the
  * variables that the job names, decrypted; those whose tags the job lacks are withheld. Sets no `is_on_all`. It is the
- * same for all hosts of the run. *ret borrows from `memory`, which this function initialises; free it with
- * runner_assignment_deinit. An error (the version is gone, TOO_LARGE) fails the attempt. */
+ * same for all hosts of the run, except for agents before 0.10.0 (exec/attempt/strict_run.h). *ret borrows from
+ * `memory`, which this function initialises; free it with runner_assignment_deinit. An error (the version is gone,
+ * TOO_LARGE) fails the attempt. */
 must_use enum status runner_assignment(struct runner *runner, const struct open_run *run, uint32_t attempt,
-                                       struct run_assignment *ret, struct buffer *memory, struct error *err);
+                                       bool is_for_old_agent, struct run_assignment *ret, struct buffer *memory,
+                                       struct error *err);
 void runner_assignment_deinit(struct buffer *memory); /* wipes it */
 
 /* The output of an attempt on a host, which runner_output and runner_output_marks serve under `id` and `attempt`. The

@@ -76,8 +76,7 @@ enum status home_needs_choice(struct state_view *view, const struct job_spec *sp
 /* Released versions of `migrate` leave no mark, but they give these settings to each line. */
 static bool is_converted_without_window(const struct job_spec *spec)
 {
-    const int64_t year_ms = INT64_C(365) * 24 * 3600 * 1000;
-    const bool runs_as_under_cron = spec->timeout_ms == year_ms && spec->on_node_loss == NODE_LOSS_FAIL;
+    const bool runs_as_under_cron = spec->concurrency == CONCURRENCY_ALLOW && spec->on_node_loss == NODE_LOSS_FAIL;
     return runs_as_under_cron && spec->missed_policy == MISSED_POLICY_IGNORE && spec->catchup_window_ms == 0;
 }
 

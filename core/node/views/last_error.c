@@ -23,8 +23,8 @@ static struct bytes evidence_of(struct bytes run, const char *executor)
                                                              : (struct bytes){NULL, 0};
 }
 
-/* A strict command adds a note (plugins/executor_shell/strict.c), but the program's own message says more. Shortens
- * `text`. */
+/* In stored runs of releases before 0.10.0, a strict command has added a note, but the program's own message says more.
+ * Shortens `text`. */
 static struct bytes last_line_before_note(char *text)
 {
     char *note = released_find_strict_note(text);

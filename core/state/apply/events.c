@@ -210,6 +210,11 @@ static enum status note_running(struct apply *a, const struct note *note)
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
     }
+
+    struct job_spec spec = {.serial = 0};
+    TRY(or_absent(load_spec(a, run.serial, &spec)));
+    if (has_rule(a, RULE_HANGING_RUNS) && spec.serial != 0 && spec.rules.warn_after_ms == 0)
+        return blocking_review_unlimited(a, &spec, &run);
     return note_slow_run(a, &run, &(struct slow_cause){.since_ms = run.started_ms, .text = ""});
 }
 

@@ -17,6 +17,11 @@ bool agent_version_is_before_0_9(const char *version)
     return fnmatch("0.[0-8].*", version, 0) == 0;
 }
 
+bool agent_version_is_before_0_10(const char *version)
+{
+    return fnmatch("0.[0-9].*", version, 0) == 0;
+}
+
 /* Whether a valid schedule is a repeating interval whose start is no instant. No other schedule begins with R. */
 static bool has_local_start(const char *schedule)
 {

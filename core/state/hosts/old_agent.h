@@ -9,6 +9,7 @@
 bool agent_version_is_refused(const char *version);
 
 bool agent_version_is_before_0_9(const char *version);
+bool agent_version_is_before_0_10(const char *version);
 
 /* Returns what an agent before 0.9.0 would refuse or ignore when it computes the due times of this autonomous job, or
  * NULL. *ret_field is the JSON pointer of the setting. */

@@ -226,6 +226,8 @@ enum rule {
     RULE_FAILURE_TOLD_ONCE = 9, /* a host that misses a run repeats the message about another host's failure in it */
     RULE_CAUGHT_UP_WORK = 9,    /* a retry or backfill also starts where the agent has caught up its due time since */
     RULE_LATE_FAILURE = 9,      /* the message about a run that fails after a newer one describes the newer run again */
+
+    RULE_HANGING_RUNS = 10, /* a note about a run always means that it is past warn_after */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -202,7 +202,9 @@ struct ruled_run *ruled_need(struct scheduler *s, struct run *run)
 enum status ruled_follow(struct scheduler *s, struct run *run, const struct open_run *row)
 {
     bool has_rules = run->job != NULL && (run->job->rules != NULL || job_counts_from_end(run->job));
-    if (!has_rules && !run->is_ruled && row->extras.locks.size == 0)
+    run->may_be_unlimited = run->job != NULL && (run->job->is_unlimited || row->job_version != run->job->version);
+    const bool may_hang = run->may_be_unlimited && row->started_ms != 0;
+    if (!has_rules && !may_hang && !run->is_ruled && row->extras.locks.size == 0)
         return STATUS_OK;
     struct ruled_run *ruled = ruled_need(s, run);
     if (ruled == NULL)

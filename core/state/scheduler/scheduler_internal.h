@@ -144,6 +144,7 @@ struct job {
     bool has_dependents : 1;   /* MARKS_HAS_DEPENDENTS */
     bool is_in_line : 1;
     bool is_trial : 1;
+    bool is_unlimited : 1;    /* timeout: never */
     bool has_only_missed : 1; /* this leader's last decision dropped due times as too old, and made no run */
 };
 static_assert(JOB_CONCURRENT_MAX < 1 << 10 && CONCURRENCY_COUNT <= 8 && MISSED_POLICY_COUNT <= 4, "bits of struct job");
@@ -255,6 +256,7 @@ struct run {
     bool on_full_disk : 1;         /* nodes/full_disk.h */
     bool is_in_excluded_hours : 1; /* calendars/hours.c holds it */
     bool shows_excluded_hours : 1; /* that is its run_shown_reason */
+    bool may_be_unlimited : 1;     /* its version of the job has no timeout, or is no longer known */
     bool is_guest : 1;             /* a job outside of its team has, so it uses no share */
     /* nodes/waits.c */
     bool takes_turns : 1; /* as in struct run_wait */

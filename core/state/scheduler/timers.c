@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/time_order.h"
+#include "state/level.h"
 #include "state/policy/policy.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
@@ -35,11 +36,23 @@ static int64_t review_due_ms(const struct scheduler *s, const struct run *run)
     return s->wall_ms + (s->wall_ms - since_ms) / 4;
 }
 
+/* When to ask whether a run without a timeout hangs; 0: never. The leader asks again after a twentieth of its age. */
+static int64_t hang_due_ms(const struct scheduler *s, const struct run *run)
+{
+    if (!run->may_be_unlimited || run->job == NULL || run->started_ms == 0)
+        return 0;
+
+    const int64_t first_ms = run->started_ms + BLOCKING_LONG_MS;
+    return s->wall_ms < first_ms ? first_ms : s->wall_ms + (s->wall_ms - run->started_ms) / 20;
+}
+
 void warning_watch(struct scheduler *s, struct ruled_run *ruled)
 {
     int64_t due_ms = warning_due_ms(ruled->run);
     if (due_ms == 0)
         due_ms = review_due_ms(s, ruled->run);
+    if (due_ms == 0)
+        due_ms = hang_due_ms(s, ruled->run);
 
     if (due_ms == 0 || ruled->run->is_warned)
         heap_remove(&s->warnings, &ruled->warning);
@@ -185,9 +198,11 @@ static void note_runs(struct scheduler *s, struct noting *noting, int64_t now_ms
                 return; /* a node that is in the heap needs no memory */
             continue;
         }
-        if (warning_due_ms(run) == 0) /* it asks for a review */
+        const bool is_review = warning_due_ms(run) == 0, is_of_job = is_review && review_due_ms(s, run) != 0;
+        if (is_of_job)
             note.execution = (struct id){{0}};
-        if (!add_note(s, noting, &note, &run->execution))
+        const bool is_too_early = is_review && !is_of_job && s->now.feature_level < LEVEL_STRICT_COMMANDS;
+        if (!is_too_early && !add_note(s, noting, &note, &run->execution))
             return;
         heap_remove(&s->warnings, top);
     }

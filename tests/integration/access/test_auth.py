@@ -136,11 +136,11 @@ class Requests(AuthCase):
             self.assertEqual(answer.status, 200)
             self.assertNotRegex(answer.body.decode(), "value|C_VALUE")
             self.assertEqual(answer.headers["Vary"], "Authorization")
-        self.assertEqual(node.get(f"{jobs}/a").json["config"], shown)
-        self.assertEqual(node.get(f"{jobs}/a", headers=bearer(1)).json["config"], config)
+        self.assertEqual(node.get(f"{jobs}/a").json["config"], {**shown, "strict": True})
+        self.assertEqual(node.get(f"{jobs}/a", headers=bearer(1)).json["config"], {**config, "strict": True})
         self.assertEqual(node.get(f"{jobs}/b").json["config"]["url"], "https://example.com/********")
         # If somebody with a token sends back what a reader saw, nothing changes.
-        for name, stored in (("a", config), ("b", hook)):
+        for name, stored in (("a", {**config, "strict": True}), ("b", hook)):
             self.assertEqual(node.request("PUT", f"{jobs}/{name}", node.get(f"{jobs}/{name}").json, headers=bearer(1)).status, 200)
             self.assertEqual(node.get(f"{jobs}/{name}", headers=bearer(1)).json["config"], stored)
 

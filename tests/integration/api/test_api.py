@@ -26,7 +26,7 @@ class JobTest(ApiCase):
             {k: job[k] for k in ("name", "schedule", "timezone", "enabled", "version", "executor", "config", "tags",
                                  "timeout", "concurrency", "missed_run_policy", "last_run", "last_status", "running")},
             {"name": "whole", "schedule": "0 9 * * 1-5", "timezone": "America/New_York", "enabled": True, "version": 1,
-             "executor": "shell", "config": {"command": "true"}, "tags": {"team": "backend"}, "timeout": "1h",
+             "executor": "shell", "config": {"command": "true", "strict": True}, "tags": {"team": "backend"}, "timeout": "never",
              "concurrency": "forbid", "missed_run_policy": "execute_one", "last_run": None, "last_status": None, "running": 0})
         self.assertTrue(int(before) <= instant(job["created_at"]) <= time.time(), job)
         self.assertEqual(job["created_at"], job["updated_at"])
@@ -70,11 +70,11 @@ class JobTest(ApiCase):
         self.assertEqual((job["timeout"], job["tags"], job["description"], job["version"], answer.headers["ETag"]),
                          ("7m", {"a": "1", "c": "3"}, "first", 2, '"2"'))
         job = self.node.patch(f"{JOBS}/merge", {"config": {"cwd": "/tmp"}}).json
-        self.assertEqual(job["config"], {"command": "echo one", "cwd": "/tmp"})
+        self.assertEqual(job["config"], {"command": "echo one", "cwd": "/tmp", "strict": True})
         job = self.node.patch(f"{JOBS}/merge", {"timeout": None}).json
-        self.assertEqual(job["timeout"], "1h", "null takes a member away: the default is back")
+        self.assertEqual(job["timeout"], "never", "null takes a member away: the default is back")
         job = self.node.put(f"{JOBS}/merge", {"name": "merge", "schedule": "@hourly", "command": "echo two"}).json
-        self.assertEqual((job["description"], job["tags"], job["config"], job["version"]), ("", {}, {"command": "echo two"}, 5))
+        self.assertEqual((job["description"], job["tags"], job["config"], job["version"]), ("", {}, {"command": "echo two", "strict": True}, 5))
 
     def test_a_shorthand_in_a_patch_stands_for_executor_and_config(self):
         self.job("shorthand", command="echo one")
@@ -402,7 +402,7 @@ class CursorTest(ApiCase):
 
 class ExecutionTest(ApiCase):
     def test_trigger(self):
-        self.job("triggered", command="echo hello; echo $EXTRA", timezone="UTC")
+        self.job("triggered", command="echo hello; echo ${EXTRA:-}", timezone="UTC")
         answer = self.node.post(f"{JOBS}/triggered/trigger")
         self.assertEqual(answer.status, 202, answer)
         run = answer.json

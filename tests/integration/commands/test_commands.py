@@ -36,7 +36,7 @@ class InterpreterTest(CommandCase):
                 self.assertEqual(self.output(name), "1 2 3 4\n")
 
     def test_expansions_of_the_shell(self):
-        command = 'env=staging; file=; echo "${env:-x} ${env:0:3} ${file:=y} $${env:TOKEN} $${x}"'
+        command = 'env=staging; file=; x=; echo "${env:-x} ${env:0:3} ${file:=y} $${env:TOKEN} $${x}"'
         self.node.create(name="expands", schedule="@manually", command="#!/bin/bash\n" + command.replace("$${env", "\\$${env"))
         self.assertEqual(self.output("expands"), "staging sta y ${env:TOKEN} \n")
 
@@ -114,26 +114,27 @@ class ValueTest(CommandCase):
         body = MARK + '{"name": 1.10, "schedule": "@manually", "command": "echo $V $W", "env": {"V": 1.10, "W": true}, "enabled": "no"}'
         answer = self.node.post(JOBS, body.encode())
         self.assertEqual((answer.status, answer.json["name"], answer.json["enabled"]), (201, "1.10", False), answer)
-        self.assertEqual(answer.json["config"], {"command": "echo $V $W", "env": {"V": "1.10", "W": "true"}})
+        self.assertEqual(answer.json["config"], {"command": "echo $V $W", "env": {"V": "1.10", "W": "true"}, "strict": True})
         self.assertEqual(self.output("1.10"), "1.10 true\n")
         self.assertEqual(self.output("1.10", config={"env": {"V": 2}}), "2 true\n")
 
     def test_options_in_a_patch(self):
         self.node.create(name="patched", schedule="@manually", command="true", env={"A": 1}, cwd="/tmp")
         job = self.node.patch(f"{JOBS}/patched", {"env": {"B": 2}, "umask": "027"}).json
-        self.assertEqual(job["config"], {"command": "true", "env": {"A": "1", "B": "2"}, "cwd": "/tmp", "umask": "027"})
+        self.assertEqual(job["config"], {"command": "true", "env": {"A": "1", "B": "2"}, "cwd": "/tmp", "umask": "027", "strict": True})
         job = self.node.patch(f"{JOBS}/patched", {"env": {"A": None}, "cwd": None}).json
-        self.assertEqual(job["config"], {"command": "true", "env": {"B": "2"}, "umask": "027"})
+        self.assertEqual(job["config"], {"command": "true", "env": {"B": "2"}, "umask": "027", "strict": True})
         job = self.node.patch(f"{JOBS}/patched", {"command": "false", "env": {"C": 3}}).json
-        self.assertEqual(job["config"], {"command": "false", "env": {"C": "3"}, "umask": "027"})
+        self.assertEqual(job["config"], {"command": "false", "env": {"C": "3"}, "umask": "027", "strict": True})
 
     def test_a_new_command_in_a_patch_keeps_the_user(self):
         me = str(os.getuid())
         self.node.create(name="mine", schedule="@manually", command="true", env={"A": 1}, user=me, nice=5, limits={"open_files": 100})
         job = self.node.patch(f"{JOBS}/mine", {"command": "false", "nice": 6}).json
-        self.assertEqual(job["config"], {"command": "false", "env": {"A": "1"}, "user": me, "nice": 6, "limits": {"open_files": 100}})
+        self.assertEqual(job["config"], {"command": "false", "env": {"A": "1"}, "user": me, "nice": 6, "limits": {"open_files": 100},
+                                         "strict": True})
         job = self.node.patch(f"{JOBS}/mine", {"command": {"command": "true", "nice": 7}, "limits": None}).json
-        self.assertEqual(job["config"], {"command": "true", "user": me, "nice": 7})
+        self.assertEqual(job["config"], {"command": "true", "user": me, "nice": 7, "strict": True})
 
     def test_what_does_not_fit_is_named_where_it_stands(self):
         job = {"name": "x", "schedule": "@manually", "command": "true"}

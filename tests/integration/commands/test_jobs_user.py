@@ -196,7 +196,7 @@ class SameUserTest(ServiceCase):
         self.assertIn(why, node.log())
         self.assertEqual({status_of(node.process.pid)[f"Cap{name}"] for name in ("Inh", "Prm", "Eff", "Amb")}, {"0" * 16})
         # Rules that still hold.
-        self.assertEqual(self.run_command(node, f"cat /proc/{node.process.pid}/environ /proc/{node.process.pid}/maps 2>/dev/null; :"), "")
+        self.assertEqual(self.run_command(node, f"cat /proc/{node.process.pid}/environ /proc/{node.process.pid}/maps 2>/dev/null || :"), "")
 
     def test_no_user_is_named(self):
         self.expect_same_user(self.service(jobs_user="").start(), "names no other")

@@ -15,7 +15,8 @@ from support.cases.shell_cgroups import home_of
 INSIDE = "CHRONOS_TEST_IN_MACHINE"
 # Two processes with 40 MiB each.
 TWO_OF_40_MIB = "hold='x = bytearray(40 << 20); input()'; sleep 1000 | python3 -c \"$hold\" & sleep 1000 | python3 -c \"$hold\"; wait"
-NINE_AT_ONCE = "trap 'kill $all' EXIT; for i in 1 2 3 4 5 6 7 8 9; do sleep 1000 & all=\"$all $!\"; done"
+# At the limit, bash would try again for 15 seconds, and then wait for its last child.
+NINE_AT_ONCE = "exec sh -c 'trap \"kill \\$all\" EXIT; for i in 1 2 3 4 5 6 7 8 9; do sleep 1000 & all=\"$all $!\"; done'"
 
 
 @unittest.skipUnless(INSIDE in os.environ, "part of the machine's test")

@@ -55,9 +55,9 @@ class Sandbox(ManualCase):
         self.assertIn("ran as user ann", self.error("cat /etc/shadow", user="ann", cwd="/"))
         self.assertIn(REMEDY, self.error("cd /var/backups && tar czf a.tgz -C /etc passwd"))
         # SANDBOX_OUTPUT_LINES and SANDBOX_OUTPUT_BYTES
-        self.assertIn("sandbox", self.error("touch /srv/x; seq 9; false"))
-        self.assertNotIn("sandbox", self.error("touch /srv/x; seq 10; false"))
-        self.assertNotIn("sandbox", self.error("touch /srv/x; printf %4096s x; false"))
+        self.assertIn("sandbox", self.error("touch /srv/x || seq 9; false"))
+        self.assertNotIn("sandbox", self.error("touch /srv/x || seq 10; false"))
+        self.assertNotIn("sandbox", self.error("touch /srv/x || printf %4096s x; false"))
 
     def check_backup(self):
         host = self.host
@@ -282,7 +282,7 @@ class Remedy(ManualCase):
     def test_hints_outside_the_sandbox(self):
         host = self.host
         host.shell(MACHINE + "chronos-setup allow-user ann")
-        self.create("cat /etc/shadow; true", "--user ann", name="green")
+        self.create("cat /etc/shadow || true", "--user ann", name="green")
         self.assertIn('printed "Permission denied", but continued\n', host.shell("chronosctl job trigger green --wait"))
 
         self.create("true", """--user ann --config '{"nice": -5}'""", name="nice")

@@ -110,11 +110,12 @@ class Differential(CtlCase):
                         "cd /gone || exit 1; good", "cd /bin || exit\n./gone", "bash -c 'set -euo pipefail; gone | good; good'"):
             with self.subTest(command):
                 self.assertTrue(self.is_refused(command, prepare))
-        self.assertTrue(self.is_refused("gone | good >dump", prepare, strict=True))
+        self.assertTrue(self.is_refused("gone | good >dump", prepare))
+        self.assertFalse(self.is_refused("source /bin/good && good", prepare))
         has_source = subprocess.run("command -v source", shell=True, capture_output=True).returncode == 0
-        self.assertEqual(self.is_refused("source /bin/good && good", prepare), not has_source)
+        self.assertEqual(self.is_refused("source /bin/good && good", prepare, strict=False), not has_source)
 
-        for command, why in (("ls >/gone/log; true", "hides this failure"), ("cd /gone; ls", "hides this failure"), ("ls; gone", "an earlier step"),
+        for command, why in (("ls >/gone/log || true", "hides this failure"), ("cd /gone || true; ls", "hides this failure"), ("ls; gone", "an earlier step"),
                              ("echo >/tmp/made-beside | sh /tmp/made-beside", "an earlier step"),
                              ("bash -n gone", "which script"), ("sh $SCRIPT", "which script"), ("nice $PROGRAM", "only when the command runs")):
             place, = check(self.node, command=command)["places"]
@@ -155,7 +156,7 @@ class Differential(CtlCase):
             self.assertEqual([place(command)["result"] for command in ("tar cf /new.tar .", "python3 -m a | gone")], ["ok", "cannot_start"])
 
     def test_a_traceback_in_a_success_gets_a_warning(self):
-        self.node.create(name="scrape", schedule="@manually", command=f"{sys.executable} -c '1/0'; true")
+        self.node.create(name="scrape", schedule="@manually", command=f"{sys.executable} -c '1/0' || true")
         self.assertIn("Python printed a traceback", "".join(self.ctl("job", "trigger", "scrape", "--wait")))
 
     def test_a_script_in_a_group_or_behind_an_interpreter(self):
@@ -190,8 +191,8 @@ class Differential(CtlCase):
             with self.subTest(command):
                 self.assertFalse(self.is_refused(command, prepare))
 
-    def check_command(self, command, code):
-        job = json.dumps({"name": "backup", "schedule": "@daily", "command": command})
+    def check_command(self, command, code, **options):
+        job = json.dumps({"name": "backup", "schedule": "@daily", "command": command, **options})
         return self.ctl("job", "check", "-f", "-", stdin=job, code=code)[0]
 
     def test_a_missing_program_cannot_start_even_if_the_job_hides_the_failure(self):
@@ -200,7 +201,8 @@ class Differential(CtlCase):
                         "gone || curl http://127.0.0.1:1/fail", "gone || other-gone", "nice gone && ls || true", "sh /gone.sh | cat",
                         "gone | while read a; do ls || ls; done || true", "gone\nls || ls"):
             with self.subTest(command):
-                self.assertRegex(self.check_command(command, code=1), r"cannot start\n.*gone.*the job hides this failure")
+                self.assertRegex(self.check_command(command, code=1, strict=False), r"cannot start\n.*gone.*the job hides this failure")
+                self.assertRegex(self.check_command(command, code=1), r"cannot start\n.*(gone|/no/directory)")
 
     def test_a_fallback_may_do_the_work_of_a_missing_program(self):
         for command in ("gone || ls", "gone || other-gone || ls", "gone | cat || { echo again; ls; }", "gone ||\n  A=b /bin/ls", "gone || $OTHER",
@@ -237,7 +239,7 @@ class OneNode(CtlCase):
 
     def test_a_timeout_says_where_the_run_hung(self):
         error = self.timeout_of(command="sleep 987 | cat", timeout="3s")
-        self.assertRegex(error, r"processes at the timeout: sh \(\w+, [\d.]+ s CPU\) > \[.*sleep \(")
+        self.assertRegex(error, r"processes at the timeout: bash \(\w+, [\d.]+ s CPU\) > \[.*sleep \(")
         self.assertNotIn("987", error)
         with socket.create_server(("127.0.0.1", 0)) as silent:
             for scheme, phase in (("http", "response"), ("https", "TLS")):

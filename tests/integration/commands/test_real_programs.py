@@ -124,14 +124,14 @@ class RealPrograms(TestCase):
                        "#!/usr/bin/env -S bash -u", "#!/usr/bin/env -S sh -u", "#!/usr/bin/env -S -u A B=1 bash")
         for (number, line), place in itertools.product(enumerate(first_lines), PLACES):
             with self.subTest(line=line, place=place):
-                command = f"{line}\necho $LINENO\n(exit 3) | cat\necho too far\n"
-                run = self.node.ended(self.start(f"strict-{number}-{place}", command=command, strict=True, **PLACES[place]))
-                self.assertEqual((run["exit_code"], run["output"]), (3, "2\nstrict: stopped at line 3\n"))
+                command = f"{line}\necho $LINENO\nfalse | cat\necho too far\n"
+                run = self.node.ended(self.start(f"strict-{number}-{place}", command=command, **PLACES[place]))
+                self.assertEqual((run["exit_code"], run["output"]), (1, "2\n"))
+                self.assertIn("line 3: false exited with 1; the line after it did not run", run["error"])
 
     def test_strict_is_not_ignored_by_dash(self):
         """Only newer versions of dash have pipefail."""
-        run = self.node.ended(self.start("dash", command="#!/bin/dash\n(exit 3) | cat", strict=True))
-        self.assertIn((run["exit_code"], "has no pipefail" in (run["output"] or "")), ((3, False), (127, True)))
+        self.assertEqual(self.node.ended(self.start("dash", command="#!/bin/dash\n(exit 3) | cat"))["exit_code"], 3)
 
     def test_env_file_sees_the_defaults_of_the_command(self):
         file = self.fleet.folder / ".env"

@@ -222,7 +222,8 @@ class LimitsTest(RunAsCase):
     def test_limits(self):
         node = self.node().start()
         self.assertEqual(self.said(node, "ulimit -n; nice", nice=5, limits={"open_files": 50}), ["50", "5"])
-        run = self.run_job(node, "trap 'kill 0' EXIT; for i in 1 2 3 4 5 6 7 8; do sleep 600 & done", user="alice", limits={"processes": 4})
+        forks = "exec sh -c \"trap 'kill 0' EXIT; for i in 1 2 3 4 5 6 7 8; do sleep 600 & done\""  # bash would wait for a free place
+        run = self.run_job(node, forks, user="alice", limits={"processes": 4})
         self.assertIn("fork", run["output"], run)
         run = self.run_job(node, "while :; do :; done", limits={"cpu": "1s"})
         self.assertEqual(run["status"], "failed", run)

@@ -140,10 +140,9 @@ class Ssh(CtlCase):
         self.create(**self.recipe())
         self.assertIn("add the key to that known_hosts", self.run_once()["error"])
 
-    def test_a_parameter_arrives_as_the_advice_says(self):
-        job = self.create(command="ssh db1 'echo \"$customer\"'", params={"customer": "a; $(b)"})
-        sender, reader = re.findall("`(.*?)`", job["warning_details"][0]["message"])
-        self.node.patch("/api/v1/jobs/backup", {"command": f"{sender} | ssh db1 '{reader} customer && echo \"$customer\"'"})
+    def test_a_parameter_arrives_as_the_guide_says(self):
+        [command] = re.findall(r"(?m)^printf .* ssh db1 .*", GUIDE.read_text())
+        self.create(command=command, params={"customer": "a; $(b)"})
         self.assertEqual(self.run_once()["output"], "a; $(b)\n")
 
 

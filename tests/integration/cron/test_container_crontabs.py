@@ -40,7 +40,6 @@ class Users(Case):
         node.reload(f"{RARE} daemon echo $LOGNAME $PATH $PWD $APP && id -un\n" + own)
         [line] = (job["name"] for job in node.jobs() if job["tags"])
         self.assertEqual((node.output(line), node.output("printenv")), ("daemon /usr/bin:/bin /usr/sbin\ndaemon\n", "shop\n"))
-        self.logged(node, "APP is empty, because a line for another user")
 
         job = node.job(line)
         self.assertIn("can start", node.ctl("job", "check", job["name"]))
@@ -97,7 +96,6 @@ class Owners(Case):
         as_released = f"root {node.work} shop"
         self.assertEqual(outputs, {"0": "daemon /usr/sbin shop", "1": f"bin {os.path.realpath('/bin')}", "2": as_released, "3": as_released})
         self.logged(node, "stranger.*no user has the name")
-        self.assertEqual(node.log().count("APP is empty"), 1)
 
     def test_a_user_without_a_home(self):
         files = {"etc/passwd": "root:x:0:0::/root:/bin/sh\napp:x:1234:1234::/gone:/bin/false\n",
@@ -288,6 +286,12 @@ class Log(Case):
         node.ctl(*missed["echo"].split())
         self.logged(node, 'text="keep 14"')
 
+    def test_the_log_says_where_a_strict_command_has_stopped(self):
+        files = {"jobs/a.yaml": "{name: a, schedule: '@manually', command: 'false | cat; echo b'}\n"}
+        node = self.make(None, files=files, arguments=["--jobs=jobs"]).start()
+        node.output("a")
+        self.logged(node, 'run ended +job=a status=failed .*error="false exited with 1; the command after it did not run')
+
     def test_jobs_skipped_files_and_results(self):
         files = {"jobs/a": f"{RARE} date\n", "jobs/named.txt": f"{RARE} false\n", "jobs/Backup": f"A=1\n{RARE} id\n", "jobs/README": "Jobs\n",
                  "jobs/.old": "", "jobs/run": "#!/bin/sh\n"}
@@ -427,7 +431,7 @@ class Guest(Case):
             self.logged(node, rf'did you mean "CHRONOS_\w+_{name}"')
 
     def test_validate(self):
-        yaml = "{name: a, schedule: '@daily', command: 'psql $DATABASE_URL'}\n"
+        yaml = "{name: a, schedule: '@daily', command: 'backup || echo failed'}\n"
         files = {"good": "A=1\n* * * * * root psql $DATABASE_URL\n", "percent": "* * * * * date +\\%F\n", "zone": "CRON_TZ=Mars\n@daily date\n",
                  "bare": "* * * * * root\n", "later": "@daily date\nA=1\n",
                  "user": "@daily nobody date\n", "yaml": yaml, "jobs/a.yaml": yaml, "jobs/crontab": "#\n61 * * * * date\n", "only/a": "@daily date\n"}
@@ -436,7 +440,7 @@ class Guest(Case):
                                     ("percent --dialect busybox", 0, ""), ("percent --dialect cron", 0, ""),
                                     ("later", 1, "later:1.*--dialect busybox"), ("later --dialect busybox", 0, ""),
                                     ("zone", 1, "zone:2.*Mars"), ("user", 0, "--user-column"), ("user --user-column --fail-on warning", 0, ""),
-                                    ("yaml", 0, "DATABASE_URL"), ("jobs/a.yaml --jobs --fail-on advice", 0, ""), ("only", 0, ""),
+                                    ("yaml", 0, "or_hides_failure"), ("jobs/a.yaml --jobs --fail-on advice", 1, ""), ("only", 0, ""),
                                     ("bare", 1, "bare:1.*no command"), ("user", 0, r"\A[^`]*add --user-column to --jobs[^`]*\Z"),
                                     ("jobs", 0, "add --jobs"), ("jobs --jobs", 1, "jobs/crontab:2.*61")):
             done = subprocess.run([BUILD / "bin/chronosctl", "validate", *words.split()], cwd=work, env={**os.environ, "TZ": "UTC"}, text=True,

@@ -80,7 +80,7 @@ def follow(config, advice):
             more["strict"] = True
         elif text.startswith("#!"):
             first_line = text + "\n"
-        elif text == "set -o pipefail;":
+        elif text == "set -eo pipefail;":
             front = text + " "
         else:
             script = text
@@ -166,7 +166,7 @@ class Comparison(CtlCase):
             run = node.post("/api/v1/executors/shell/test", {"config": corrected}).json
             calls, story = self.take_calls(config["env"]["LINE"]), (config, advice["message"])
             self.followed.add(advice["code"])
-            if "skips" in advice["message"]:
+            if advice["code"] == "shell_hides_failure":  # The script stops at its first error.
                 self.assertLessEqual(set(calls), set(before), story)
             else:
                 self.assertEqual(calls, before, story)
@@ -174,7 +174,8 @@ class Comparison(CtlCase):
             is_only_mistake = len(found) == 1 and "/missing ||" not in script_of(config)
             if has_failure(calls) and is_only_mistake:
                 self.assertEqual(run["status"], "failed", story)
-            if not has_failure(calls) and "also fails" not in advice["message"] and not self.fails_in_shell(config):
+            may_fail = "also fails" in advice["message"] or "cd /missing" in script_of(config)
+            if not has_failure(calls) and not may_fail and not self.fails_in_shell(config):
                 self.assertEqual(run["status"], "success", story)
 
     def try_seed(self, seed, make_lines, judge):
@@ -201,7 +202,7 @@ class Comparison(CtlCase):
         for seed in range(SEED, SEED + SEEDS):
             with self.subTest(seed=seed):
                 self.try_seed(seed, make_crontab, self.judge_any_line)
-        self.assertLessEqual({"line_hides_failure", "pipe_hides_failure"}, self.followed)
+        self.assertLessEqual({"shell_hides_failure"}, self.followed)
 
     def test_guards_and_filters(self):
         for seed in range(SEED, SEED + SEEDS):

@@ -22,7 +22,7 @@ class Jobs(CtlCase):
         job = self.job("report")
         self.assertRegex(out, r"^Created report: at 09:00, .* \(Europe/Berlin\)\n")
         self.assertEqual(job["schedule"], ["0 9 * * 1-5", "@daily"])
-        self.assertEqual(job["config"], {"command": "make report", "env": {"A": "1", "B": "x=y"}})
+        self.assertEqual(job["config"], {"command": "make report", "strict": True, "env": {"A": "1", "B": "x=y"}})
         self.assertEqual((job["timezone"], job["timeout"], job["tags"], job["description"]),
                          ("Europe/Berlin", "10m", {"team": "be"}, "d"))
         self.assertEqual((job["concurrency"], job["max_concurrent"], job["missed_run_policy"], job["enabled"]),
@@ -58,7 +58,7 @@ class Jobs(CtlCase):
     def test_create_by_executor_and_config(self):
         self.out("job", "create", "--name", "x", "--schedule", "@manually", "--executor", "shell", "--config",
                  '{"command": "true", "cwd": "/"}')
-        self.assertEqual(self.job("x")["config"], {"command": "true", "cwd": "/"})
+        self.assertEqual(self.job("x")["config"], {"command": "true", "cwd": "/", "strict": True})
 
     def test_dry_run(self):
         out = self.out("job", "create", "--name", "x", "--schedule", "@daily", "--command", "true", "--dry-run")
@@ -106,11 +106,11 @@ class Jobs(CtlCase):
         before = self.job("x")
         self.out("job", "update", "x", "--run-timeout", "7m", "--tag", "b=2", "--env", "B=2")
         after = self.job("x")
-        self.assertEqual(after["config"], {"command": "old", "env": {"A": "1", "B": "2"}})
+        self.assertEqual(after["config"], {"command": "old", "strict": True, "env": {"A": "1", "B": "2"}})
         self.assertEqual((after["timeout"], after["tags"], after["schedule"]), ("7m", {"a": "1", "b": "2"}, "@daily"))
         self.assertEqual(after["version"], before["version"] + 1)
         self.out("job", "update", "x", "--command", "new")
-        self.assertEqual(self.job("x")["config"], {"command": "new", "env": {"A": "1", "B": "2"}})
+        self.assertEqual(self.job("x")["config"], {"command": "new", "strict": True, "env": {"A": "1", "B": "2"}})
 
     def test_update_to_another_executor_drops_the_old_config(self):
         self.node.create(name="x", schedule="@daily", command={"command": "old", "env": {"A": "1"}})
@@ -118,7 +118,7 @@ class Jobs(CtlCase):
         self.assertEqual((self.job("x")["executor"], self.job("x")["config"]),
                          ("http", {"url": "http://127.0.0.1:9/", "method": "POST"}))
         self.out("job", "update", "x", "--executor", "shell", "--config", '{"command": "true"}')
-        self.assertEqual((self.job("x")["executor"], self.job("x")["config"]), ("shell", {"command": "true"}))
+        self.assertEqual((self.job("x")["executor"], self.job("x")["config"]), ("shell", {"command": "true", "strict": True}))
 
     def test_update_from_a_file(self):
         self.node.create(name="x", schedule="@daily", command="true")
@@ -252,9 +252,9 @@ class Apply(CtlCase):
         self.assertEqual([self.job(name)["version"] for name in "ab"], versions)
         Path(path).write_text(Path(path).read_text().replace("echo a", "echo A"))
         self.assertRegex(self.out("job", "apply", "-f", path, "--dry-run"), r'^job "a" would be updated .*\njob "b" unchanged ')
-        self.assertEqual(self.job("a")["config"], {"command": "echo a"})
+        self.assertEqual(self.job("a")["config"], {"command": "echo a", "strict": True})
         self.assertRegex(self.out("job", "apply", "-f", path), r'^job "a" updated .*\njob "b" unchanged ')
-        self.assertEqual(self.job("a")["config"], {"command": "echo A"})
+        self.assertEqual(self.job("a")["config"], {"command": "echo A", "strict": True})
 
     def test_what_get_and_list_print_can_be_applied(self):
         self.node.create(name="a", schedule=["*/5 * 29 2 *", "@at 2099-01-01T00:00:00Z"], command="echo 'x: y' # z\necho \u00e9\n",

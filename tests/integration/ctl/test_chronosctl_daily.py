@@ -26,7 +26,7 @@ class Diff(CtlCase):
                                       "- {name: new, schedule: '@daily', command: make report}\n")
         self.assertRegex(self.out("job", "diff", "-f", path, code=DIFFERENT),
                          r'(?s)^~ job "a" would be updated\n    schedule: @daily  ->  0 3 \* \* \*\n.*'
-                         r'\+ job "new" would be created\n    config/command: make report\n    schedule: @daily\n.*1 unchanged.\n$')
+                         r'\+ job "new" would be created\n    config/command: make report\n    config/strict: true\n    schedule: @daily\n.*1 unchanged.\n$')
         self.assertEqual(self.out("job", "diff", "-f", path, "-o", "name", code=DIFFERENT), "a\nnew\n")
         changes = json.loads(self.out("job", "diff", "-f", path, "-o", "json", code=DIFFERENT))["changes"]
         self.assertEqual([(c["kind"], c["name"], c["action"]) for c in changes], [("job", "a", "update"), ("job", "new", "create")])
@@ -74,7 +74,7 @@ class Prune(CtlCase):
 
     def assert_untouched(self):
         self.assertEqual(self.names(), ["in-file", "old", "older", "other"])
-        self.assertEqual(self.job("in-file")["config"], {"command": "true"})
+        self.assertEqual(self.job("in-file")["config"], {"command": "true", "strict": True})
 
     def test_deletes_what_is_in_no_file(self):
         out = self.out(*self.command, "--dry-run")
@@ -280,7 +280,7 @@ class Audit(CtlCase):
         self.node.create(name="nightly", description="Copies the data of all shops to the archive", schedule="@daily",
                          command="/opt/copy --all")
         out, err = self.ctl("audit", "list", "--job", "nightly")
-        self.assertRegex(out, r'job\.create +job nightly +config/command: /opt/copy --all; schedule: @daily')
+        self.assertRegex(out, r'job\.create +job nightly +config/command: /opt/copy --all; config/strict: true; schedule: @daily')
         self.assertEqual(err, "")
 
     def test_what_does_not_exist(self):

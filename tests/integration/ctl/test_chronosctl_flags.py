@@ -49,7 +49,7 @@ class Flags(CtlCase):
         token = self.file("token", "x" * 40)
         job = self.file("job.yaml", "name: filed\nschedule: '@manually'\ncommand: 'true'\n")
         self.out("job", "create", "-f", job, "--token-file", token, "--request-timeout", "9s")
-        self.assertEqual(self.job("filed")["timeout"], "1h")
+        self.assertEqual(self.job("filed")["timeout"], "never")
 
     def test_a_single_node_has_no_successor(self):
         self.assertIn("no other node", self.err("cluster", "transfer-leadership", code=REFUSED))

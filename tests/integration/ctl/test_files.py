@@ -81,7 +81,7 @@ class Order(FilesCase):
         text = re.search(r"```yaml\n(.*?)```", (ROOT / "docs" / "guides/pipelines.md").read_text(), re.S)[1]
         self.assertEqual(self.run_file("apply", text, "--dry-run")[0].count("would be created"), 3)
         shown = self.run_file("diff", text, code=DIFFERENT)[0]
-        self.assertIn('job "summary" would be created\n    config/command: ./summary\n    depends_on: ["load"]\n', shown)
+        self.assertIn('job "summary" would be created\n    config/command: ./summary\n    config/strict: true\n    depends_on: ["load"]\n', shown)
         self.assertIn("3 jobs: 3 created", self.run_file("import", text)[0])
         self.assertEqual(self.run_file("apply", text)[0].count("unchanged"), 3)
 

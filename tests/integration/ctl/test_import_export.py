@@ -231,7 +231,7 @@ class Secrets(TransferCase):
         self.assertIn("config/command: ", err)
         self.node.create(name="x", schedule="@daily", command="kept")
         self.err("job", "import", "-f", "-", "--on-conflict", "replace", stdin=text, code=REFUSED)
-        self.assertEqual(self.job("x")["config"], {"command": "kept"})
+        self.assertEqual(self.job("x")["config"], {"command": "kept", "strict": True})
 
     def test_a_secret_given_may_be_another(self):
         """Only the server can compare masked values: it answers with an ETag if nothing would change."""

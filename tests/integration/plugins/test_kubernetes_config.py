@@ -69,7 +69,7 @@ class Config(TestCase):
 
     def test_a_command_is_not_masked(self):
         config = {"image": "a", "command": "./report --password=$PW pw=$PW"}
-        self.assertEqual(self.node.create(**job("command", config))["config"], config)
+        self.assertEqual(self.node.create(**job("command", config))["config"], {**config, "strict": True})
 
     def test_a_command_beside_the_short_form(self):
         answer = self.node.post("/api/v1/jobs", {"name": "beside", "schedule": "@manually", "kubernetes": {"image": "a"}, "command": "ls"})

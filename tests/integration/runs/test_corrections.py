@@ -34,7 +34,6 @@ class Row:
     flags: str = ""  # for the fields that FLAGS lacks
     fill: object = None  # for a fix that is an example: makes changed fields of it, as a reader would
     in_crontab: bool = True
-    always: str = ""  # a call that must also happen after a failure
 
 
 def example(*pairs, form="{}"):
@@ -55,8 +54,6 @@ def request(code, fields, flags="", **more):
 
 ROWS = [
     Row("shell_syntax", "if other; then work;", fill=example(form="if other; then work; {}")),
-    Row("bash_redirect", "work &>> log"),
-    Row("bash_syntax", "source /dev/null && work"),
     Row("redirect_typo", "work >log 2&>1"),
     Row("redirect_typo", "work 2&1>/dev/null"),
     Row("escaped_percent", r'work "+\%F"', "work +%F", in_crontab=False),
@@ -65,27 +62,17 @@ ROWS = [
     setting("argv_without_shell", {"command": None, "executor": "shell", "argv": ["work", ">", "log"]},
             """--executor shell --config '{"argv": ["work", ">", "log"]}'""", does="work",
             fill=lambda fix: {"argv": None, "executor": None, **yaml.safe_load(fix.replace("PROGRAM ARGUMENT ...", "work > log"))}),
-    Row("pipe_hides_failure", "work | other"),
-    Row("pipe_hides_failure", "work | grep -v noise", in_crontab=False),  # such a line gets observe_guards
-    *(Row("line_hides_failure", command) for command in (
-        "work; echo done", "work; git commit; git push", "mkdir .; work; echo done", "yes | work; echo done", "other; work # last",
-        "n=$(grep -c zzz /dev/null); work; echo done", "test -e nothing && other; work")),
-    Row("line_hides_failure", "work >log 2>&1; mail root <log", always="mail root"),
-    Row("line_hides_failure", "other open; work; other close", always="other close"),
-    Row("line_hides_failure", "work\nother", always="other", fill=example("COMMAND", "work", form="{}\nother\nexit ${failed:-$?}"), in_crontab=False),
+    *(setting("shell_hides_failure", {"strict": False}, "--strict=false", command=command, does="work") for command in (
+        "work | other", "work | grep -v noise", "work; echo done", "yes | work; echo done", "n=$(grep -c zzz /dev/null); work; echo done")),
     Row("or_hides_failure", "work && echo ok || echo failed"),
     Row("or_hides_failure", "work || curl -f monitor"),
     Row("and_hides_failure", "set -e; make && other; other", "make"),
     Row("or_hides_failure", "work || echo failed"),
-    Row("shell_hides_failure", "sh -c 'work | other'", fill=example("...", "work | other")),
-    Row("shell_hides_failure", "sh -ec 'work | other; echo'", fill=example("...", "work | other; echo")),
+    *(Row("shell_hides_failure", f"sh -c '{script}'", fill=example(form=f"bash -c '{{}} {script}'")) for script in ("work | other", "work; other")),
     Row("export_hides_failure", "set -e; export T=$(work); other", fill=example("...", "work", form="set -e; {}; other")),
     Row("wait_hides_failure", "work & other & wait", fill=example("FIRST", "work", "SECOND", "other", " ...;", "")),
     setting("guard_hides_failure", {"guarded": True}, "--guarded", command="test -d . && work", does="work"),
     setting("guard_hides_failure", {"guarded": True}, "--guarded", does="work"),
-    setting("filter_fails_run", {"strict": True}, "--strict", command="work | grep -v noise", does="work"),
-    Row("unchecked_cd", "cd .; rsync . copy", "rsync . copy"),
-    Row("words_after_cd", "cd . work"),
     Row("background_command", "work &"),
     Row("unquoted_url", f"work {URL}?a=1&b=2", f"work {URL}?a=1&b=2", fill=example("https://HOST/PATH", URL, form="work {}")),
     Row("docker_needs_terminal", "docker exec -it app work", "docker exec -i app work"),
@@ -98,11 +85,8 @@ ROWS = [
     Row("unquoted_pattern", "find . -name *", "find . -name *"),
     setting("stops_own_node", {}, command="sv stop chronos", does="sv stop chronos"),
     setting("dispatcher_skips_minute", {"schedule": "* * * * *"}, command="work schedule:run", does="work schedule:run"),
-    setting("unset_variable", {}, command='work "$PLACE/tmp"', does="work /srv/tmp"),
-    setting("unset_variable", {}, command='export PLACE="${PLACE}"; work "$PLACE/tmp"', does="work /srv/tmp"),
-    Row("unknown_variable", "work $CHRONOS_ATEMPT", "work 1", fill=example(form="work {}")),
     *(setting(code, {"params": {"place": "a"}}, "--param place=a", command=command, fill=example("NAME", "PLACE", form="work {}")) for code, command in (
-        ("parameter_by_name", "work $place"), ("unknown_parameter", "work $CHRONOS_PARAM_PLAEC"), ("foreign_template", "work {{ params.place }}"))),
+        ("unknown_parameter", "work $CHRONOS_PARAM_PLAEC"), ("foreign_template", "work {{ params.place }}"))),
     setting("ssh_outlives_attempt", {"retry_policy": {"max_attempts": 2}}, "--max-attempts 2", command="ssh db1 work",
             fill=example("HOST", "db1", "LOCK_FILE", "lock", "COMMAND", "work")),  # commands/test_ssh.py runs it
     Row("script_directory", 'work "$(dirname "$0")"', "work /usr", fill=lambda fix: {"command": 'work "$PWD"', "cwd": "/usr"}),
@@ -143,7 +127,7 @@ def follow(row, message):
     for text in texts:
         if text.startswith("--"):
             flags += shlex.split(text)
-        elif text.startswith(("SHELL=", "TO=")):
+        elif text.startswith("TO="):
             job["env"] = dict([text.split("=")])
         elif text.startswith("max_interval: "):
             job["retry_policy"] = job["retry_policy"] | yaml.safe_load(text)
@@ -188,7 +172,6 @@ class Corrections(CtlCase):
             run = self.node.post("/api/v1/executors/shell/test", {"config": {"cwd": str(self.bin), **config, "env": env}}).json
             self.assertEqual(run["status"], status, (config, run))
             self.assertIn(row.does, [line.strip() for line in calls.read_text().splitlines()], config)
-            self.assertIn(row.always, calls.read_text(), config)
 
     def assert_corrected(self, row, job):
         stored, advice = self.save(job)
@@ -206,12 +189,8 @@ class Corrections(CtlCase):
                 self.assert_corrected(row, follow(row, advice["message"])[0])
 
     def test_no_correction_is_offered_if_none_is_safe(self):
-        for command in ("work; echo $? >rc", "work; exit 0", "(work; other) >log", "docker exec app sh -c 'work | other'",
-                        "yes | work | other", "sh -c 'yes | work | other'", "work | grep -v noise >log; mail root <log"):
-            advice, = self.save(job_of(Row("", command)))[1]
-            self.assertEqual((advice.get("fix"), "`" in advice["message"]), (None, False), advice)
-        row = Row("", "work; code=$?; echo $code >rc; exit $code")
-        self.assert_corrected(row, job_of(row))
+        advice, = self.save(job_of(Row("", "for i in 1 2; do work || echo failed; done")))[1]
+        self.assertEqual((advice.get("fix"), "`" in advice["message"]), (None, False), advice)
 
     def test_in_flags(self):
         def create(row, job, more):
@@ -222,7 +201,7 @@ class Corrections(CtlCase):
             with self.subTest(row.code, command=row.command):
                 message, = (line for line in create(row, job_of(row), [])[1].splitlines() if f"[{row.code}]" in line)
                 self.assertNotRegex(message, r"`\w+: ")
-                if row.code in ("cpu_is_time", "argv_without_shell", "guard_hides_failure"):  # the advised flag replaces those of the row
+                if row.code in ("cpu_is_time", "argv_without_shell", "guard_hides_failure") or "strict" in row.fields:  # the advised flag replaces those of the row
                     row = replace(row, flags="", fill=None)
                 job, flags = follow(row, message.replace("PROGRAM ARGUMENT ...", "work > log"))
                 if row.fill:
@@ -237,20 +216,15 @@ class Corrections(CtlCase):
         module = self.file("edits.mjs", (ROOT / "core/node/web/page/edits.js").read_text() + """
             import {readFileSync} from "node:fs";
             console.log(JSON.stringify(JSON.parse(readFileSync(0, "utf8")).map(([job, advice]) => corrected(job, advice))));""")
-        jobs = [(row, job_of(row)) for row in ROWS]
-        for _ in range(2):  # a pipe with a filter takes two clicks
-            saved = [self.save(job) for _, job in jobs]
-            forms = [({key: job[key] for key in ("name", "schedule", "executor", "config", "timeout", "retry_policy", "ping")
-                       if key in job and ("ping" not in job or key in ("name", "schedule", "ping"))}, advice[0]) for job, advice in saved]
-            results = json.loads(subprocess.run(["node", module], input=json.dumps(forms), capture_output=True, text=True, check=True).stdout)
-            offered = [(row, job) for (row, _), job in zip(jobs, results, strict=True) if job]
-            self.assertTrue(offered)
-            jobs = [(row, job) for row, job in offered if self.save(job)[1]]
-            for row, job in offered:
-                if (row, job) not in jobs:
-                    with self.subTest(row.code, command=row.command):
-                        self.assert_corrected(row, job)
-        self.assertEqual(jobs, [])
+        saved = [self.save(job_of(row)) for row in ROWS]
+        forms = [({key: job[key] for key in ("name", "schedule", "executor", "config", "timeout", "retry_policy", "ping")
+                   if key in job and ("ping" not in job or key in ("name", "schedule", "ping"))}, advice[0]) for job, advice in saved]
+        results = json.loads(subprocess.run(["node", module], input=json.dumps(forms), capture_output=True, text=True, check=True).stdout)
+        offered = [(row, job) for row, job in zip(ROWS, results, strict=True) if job]
+        self.assertTrue(offered)
+        for row, job in offered:
+            with self.subTest(row.code, command=row.command):
+                self.assert_corrected(row, job)
 
     @unittest.skipUnless(IS_ISOLATED, "needs root, for namespaces")
     def test_in_a_crontab(self):
@@ -299,20 +273,6 @@ class WholeFiles(unittest.TestCase):
         fix, = {text.split("`")[1] for text in self.start("APP=x\nT=$HOME/${APP}" + lines)}
         self.assertEqual(self.outputs_after(fix + lines), ["/usr/x/log /usr", "/usr/x/tmp"])
 
-    def test_a_variable_is_unset_if_the_node_lacks_it_too(self):
-        text = f'OWN=a\n{RARE} echo "$NOPE/tmp"\n{RARE} echo $SHOP $OWN\n'
-        advice, = self.start(text)
-        self.assertRegex(advice, r"^\$NOPE is empty, because neither the crontab nor .*\[unset_variable\]")
-        self.assertEqual(self.outputs_after("NOPE=/x\n" + text), ["/srv/shop a", "/x/tmp"])
-
-    def test_bash_also_replaces_a_later_shell(self):
-        text = f"SHELL=/bin/sh\n{RARE} [[ a ]] && echo good\n{RARE} sync | cat\n"
-        syntax, pipe = sorted(self.start(text))
-        for advice in (syntax, pipe):
-            self.assertIn("at the top of the crontab and in place of each line that sets SHELL to sh", advice)
-        shell, front = pipe.split("`")[1::2]
-        self.assertEqual(self.outputs_after(f"{shell}\n" + text.replace("SHELL=/bin/sh", shell).replace("sync", f"{front} sync")), ["", "good"])
-
     def test_a_dispatcher_needs_the_dialect_of_cron(self):
         text = "* * * * * true schedule:run\n"
         with FileNode(text) as node:
@@ -323,18 +283,10 @@ class WholeFiles(unittest.TestCase):
             self.assertEqual([job["concurrency"] for job in node.jobs()], ["allow"])
             self.assertNotIn("dispatcher_skips_minute", node.log())
 
-    def test_no_advice_needs_a_missing_bash(self):
-        node = FileNode(f"{RARE} sync | cat\n{RARE} cat <(sync)\n{RARE} sh -c 'sync | cat'\n")
-        self.addCleanup(node.close)
-        node.prefix = ["unshare", "--mount", "sh", "-ec", 'mount --bind /dev/null /bin/bash; exec "$@"', "sh"]
-        node.start()
-        wait_for(lambda: "jobs file applied" in node.log(), "the log")
-        self.assertEqual(["`" in advice for advice in re.findall(r'reason="(.*\])" file=', node.log())], [False] * 3)
-
     def test_the_log_shows_no_correction_that_it_must_escape(self):
-        commands = ('work "a b" &>> log', r"find . -name *.log -exec gzip {} \;", "find . -name *.$USER", f"work {URL}?a=1&b=$USER")
+        commands = ('work "a b" 2>1', r"find . -name *.log -exec gzip {} \;", "find . -name *.$USER", f"work {URL}?a=1&b=$USER")
         advice = self.start("".join(f"{RARE} {command}\n" for command in commands))
-        self.assertEqual([text.split("`")[1::2] for text in advice], [["COMMAND >> FILE 2>&1"], ["-name '*.log'"], [], []])
+        self.assertEqual([text.split("`")[1::2] for text in advice], [["2>&1"], ["-name '*.log'"], [], []])
 
         advice, = self.start(yaml.safe_dump(job_of(Row("", fields={"env": {"TO": "~/a"}}))), "jobs.yaml")
         self.assertIn("command: the text that chronosctl validate shows", advice)

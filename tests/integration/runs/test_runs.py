@@ -155,9 +155,7 @@ class ShellTest(RunCase):
                 self.shell(f"exit-{code}", f"exit {code}")
                 run = self.run_job(f"exit-{code}")
                 self.assertEqual((run["status"], run["exit_code"]), (status, code))
-                error, _, hint = (run["error"] or "").partition("; ")
-                self.assertEqual(error, "" if code == 0 else f"the process exited with code {code}")
-                self.assertEqual("--guarded" in hint, code == 1)
+                self.assertEqual(run["error"] or "", "" if code == 0 else f"the process exited with code {code}")
         self.shell("lenient", "exit 3", success_exit_codes=[0, 3])
         self.assertEqual(self.run_job("lenient")["status"], "success")
         self.shell("killed", "kill -SEGV $$")
@@ -432,7 +430,7 @@ class EndTest(TreeCase):
     def test_cancel_twice_is_one_cancel(self):
         """The command has its grace period after both requests, and ends by itself."""
         gate = self.node.work / "twice.gate"
-        self.shell("cancelled-twice", f"trap 'echo asked' TERM; echo ready; until [ -e {gate} ]; do sleep 0.05; done 2>/dev/null; exit 7")
+        self.shell("cancelled-twice", f"trap 'echo asked' TERM; echo ready; until [ -e {gate} ]; do sleep 0.05 || true; done 2>/dev/null; exit 7")
         run = self.node.trigger("cancelled-twice")
         for said in (b"ready\n", b"ready\nasked\n"):
             wait_for(lambda: self.node.get(f"{RUNS}/{run['id']}/output").body == said, said)

@@ -105,6 +105,12 @@ class Command(BackupCase):
         self.assertEqual(run["output"], f"got {os.stat(self.folder / name).st_size}\noh\nthe backup has passed its drill\n")
         self.ctl("cluster", "restore", "--check", str(self.folder / name))
 
+    def test_a_failure_inside_a_pipe_is_no_backup(self):
+        node = self.node("schedule: '@daily', command: 'gzip | (cat; exit 3) | cat >/dev/null; true'").start()
+        self.wait_for_job(node)
+        run = node.trigger(JOB)["id"]
+        self.assertEqual(wait_for(lambda: (node.execution(run)["attempts"] or [{}])[0].get("exit_code"), "the failure"), 3)
+
     def test_failure_and_cancel(self):
         node = self.node(f"schedule: '@daily', command: 'touch {self.folder}/began; read line <{self.folder}/fifo; exit 3'").start()
         os.mkfifo(self.folder / "fifo")

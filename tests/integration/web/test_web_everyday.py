@@ -51,7 +51,7 @@ class Everyday(PageCase):
             page.press_moving("Save")
             page.sees("No run yet")
             job = node.get("/api/v1/jobs/a").json
-            self.assertEqual((job["schedule"], job["config"]), ("30 2 1 1 *", {"command": command}))
+            self.assertEqual((job["schedule"], job["config"]), ("30 2 1 1 *", {"command": command, "strict": False}))
 
             page.press_moving("Run now")
             page.sees("(?s)Newest run.*Running.*nugeb")
@@ -87,7 +87,7 @@ class Everyday(PageCase):
         with Node() as node:
             page = self.show(node, "new")
             page.write("Name", "backup")
-            page.sees(r"pipefail\)\.\n")  # the help of the ticked "Strict" names no other default
+            page.sees(r"at an unset variable\.\n")  # the help of the ticked "Strict" names no other default
             page.write("Command", 'printf %s "$PGPASSWORD" > dump')
             page.write("Working directory", str(node.work))
             page.press_moving("Add variable")

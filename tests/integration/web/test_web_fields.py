@@ -117,7 +117,7 @@ class Fields(PageCase):
             page.write("Command", "#!/usr/bin/env python3\npass")
             self.save("a")
             job = node.get("/api/v1/jobs/a").json
-            self.assertEqual((job["tags"], list(job["config"])), ({"team": "web"}, ["command"]))
+            self.assertEqual((job["tags"], list(job["config"])), ({"team": "web"}, ["command", "strict"]))
 
     def test_other_work_and_back(self):
         with Node() as node:

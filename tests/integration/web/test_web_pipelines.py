@@ -123,7 +123,7 @@ class Pipelines(PageCase):
             page.sees(r"(?s)ledger\s+1 problem.*5 steps: ledger, tax, fees.*succeeded.*Next: ")
             page.press("ledger")
             page.press(f"See the round of {problem['subject']}")
-            page.sees(r"(?s)The round of ledger failed\s+\w+ \d+ \w+ [\d:]+, region=us.*code 1.*no rate for us.*region=us.*region=eu.*2 rounds")
+            page.sees(r"(?s)The round of ledger failed\s+\w+ \d+ \w+ [\d:]+, region=us.*test exited with 1.*no rate for us.*region=us.*region=eu.*2 rounds")
             self.assertTrue(page.script(f"return scrollY === 0 && document.querySelector('.failure pre').getBoundingClientRect().bottom <= {height}"), width)
             self.assertEqual(page.script(f"return [...document.querySelectorAll('.box')].map((box) => box.getBoundingClientRect()).filter((at) => at.left >= 0 && at.right <= {width}).length"), 5)
         self.visit("pipelines?q=ledger").press("Pause: ledger")

@@ -153,7 +153,7 @@ class Views(PageCase):
                 self.assertTrue(view not in ("", f"runs/{run}", f"jobs/{job}") or page.script(error), view)
             page.sees(r"(?s)sh -c 'seq 99; echo disk full; exit 3'.*Show the defaults\s+Catch-up limit\s+7\s+Answered by")
             page.press("Show the defaults")
-            page.sees(r"Timeout\s+1h")
+            page.sees(r"Timeout\s+never")
             self.assertNotIn("Result", self.visit("runs?job=plain", "exit code 3"))
             page.press("Filters (1)")
             page.sees("Result")

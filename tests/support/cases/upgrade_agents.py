@@ -124,6 +124,32 @@ class OldAgents(AgentsOfRelease):
             self.runs_on("poll", "after", "web-1", "web-2")
         self.has_no_problem()
 
+    def test_new_commands_are_strict_by_the_new_rules(self):
+        """An agent's own `strict` would fail at the closed pipe, and pass the unset variable."""
+        results = {"yes | head -1; grep -c none /dev/null": ("success", "y\n0\n"), "false | cat; echo too far": ("failed", ""),
+                   "#!/bin/sh\nyes | head -1\necho $LINENO\nfalse\necho too far": ("failed", "y\n3\n"),
+                   "exec 2>/dev/null; echo $UNSET": ("failed", ""), "echo '${BASH_VERSION:+a}' \"$CHRONOS_FAILED_STEP\"": ("success", "${BASH_VERSION:+a} \n")}
+        fields = {"hosts": "web-1", "all": False}
+        self.fleet.job("stored", command="false | cat", **fields)
+        self.restart_node()
+        self.assertEqual(self.fleet.run("stored")["status"], "success")
+        for number, (command, result) in enumerate(results.items()):
+            self.assertEqual(self.fleet.job(f"job-{number}", command=command, **fields)["timeout"], "never")
+            run = self.fleet.run(f"job-{number}")
+            self.assertEqual((run["status"], run["output"] or ""), result, command)
+
+        for name, (command, result) in {"idle": ("[ -e /missing ] && yes | head -1", ("success", "skips_rest")),
+                                        "broken": ("[ -e / ] && false | cat", ("failed", None))}.items():
+            self.fleet.job(name, command=command, observe_guards=True, **fields)
+            run = self.fleet.run(name)
+            self.assertEqual((run["status"], run["reason"]), result, name)
+
+        (self.fleet.folder / "notes").touch()
+        self.fleet.job("own", command=f"yes | head -1; {self.note('first')}; false | cat; {self.note('second')}", autonomous=True, **EACH_SECOND)
+        for _ in range(2):
+            self.runs_on("own", "first", "web-1", "web-2")
+        self.assertEqual({word for word, _, _ in self.notes("own")}, {"first"})
+
     def test_edits_and_a_restore(self):
         jobs = {"one": ["web-1"], "all": ["web-1", "web-2"], "own": ["web-1"], "own-all": ["web-1", "web-2"]}
         (self.fleet.folder / "notes").touch()

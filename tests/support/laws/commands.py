@@ -16,7 +16,7 @@ result=success fault=
 [ ! -e "fault-$key" ] || read -r fault <"fault-$key"
 case $fault in always | "attempt-$CHRONOS_ATTEMPT" | "$CHRONOS_NODE_ID") result=failed ;; esac
 say start
-case $- in *e*) say strict ;; esac
+case $options in *e*) ;; *) say strict ;; esac  # the option, which is false
 [ -z "${FROM_FILE:-}" ] || say env_file
 [ ! -e "gate-$key" ] || { say held; flock -s 9; } 9<"gate-$key"
 [ -z "$CHRONOS_OUTPUTS" ] || echo "made=$CHRONOS_EXECUTION_ID" >>"$CHRONOS_OUTPUTS"
@@ -58,7 +58,7 @@ class Commands:
         (folder / "journal").chmod(0o666)
 
     def command(self, key):
-        return f"cd {self.folder}; key={key}; . ./script"
+        return f"cd {self.folder}; key={key} options=$-; . ./script"
 
     def set_fault(self, key, fault="always"):
         """`fault` is always, nothing (to do: exit code 3), guard (the same as `guarded` has it), attempt-N, the name of a node, or None.

@@ -117,7 +117,7 @@ def draw_parents(random, keys):
 @feature("failover_after", 0, "0s", "2h", "2h", "never", "never")
 @feature("preflight", 0, False)
 @feature("accepted_warnings", 0, ["traceback"])
-@feature("ignore_advice", 0, ["pipe_hides_failure"])
+@feature("ignore_advice", 0, ["shell_hides_failure"])
 def judged_by_other_laws(world, job, value):
     return ()
 
@@ -152,7 +152,7 @@ def it_follows_all_items(world, job, _):
             yield f"it did not run after all items of {whole}"
 
 
-@feature("strict", 0, True)
+@feature("strict", 0, False)
 @feature("env_file", 0, True)
 def commands_get_their_options(world, job, _):
     for attempt in fresh_attempts(world, job):

@@ -223,7 +223,7 @@ class World(Stage):
         fields["on_excluded"] = has_moves and (None, "next", "previous")[ord(job.key[0]) % 3]
         if fields.get("schedule") in MOVED:
             fields |= {"on_excluded": MOVED[fields["schedule"]][0], "exclude": [*fields["exclude"], NEIGHBOURS]}
-        job.fields = fields = {name: value for name, value in fields.items() if value}
+        job.fields = fields = {name: value for name, value in fields.items() if value or (name, value) == ("strict", False)}
         document = {"name": job.name, **fields}
         if fields.get("placement") == LAST_NODE:
             document["placement"] = {"node": self.cluster.nodes[-1].name}

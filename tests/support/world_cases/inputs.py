@@ -11,7 +11,7 @@ JOB_USER = "nobody" if os.geteuid() == 0 else pwd.getpwuid(os.geteuid()).pw_name
 PEOPLE = {"ann": {"role": "operator"}, "bob": {"role": "operator"}, "cy": {"role": "operator"}, "eve": {"role": "editor"},
           "a": {"role": "editor", "tags": {"team": "a"}}}
 OTHERS_ONLY = {"others_only": True}
-PRINTS = 'echo "[$CHRONOS_PARAM_CUSTOMER]"'
+PRINTS = 'echo "[${CHRONOS_PARAM_CUSTOMER:-}]"'
 
 
 class Case(CtlCase):

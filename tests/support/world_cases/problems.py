@@ -30,7 +30,7 @@ class Case(unittest.TestCase):
         self.api("PUT", f"/notifiers/{name}", {"webhook": {"url": f"{self.hook.url}/{name}"}, "group_wait": "0s", **fields})
 
     def job(self, name, before="", **fields):
-        names = f'{name} "w$CHRONOS_PARAM_WHO" "$CHRONOS_NODE_ID" "${{CHRONOS_SCHEDULED_TIME%T*}}"'
+        names = f'{name} "w${{CHRONOS_PARAM_WHO:-}}" "$CHRONOS_NODE_ID" "${{CHRONOS_SCHEDULED_TIME%T*}}"'
         command = f'{before} cd {self.folder}; for f in {names}; do if [ -e "$f" ]; then echo "broken $f"; exit 3; fi; done'
         defaults = {"retry_policy": ONCE} | ({} if "depends_on" in fields else {"schedule": "@manually"})
         self.node.create(name=name, command=command, **defaults | fields)

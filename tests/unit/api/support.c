@@ -21,7 +21,7 @@ int support_setup(void **state)
     assert_non_null(support);
     support->config.scheduler.timezone = support->timezone;
     memcpy(support->timezone, "UTC", sizeof "UTC");
-    support->config.scheduler.execution_timeout_ms = 3600 * 1000;
+    support->config.scheduler.execution_timeout_ms = -1;
     support->config.scheduler.catchup_limit = 100;
     support->config.scheduler.retry = (struct retry_policy){.max_attempts = 1,
                                                             .initial_interval_ms = 1000,

@@ -49,7 +49,7 @@ static void test_every_default(void **state)
     assert_int_equal(config->scheduler.catchup_limit, 100);
     assert_int_equal(config->scheduler.clock_tolerance_ms, 5000);
     assert_int_equal(config->scheduler.grace_ms, 10000);
-    assert_int_equal(config->scheduler.execution_timeout_ms, 3600000);
+    assert_int_equal(config->scheduler.execution_timeout_ms, -1);
     assert_int_equal(config->scheduler.retry.max_attempts, 1);
     assert_int_equal(config->scheduler.retry.initial_interval_ms, 1000);
     assert_int_equal(config->scheduler.retry.max_interval_ms, 60000);

@@ -178,7 +178,7 @@ static void the_job_does_what_cron_does(void **state)
     (void)state;
     expect_job(CRON_FLAVOUR_DEBIAN, zoned,
                "\"schedule\":\"0 1 */2 * 1\",\"timezone\":\"Asia/Tokyo\",\"day_match\":\"vixie\",\"user\":\"ann\","
-               "\"command\":\"a\\\\b %d\",\"stdin\":\"x\\ny\\n\"");
+               "\"command\":\"a\\\\b %d\",\"strict\":false,\"stdin\":\"x\\ny\\n\"");
     expect_job(CRON_FLAVOUR_CRONIE, zoned, "\"timezone\":\"UTC\"");
     expect_job(CRON_FLAVOUR_CRONIE, zoned, "\"command\":\"a\\\\\\\\b %d\"");
     expect_job(CRON_FLAVOUR_DEBIAN, "A = 'x '\n@daily x\n", "\"A\":\"x\"");

@@ -99,7 +99,7 @@ static void test_minimal(void **state)
         job.text.data,
         "{\"name\":\"n\",\"description\":\"\",\"schedule\":\"@daily\",\"timezone\":\"UTC\","
         "\"dst_gap\":\"fire\",\"dst_overlap\":\"first\",\"day_match\":\"any\",\"executor\":\"shell\","
-        "\"config\":{\"command\":\"true\"},\"timeout\":\"1h\",\"concurrency\":\"forbid\","
+        "\"config\":{\"command\":\"true\",\"strict\":true},\"timeout\":\"never\",\"concurrency\":\"forbid\","
         "\"max_concurrent\":1000,\"missed_run_policy\":\"execute_one\",\"catchup_window\":\"unlimited\","
         "\"catchup_limit\":100,\"on_node_loss\":\"retry\",\"on_lease_loss\":\"cancel\",\"retry_policy\":{\"max_attempts\":1,"
         "\"initial_interval\":\"1s\",\"max_interval\":\"1m\",\"multiplier\":2,\"jitter\":0.1},\"tags\":{},"
@@ -111,7 +111,7 @@ static void test_minimal(void **state)
     assert_string_equal(job.spec.timezone, "UTC");
     assert_int_equal(job.spec.schedule_count, 1);
     assert_string_equal(job.spec.schedules[0], "@daily");
-    assert_int_equal(job.spec.timeout_ms, 3600000);
+    assert_int_equal(job.spec.timeout_ms, 0);
     assert_int_equal(job.spec.retry.max_attempts, 1);
     assert_string_equal(job.executor->id, "shell");
     job_document_deinit(&job);
@@ -418,18 +418,19 @@ static void test_shorthands(void **state)
     static const struct {
         const char *members, *holds;
     } rows[] = {
-        {"\"command\":\"echo\"", "\"executor\":\"shell\",\"config\":{\"command\":\"echo\"}"},
+        {"\"command\":\"echo\"", "\"executor\":\"shell\",\"config\":{\"command\":\"echo\",\"strict\":true}"},
         {"\"command\":{\"argv\":[\"a\"]}", "\"executor\":\"shell\",\"config\":{\"argv\":[\"a\"]}"},
         {"\"webhook\":\"http://x/\"", "\"executor\":\"http\",\"config\":{\"url\":\"http://x/\"}"},
         {"\"command\":\"a\",\"env\":{\"PORT\":8080,\"DEBUG\":true,\"VERSION\":1.10,\"N\":1e3},\"cwd\":\"/srv\"",
-         "\"config\":{\"command\":\"a\",\"env\":{\"PORT\":\"8080\",\"DEBUG\":\"true\",\"VERSION\":\"1.10\",\"N\":\"1e3\"},\"cwd\":\"/srv\"}"},
+         "\"config\":{\"command\":\"a\",\"env\":{\"PORT\":\"8080\",\"DEBUG\":\"true\",\"VERSION\":\"1.10\",\"N\":\"1e3\"},\"cwd\":\"/srv\",\"strict\":true}"},
         {"\"command\":\"a\",\"config\":{\"cwd\":\"/srv\"},\"umask\":22",
-         "\"config\":{\"cwd\":\"/srv\",\"command\":\"a\",\"umask\":\"22\"}"},
+         "\"config\":{\"cwd\":\"/srv\",\"command\":\"a\",\"umask\":\"22\",\"strict\":true}"},
         {"\"executor\":\"shell\",\"argv\":[\"sleep\",1.0],\"env\":null,\"limits\":null",
          "\"config\":{\"argv\":[\"sleep\",\"1.0\"]}"},
         {"\"command\":\"a\",\"config\":{\"limits\":{\"cpu\":\"1s\"}},\"limits\":{\"processes\":9}",
-         "\"config\":{\"limits\":{\"cpu\":\"1s\",\"processes\":9},\"command\":\"a\"}"},
-        {"\"executor\":null,\"config\":null,\"command\":5", "\"executor\":\"shell\",\"config\":{\"command\":\"5\"}"},
+         "\"config\":{\"limits\":{\"cpu\":\"1s\",\"processes\":9},\"command\":\"a\",\"strict\":true}"},
+        {"\"executor\":null,\"config\":null,\"command\":5",
+         "\"executor\":\"shell\",\"config\":{\"command\":\"5\",\"strict\":true}"},
         {"\"webhook\":\"http://x/\",\"method\":\"POST\",\"timeout\":\"5s\"",
          "\"config\":{\"url\":\"http://x/\",\"method\":\"POST\"},\"timeout\":\"5s\""}, /* a field of the job */
         {"\"webhook\":\"http://x/\",\"method\":\"get\"", "\"config\":{\"url\":\"http://x/\",\"method\":\"GET\"}"},

@@ -144,7 +144,7 @@ static void test_an_assignment_has_config_and_overrides(void **state)
     const struct id id = node_trigger(&node, &job, NULL);
     struct open_run run = run_open(&node, &id);
     run.overrides = (struct bytes){"{\"a\":1}", 7};
-    OK(runner_assignment(node.runner, &run, 3, &assignment, &memory, &failure));
+    OK(runner_assignment(node.runner, &run, 3, false, &assignment, &memory, &failure));
     assert_true(assignment.attempt == 3 && assignment.timeout_ms == 90000 &&
                 assignment.captured_output_bytes == CAPTURED);
     assert_string_equal(assignment.executor, "probe");
@@ -153,7 +153,7 @@ static void test_an_assignment_has_config_and_overrides(void **state)
     assert_memory_equal(assignment.overrides.data, "{\"a\":1}", 7);
     runner_assignment_deinit(&memory);
     run.job_version = 99;
-    assert_int_equal(runner_assignment(node.runner, &run, 1, &assignment, &memory, &failure), STATUS_NOT_FOUND);
+    assert_int_equal(runner_assignment(node.runner, &run, 1, false, &assignment, &memory, &failure), STATUS_NOT_FOUND);
 }
 
 static void add_variable(const struct keyring *keys, const char *name, const char *value, bool is_secret)

@@ -566,7 +566,7 @@ const struct command command_job_create = {
     .summary = "Create a job from flags, or the jobs of files",
     .examples =
         "chronosctl job create --name nightly --schedule '0 4 * * *' --timezone Europe/Berlin --command 'make report'\n"
-        "chronosctl job create dump --schedule @daily --strict --command 'pg_dump shop | gzip > shop.gz'\n"
+        "chronosctl job create dump --schedule @daily --command 'pg_dump shop | gzip > shop.gz'\n"
         "chronosctl job create --name ping --schedule '@every 30s' --webhook https://example.com/ping --method POST\n"
         "chronosctl job create trim --schedule @weekly --command 'fstrim -a' --hosts 'web-*' --placement all\n"
         "chronosctl job create -f jobs.yaml --dry-run\n",
@@ -574,8 +574,7 @@ const struct command command_job_create = {
         "A file holds one job, a list of jobs, or \"jobs:\" with a list. YAML files may have several documents:\n"
         "  name: nightly\n"
         "  schedule: \"0 2 * * *\"\n"
-        "  command: make report\n"
-        "  strict: true\n",
+        "  command: make report\n",
 };
 
 const struct command command_job_update = {

@@ -62,9 +62,6 @@ void show_warnings_as_flags(const char *prefix, const cJSON *response)
 {
     auto_json cJSON *sentences = cJSON_CreateArray();
     for (struct warning_reader reader = warnings_of(response); sentences != NULL && warnings_next(&reader);) {
-        /* For a pipe with a filter, the sentence has this setting besides the corrected line. */
-        if (reader.warning.fix_line > 0 && strcmp(reader.warning.code, "pipe_hides_failure") == 0)
-            reader.warning.fix = "strict: true";
 
         if (strcmp(reader.warning.field, "/placement/node") == 0)
             reader.text = reader.message; /* It names the node. */

@@ -15,7 +15,8 @@ static const struct {
 } own_flags[] = {
     {JOB_TOPIC_WHAT, {"command", 0, FLAG_TEXT, "CMD", "command for the shell"}},
     {JOB_TOPIC_WHAT,
-     {"strict", 0, FLAG_SWITCH, NULL, "fail at the first command that fails, even in a pipe; =false turns it off"}},
+     {"strict", 0, FLAG_SWITCH, NULL,
+      "stop at the first error or unset variable (default); =false runs plain /bin/sh"}},
     {JOB_TOPIC_WHAT, {"env", 0, FLAG_LIST, "KEY=VALUE", "environment variable of the command; repeatable"}},
     {JOB_TOPIC_WHAT,
      {"env-file", 0, FLAG_TEXT, "PATH", "file with environment variables, on the machine of the run; '' removes it"}},

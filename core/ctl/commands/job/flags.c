@@ -346,11 +346,9 @@ static enum status put_strict(const struct arguments *arguments, cJSON *config, 
 {
     if (!arguments_has(arguments, "strict"))
         return STATUS_OK;
-    if (!arguments_switch(arguments, "strict", true))
-        return unset_option(arguments, config, "strict", err);
 
     cJSON_DeleteItemFromObjectCaseSensitive(config, "strict");
-    return put(config, "strict", cJSON_CreateTrue(), err);
+    return put(config, "strict", cJSON_CreateBool(arguments_switch(arguments, "strict", true)), err);
 }
 
 static enum status put_env_file(const struct arguments *arguments, cJSON *config, struct error *err)

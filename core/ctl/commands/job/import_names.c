@@ -191,7 +191,7 @@ static enum status keep_settings_of_0_8(cJSON *job, const cJSON *stored)
         json_has_string(job, "missed_run_policy", "execute_one") && json_has_string(job, "catchup_window", "1m");
     const bool has_old =
         json_has_string(stored, "missed_run_policy", "ignore") && json_has_string(stored, "catchup_window", "1h");
-    if (!has_new || !has_old || !json_has_string(job, "timeout", "365d"))
+    if (!has_new || !has_old || !json_has_string(job, "on_node_loss", "fail"))
         return STATUS_OK;
 
     if (!cJSON_ReplaceItemInObjectCaseSensitive(job, "missed_run_policy", cJSON_CreateString("ignore")))

@@ -245,6 +245,7 @@ static bool add_planned(const struct mailing *mailing, const struct cron_mail *m
 
     cJSON *config = cJSON_AddObjectToObject(notifier, "config");
     is_whole &= cJSON_AddStringToObject(config, "command", command) != NULL;
+    is_whole &= cJSON_AddFalseToObject(config, "strict") != NULL; /* It may be cron's own mail command. */
     is_whole &= cJSON_AddStringToObject(config, "user", mail->user) != NULL;
     is_whole &= cJSON_AddStringToObject(config, "cwd", "/") != NULL;
     return is_whole;

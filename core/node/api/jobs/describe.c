@@ -6,6 +6,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/messages/warnings.h"
 #include "model/describe/defaults.h"
+#include "model/describe/earlier_defaults.h"
 #include "model/describe/field_list.h"
 #include "model/describe/file_form.h"
 #include "model/files/items.h"
@@ -86,7 +87,12 @@ static enum status write_yaml(struct json_writer *w, const char *key, const cJSO
 static enum status write_forms(const struct api *api, const cJSON *job, struct buffer *out, struct error *err)
 {
     const struct scheduler_settings *settings = &config_in_force(api->config.config)->scheduler;
-    auto_json cJSON *file = job_file_form(job, api->config.registry);
+
+    /* Without its other defaults, a job of an earlier release would not be recognized as one. */
+    auto_json cJSON *whole = cJSON_Duplicate(job, true);
+    if (whole == NULL || (defaults_era_of(job) == DEFAULTS_EARLIER && !defaults_spell_out(whole, DEFAULTS_EARLIER)))
+        return error_no_memory(err);
+    auto_json cJSON *file = job_file_form(whole, api->config.registry);
     if (file == NULL)
         return error_no_memory(err);
     auto_json cJSON *short_file = job_without_defaults(file, settings);

@@ -9,6 +9,7 @@
 #include "lib/base/time_order.h"
 #include "model/trial/outputs.h"
 #include "node/api/cluster/consent.h"
+#include "model/describe/earlier_defaults.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/preflight/places.h"
 #include "node/api/preflight/trial_values.h"
@@ -159,7 +160,12 @@ static enum status make_input(const struct job_document *job, const struct choic
     if (job->spec.concurrency != CONCURRENCY_ALLOW) /* it limits the sets of `each` */
         cJSON_DeleteItemFromObjectCaseSensitive(input, "max_concurrent");
 
-    bool is_whole = cJSON_AddStringToObject(input, "schedule", "@manually") != NULL;
+    /* A trial alerts nobody if it hangs, and holds the locks of its job. */
+    if (job->spec.timeout_ms == 0)
+        (void)cJSON_SetValuestring(json_get(input, "timeout"), "1d"); /* A shorter text needs no memory. */
+
+    bool is_whole = defaults_spell_out(input, DEFAULTS_EARLIER); /* The definition omits only those. */
+    is_whole &= cJSON_AddStringToObject(input, "schedule", "@manually") != NULL;
     is_whole &= cJSON_AddFalseToObject(input, "enabled") != NULL;
     is_whole &= cJSON_AddStringToObject(input, "on_node_loss", "fail") != NULL;
     is_whole &= cJSON_AddStringToObject(input, "catchup_window", "1h") != NULL;

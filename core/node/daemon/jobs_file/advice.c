@@ -107,8 +107,7 @@ static void log_masked(const struct manifest_item *item, const char *name, const
 void jobs_advice_log(const struct jobs_content *content, enum cron_dialect dialect, const cJSON *change)
 {
     const cJSON *warnings = json_get(change, "warning_details"), *warning;
-    const bool is_new = json_has_string(change, "action", "create") || json_has_string(change, "action", "update");
-    if (cJSON_GetArraySize(warnings) == 0 && !is_new)
+    if (cJSON_GetArraySize(warnings) == 0)
         return;
 
     const struct manifest_item *item = jobs_content_find(&content->manifest, change);
@@ -116,11 +115,7 @@ void jobs_advice_log(const struct jobs_content *content, enum cron_dialect diale
     if (item != NULL && !folder_is_file_of_jobs(item->file))
         review = review_line(item->json, dialect);
 
-    /* The plan does not know the environment of this node. */
-    const char *name = json_get_text(change, "name"), *unset = find_message(review, "unset_variable");
-    if (unset != NULL && is_new)
-        log_masked(item, name, "/config/command", unset);
-
+    const char *name = json_get_text(change, "name");
     cJSON_ArrayForEach(warning, warnings) {
         /* At the first start, the plan can come before this node has announced its tag. A file has no revisions for
          * its user, who often undoes an edit. */

@@ -87,8 +87,17 @@ static void log_dropped(const struct job_spec *spec, const struct state_change *
               LOG_STRING("count", count), LOG_STRING("first", first), LOG_STRING("last", last));
 }
 
-static enum status log_closed(struct state_view *view, const struct job_spec *spec, const struct state_change *change,
-                              struct error *err)
+static bool is_strict(const struct job_row *job)
+{
+    static const char *const fields[] = {"config", NULL};
+    auto_json cJSON *document = NULL;
+    struct error ignored;
+    return document_parse_members(job->document, fields, &document, &ignored) == STATUS_OK &&
+           json_has_true(json_get(document, "config"), "strict");
+}
+
+static enum status log_closed(struct state_view *view, const struct job_spec *spec, const struct job_row *job,
+                              const struct state_change *change, struct error *err)
 {
     struct execution_row row;
     auto_json cJSON *run = NULL;
@@ -98,10 +107,11 @@ static enum status log_closed(struct state_view *view, const struct job_spec *sp
         TRY(document_parse_members(row.json, result_fields, &run, err));
 
     /* A webhook's messages have only the scheme, host and port of its URL. They get fields of their own, because the
-     * reason omits them after a timeout or a response. */
+     * reason omits them after a timeout or a response. It also omits where a strict command has stopped. */
     static const char *const message_fields[] = {"error", "warning", NULL};
     auto_json cJSON *messages = NULL;
-    if (status == STATUS_OK && strcmp(spec->executor, "http") == 0)
+    const bool has_stopped = change->status == RUN_FAILED && strcmp(spec->executor, "shell") == 0 && is_strict(job);
+    if (status == STATUS_OK && (has_stopped || strcmp(spec->executor, "http") == 0))
         TRY(document_parse_members(row.json, message_fields, &messages, err));
 
     /* The error of another executor can quote its options. */
@@ -136,7 +146,7 @@ static enum status log_end(struct jobs_watch *watch, const struct state_change *
     if (change->reason == REASON_OVERLAP && spec.concurrency == CONCURRENCY_FORBID)
         explain_overlap(watch, &spec);
     if (change->kind == CHANGE_CLOSED)
-        return log_closed(&view, &spec, change, err);
+        return log_closed(&view, &spec, &job, change, err);
     log_dropped(&spec, change);
     return STATUS_OK;
 }

@@ -69,9 +69,27 @@ static void add_time_limit(cJSON *event, const char *warn_after)
     add_text(event, "error", error);
 }
 
+/* Nothing ends a run without a timeout, so its message says how to end it, and how to limit the next ones. */
+static void add_hang_commands(cJSON *event, const cJSON *job)
+{
+    const bool is_running =
+        json_has_string(event, "event", "running_too_long") && json_get_given(event, "reason") == NULL;
+    if (!is_running || !json_has_string(job, "timeout", "never") || json_get_text(event, "execution")[0] == '\0')
+        return;
+
+    char text[PROBLEM_REMEDY_SIZE];
+    (void)snprintf(text, sizeof text, "chronosctl run cancel %s", json_get_text(event, "execution"));
+    add_text(event, "command", text);
+    (void)snprintf(text, sizeof text,
+                   "The job has no time limit. To stop each later run after six hours, for example:\n"
+                   "chronosctl job update %s --run-timeout 6h",
+                   json_get_text(event, "job"));
+    add_text(event, "advice", text);
+}
+
 static enum status add_job(const struct message_reader *r, cJSON *event)
 {
-    static const char *const needed[] = {"description", "tags", "timezone", "warn_after", NULL};
+    static const char *const needed[] = {"description", "tags", "timezone", "timeout", "warn_after", NULL};
     const char *name = json_get_text(event, "job");
     struct id id;
     if (!read_id(event, "alert_key", JOB_ID_PREFIX, &id))
@@ -88,6 +106,7 @@ static enum status add_job(const struct message_reader *r, cJSON *event)
     (void)snprintf(description, sizeof description, "%.*s%s", (int)size, whole, whole[size] != '\0' ? "..." : "");
     add_text(event, "description", description);
     add_time_limit(event, json_get_text(job, "warn_after"));
+    add_hang_commands(event, job);
 
     const cJSON *tag;
     cJSON *tags = cJSON_AddObjectToObject(event, "tags");

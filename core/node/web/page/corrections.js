@@ -1,6 +1,6 @@
 // What a person may have meant by a value that the node has refused. Pure functions.
 // A correction follows from the field and its value, never from the message. The node checks the result like any other edit.
-import {suitsStrict, valueAt, withValue, withVariablesInEnv} from "./edits.js";
+import {valueAt, withValue, withVariablesInEnv} from "./edits.js";
 
 const CHOICES_MAX = 3;
 const TEXT_MAX = 2000; // characters of a value that can be corrected
@@ -118,14 +118,12 @@ function betterTexts(pointer, text, known) {
 
 /** Corrections that change more than the refused text. */
 function otherEdit(job, pointer) {
-  const {command, method, headers, strict} = job.config ?? {};
+  const {method, headers} = job.config ?? {};
   const withOption = (name, value) => withValue(job, ["config", name], value);
 
   switch (`${job.executor} ${pointer}`) {
     case "shell /config/command":
       return {label: "Pass it in the environment", job: withVariablesInEnv(job)};
-    case "shell /config/strict":
-      return {label: "Turn off Strict", job: strict && !suitsStrict(command) && withOption("strict", undefined)};
     case "http /config/body":
       return {label: "Use POST", job: ["GET", "HEAD"].includes(method) && withOption("method", "POST")};
     case "http /config/headers": {

@@ -26,15 +26,11 @@ export function withRoomForDelay(job, base) {
   return isInTheWay ? withValue(job, ["retry_policy", "max_interval"], undefined) : job;
 }
 
-/** Whether the form suggests `strict`. The node decides whether a command may have it. */
-export const suitsStrict = (command = "") =>
-  !/^\uFEFF?#!/.test(command) || /^.*[/ ](ba|da|a|k|z)?sh(\s|$)/.test(command);
-
 const withCommand = (job, command) => withValue(job, ["config", "command"], command);
 
 /** The fix of these warnings can be a setting such as "strict: true". Each has the path of that setting. */
 const SETTINGS = {
-  pipe_hides_failure: ["config", "strict"],
+  shell_hides_failure: ["config", "strict"],
   either_day: ["day_match"],
   backoff_capped: ["retry_policy", "max_interval"],
   timeout_before_grace: ["timeout"],
@@ -49,7 +45,7 @@ function correctCommand(job, {code, fix, fix_line: line = 0}) {
     lines[line - 1] = /^[ \t]*/.exec(lines[line - 1])[0] + fix;
     return withCommand(job, lines.join("\n"));
   }
-  if (["bash_syntax", "pgrep_finds_itself"].includes(code) && fix.startsWith("#!"))
+  if (code === "pgrep_finds_itself" && fix.startsWith("#!"))
     return withCommand(job, `${fix}\n${command.replace(/^#!.*\n/, "")}`);
   if (code === "curl_ignores_status" && command.match(/\bcurl /g)?.length === 1)
     return withCommand(job, command.replace(/\bcurl /, "curl --fail "));

@@ -6,7 +6,7 @@ export const TYPES = {
   ...Object.fromEntries(FORMS.map(({name, label, url}) => [name, {text: label, executor: "http", config: {form: name, ...(url && {url})}}])),
   smtp: {text: "E-mail", executor: "smtp", config: {}},
   http: {text: "A web request", executor: "http", config: {}},
-  shell: {text: "A command", executor: "shell", config: {}},
+  shell: {text: "A command", executor: "shell", config: {strict: true}},
 };
 
 const BUILT_IN = ["smtp", "http", "shell"];

@@ -3,7 +3,9 @@
 #include <stdio.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/time_order.h"
 #include "state/hosts/read.h"
+#include "state/jobs/selection.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/retention/history.h"
 #include "state/rounds/values.h"
@@ -25,6 +27,7 @@ struct review {
     bool has_read_runs;
     int64_t declined_ms; /* when the newest run among those due times began that had nothing to do; 0: there is none */
     bool has_walked_hosts;
+    bool is_of_unlimited_run;
     bool has_older_run; /* than the one that is judged */
 };
 
@@ -240,6 +243,7 @@ static void describe(const struct review *r, const struct open_run *run, const s
     (void)snprintf(since, sizeof since, "%.10s %.8s UTC", time, time + 11);
 
     const char *on = activity->name[0] != '\0' ? " on " : "";
+    const char *verb = r->is_of_unlimited_run || has_free_place(r) ? "seems to hang" : "blocks the job";
     if (activity->reason == REASON_LOCK)
         (void)snprintf(ret, ERROR_TEXT_SIZE, "a run blocks the job: it began to wait for the lock %.128s at %s",
                        activity->name, since);
@@ -251,11 +255,11 @@ static void describe(const struct review *r, const struct open_run *run, const s
                        "a run blocks the job%s%.128s: it started at %s, failed, and has retries left", on,
                        activity->name, since);
     else if (has_rule(r->a, RULE_BLOCKING_NODE) && !run->extras.on_hosts)
-        (void)snprintf(ret, ERROR_TEXT_SIZE, "a run %s: it started at %s on node %.64s and has not ended",
-                       has_free_place(r) ? "seems to hang" : "blocks the job", since, run->node);
+        (void)snprintf(ret, ERROR_TEXT_SIZE, "a run %s: it started at %s on node %.64s and has not ended", verb, since,
+                       run->node);
     else
-        (void)snprintf(ret, ERROR_TEXT_SIZE, "a run %s%s%.128s: it started at %s and has not ended",
-                       has_free_place(r) ? "seems to hang" : "blocks the job", on, activity->name, since);
+        (void)snprintf(ret, ERROR_TEXT_SIZE, "a run %s%s%.128s: it started at %s and has not ended", verb, on,
+                       activity->name, since);
 }
 
 static enum status review_run(struct review *r, struct open_run *run)
@@ -333,6 +337,47 @@ enum status blocking_follow_end(struct apply *a, const struct open_run *run, con
     struct job_spec spec;
     TRY(need_spec(a, run->serial, &spec));
     return blocking_review(a, &spec, marks);
+}
+
+/* An edit of the timeout does not reach a run that has begun. */
+static enum status find_if_unlimited(struct apply *a, const struct open_run *run, bool *ret)
+{
+    struct job_row version;
+    *ret = false;
+    const enum status status = state_get_version(&a->view, run->serial, run->job_version, &version, a->err);
+    if (status)
+        return or_absent(status);
+
+    const struct bytes timeout = document_member_text(version.document, "timeout");
+    *ret = timeout.size == strlen("never") && memcmp(timeout.data, "never", timeout.size) == 0;
+    return STATUS_OK;
+}
+
+enum status blocking_review_unlimited(struct apply *a, const struct job_spec *spec, struct open_run *run)
+{
+    bool is_unlimited = false, is_reported = false;
+    TRY(find_if_unlimited(a, run, &is_unlimited));
+    TRY(health_has_slow_run(a, run->serial, &is_reported));
+    if (!is_unlimited || is_reported || run->phase != PHASE_RUNNING)
+        return STATUS_OK;
+
+    struct job_marks marks;
+    TRY(need_marks(a, run->serial, &marks));
+    struct review r = {.a = a, .spec = spec, .marks = &marks, .is_of_unlimited_run = true};
+    struct activity activity = {.since_ms = later(run->started_ms, run->attempt_started_ms)};
+    if (run->extras.on_hosts == ON_ALL_HOSTS)
+        TRY(find_busy_host(&r, run, &activity));
+    if (activity.since_ms == 0 || activity.reason != REASON_NONE)
+        return STATUS_OK;
+
+    int64_t usual_ms = -1;
+    TRY(find_usual(&r, run, REASON_NONE, &usual_ms));
+    if (!policy_is_blocking(a->wall_ms - activity.since_ms, 0, usual_ms))
+        return STATUS_OK;
+
+    char why[ERROR_TEXT_SIZE];
+    describe(&r, run, &activity, why);
+    return note_slow_run(a, run, &(struct slow_cause){activity.since_ms, REASON_NONE, why});
 }
 
 enum status blocking_review_after(struct apply *a, const struct job_spec *spec, const struct job_marks *marks)

@@ -328,6 +328,8 @@ must_use enum status slow_review(struct job_problems *p, const struct id *succes
 /* A run has passed warn_after, or blocks its job. *ret_is_known: that is no news. */
 must_use enum status health_begin_slow(struct apply *a, const struct open_run *run, const struct slow_cause *cause,
                                        bool *ret_is_known);
+/* Sets whether an open run of the job is slow. */
+must_use enum status health_has_slow_run(struct apply *a, uint64_t serial, bool *ret);
 /* Gives the problem of a run that is slow already another cause. It sends no message. */
 must_use enum status health_explain_slow(struct apply *a, const struct open_run *run, const char *why);
 must_use enum status health_end_slow(struct apply *a, const struct open_run *run, const struct run_end *end);
@@ -373,6 +375,9 @@ must_use enum status blocking_follow_end(struct apply *a, const struct open_run 
 /* A job with @after has no due time while a run is open. The leader sends a NOTE when BLOCKING_DUE_TIMES would have
  * come. */
 must_use enum status blocking_review_after(struct apply *a, const struct job_spec *spec, const struct job_marks *marks);
+/* Nothing ends a run without a timeout, and it may be in the way of nothing. From BLOCKING_LONG_MS on, the leader sends
+ * a NOTE from time to time, which asks whether this run hangs. */
+must_use enum status blocking_review_unlimited(struct apply *a, const struct job_spec *spec, struct open_run *run);
 
 /* --- dropped.c ---
  * Work that gets no run, although somebody has asked for it (feature level 5). */

@@ -37,6 +37,15 @@ enum status health_begin_slow(struct apply *a, const struct open_run *run, const
     return job_problems_close(&p, condition_set(&p, &problem.key, TROUBLE_SLOW, cause->since_ms, &details, NULL));
 }
 
+enum status health_has_slow_run(struct apply *a, uint64_t serial, bool *ret)
+{
+    struct job_problems p;
+    struct problem problem;
+    TRY(open_slow(a, serial, &p, &problem));
+    *ret = problem.failed.count > 0;
+    return job_problems_close(&p, STATUS_OK);
+}
+
 enum status health_explain_slow(struct apply *a, const struct open_run *run, const char *why)
 {
     struct job_problems p;

@@ -384,7 +384,7 @@ static void test_refused(void **state)
     assert_refused("job|create|--max-attempts|3x", "\"3x\" is not a number");
     assert_refused("job|create|--max-attempts=", "is not a number");
     assert_refused("job|create|--max-attempts|9999999999", "is not a number");
-    assert_refused("job|create|--run-timeout|fast", "--run-timeout: ");
+    assert_refused("job|create|--warn-after|fast", "--warn-after: ");
     assert_refused("job|create|--retry-jitter|.5", "\".5\" is not a number such as");
     assert_refused("job|create|--retry-jitter|1.5.5", "is not a number such as");
     assert_refused("job|delete|x|--cancel=maybe", "=true or =false");

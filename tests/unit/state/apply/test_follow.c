@@ -280,7 +280,7 @@ static void what_only_a_clock_tells_is_noted_once(void **state)
     struct placement_node node = node_up(f, "n1", 1);
     struct job_spec a = spec_named("a"), notifier = spec_named(NOTIFIER_PREFIX "ops");
     struct id id, run;
-    a.rules.max_silence_ms = 1000;
+    a.rules.max_silence_ms = a.rules.warn_after_ms = 1000;
     uint64_t serial = create_job(f, &a, &id);
     (void)create_job(f, &notifier, &(struct id){{0}});
     f->now_ms += 60000;

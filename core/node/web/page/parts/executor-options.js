@@ -18,8 +18,18 @@ const NOUNS = {env: "variable", headers: "header"};
 const LONG = ["command", "query", "statement", "script"];
 
 /** What the description does not say about the look of an option. */
-function refine(option, executor, config) {
+function refine(option, executor, config, isStored) {
   const {name, label, type, content, required} = option;
+  // A command that an earlier release has stored lacks the option, and is not strict. So the box writes both values.
+  if (["shell", "kubernetes"].includes(executor) && name === "strict")
+    return {
+      ...option,
+      label: label || name,
+      help: option.help.replace(/ Default.*/, ""),
+      default: !isStored,
+      required: true,
+      path: [name],
+    };
   return {
     ...option,
     label: label || name,
@@ -32,8 +42,8 @@ function refine(option, executor, config) {
   };
 }
 
-function Described({executor, described, config, errorOf, notesOf = (_path) => null, onChange}) {
-  const options = described.map((one) => refine(one, executor, config));
+function Described({executor, described, config, isStored = false, errorOf, notesOf = (_path) => null, onChange}) {
+  const options = described.map((one) => refine(one, executor, config, isStored));
   const isSet = (option) => valueAt(config, option.path) !== undefined;
   const [setAtFirst] = useState(() => options.filter(isSet).map(({name}) => name)); // no control moves while a person types
   const offered = options.filter((one) => !one.deprecated || setAtFirst.includes(one.name));
@@ -84,7 +94,7 @@ function Described({executor, described, config, errorOf, notesOf = (_path) => n
   );
 }
 
-/** `onChange` gets the new config and the name of the option. `errorOf` and `notesOf` take a path such as "config/env". `without` lists options to leave out. */
+/** `onChange` gets the new config and the name of the option. `errorOf` and `notesOf` take a path such as "config/env". `without` lists options to leave out. `isStored`: the config is as a node has returned it. */
 export function ExecutorOptions(props) {
   const {executor, config, errorOf, onChange, without = []} = props;
   const {data, error} = useApi(`executors/${encodeURIComponent(executor)}?cluster=true`, {topics: [], everyMs: 600000});

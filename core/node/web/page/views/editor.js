@@ -15,7 +15,7 @@ import {NewNotifier, test} from "./notifiers.js";
 import {cloned, fromFile, gainsNull, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents, withChanges} from "../document.js";
 import {located} from "../corrections.js";
 import {isCrontab, splitCrontabLine} from "../crontab-line.js";
-import {suitsStrict, withRoomForDelay} from "../edits.js";
+import {withRoomForDelay} from "../edits.js";
 import {NAME_LISTS} from "../fields.js";
 import {Advice} from "../parts/advice.js";
 import {Folded} from "../parts/controls.js";
@@ -44,7 +44,13 @@ const PING = ""; // in place of an executor
 const MASK = "********";
 const PRESET = "0 4 * * *";
 
-const newCommand = (command) => ({command, ...(suitsStrict(command) && {strict: true})});
+const newCommand = (command) => ({command, strict: true});
+
+/** The node describes the default timeout of a command. Work that is no process has a limit. */
+const withDefaultTimeout = (described, job) =>
+  job.ping || job.rollout?.reboots || ["http", "smtp", "sql", "mqtt"].includes(job.executor)
+    ? described.map((field) => (field.pointer === "/timeout" && field.default === "never" ? {...field, default: "1h"} : field))
+    : described;
 
 /** A new job begins inside the scope of the caller. */
 const fresh = (query, caller) => ({
@@ -82,6 +88,7 @@ const NOT_WITH_PINGS = ["retry_policy", "placement", "autonomous", "rollout", "l
 
 /** The job with another executor, or with pings in place of one. `shelf` keeps what a choice removes, for the way back. */
 function withWork({executor, config, ping, ...job}, next, oldShelf = /** @type {any} */ ({})) {
+  if (job.timeout === "never") job.timeout = undefined; // the new work gets its own default
   const shelf = ping ? {...oldShelf, ping} : {...oldShelf, job, configs: {...oldShelf.configs, [executor]: config}};
   if (next === PING) {
     const rest = Object.fromEntries(Object.entries(job).filter(([name]) => !NOT_WITH_PINGS.includes(name)));
@@ -407,15 +414,10 @@ function JobForm({name, query, described, now}) {
   };
   const setJob = (next, written = null) => change({job: next, written});
   const chooseWork = (next) => change(withWork(job, next, edit?.shelf));
-  const isStrictPreset = stored?.executor !== "shell" && !edit?.hasChosenStrict;
   const set = (one, next) => setJob({...job, [one]: next});
-  const setConfig = (config, option) => {
-    const wasSuggested = Boolean(job.config?.strict) === suitsStrict(job.config?.command); // otherwise the YAML has set it
-    const follows = job.executor === "shell" && option === "command" && isStrictPreset && wasSuggested;
-    change({job: {...job, config: follows ? {...config, strict: suitsStrict(config.command) || undefined} : config}, ...(option === "strict" && {hasChosenStrict: true})});
-  };
+  const setConfig = (config) => setJob({...job, config});
   // Cron has no `strict`, and "stop; work; start" relies on that.
-  const onLine = ({schedule, config}) => change({job: {...job, schedule, config: {...job.config, argv: undefined, strict: undefined, ...config}}, hasChosenStrict: true});
+  const onLine = ({schedule, config}) => change({job: {...job, schedule, config: {...job.config, argv: undefined, strict: false, ...config}}});
   const errors = problem?.errors ?? (edit ? earlyErrors : []);
   const errorOf = (...paths) => refusalsAt(paths, errors, {job, setJob, described});
   const {warnings} = review;
@@ -423,7 +425,7 @@ function JobForm({name, query, described, now}) {
   const isNoted = (one) => !job.watched && (one.field?.startsWith("/config/") || NOTED.some((path) => isAt(one.field, path)));
   const notesOf = (path) => advice(warnings.filter((one) => isNoted(one) && isAt(one.field, path)));
   const otherNotes = advice(warnings.filter((one) => !isNoted(one)).map((one) => ({...one, message: one.field ? `${field(one.field)}: ${one.message}` : one.message})));
-  const form = {job, setJob, described, errorOf, notesOf};
+  const form = {job, setJob, described: withDefaultTimeout(described, job), errorOf, notesOf};
   const save = async (from) => {
     setProblem(null);
     try {
@@ -477,7 +479,7 @@ function JobForm({name, query, described, now}) {
         !job.ping?.every && !job.watched && h(Card, {title: "When", page: "guides/schedules"}, h(Schedule, {job, set, onLine, meaning, errorOf, notes: notesOf("schedule"), now})),
         h(Card, {title: "What runs", page: job.ping ? "guides/notifications?section=monitor-a-job-that-runs-elsewhere" : "guides/commands-and-webhooks"},
           job.watched ? h("p", {className: "field quiet"}, "The cluster only watches this line. Change its command and schedule in the crontab.") : h(WorkChoice, {job, isNew: !name, onChange: chooseWork}),
-          job.executor && !job.watched && h(ExecutorOptions, {executor: job.executor, config: job.config ?? {}, errorOf, notesOf, onChange: setConfig}),
+          job.executor && !job.watched && h(ExecutorOptions, {executor: job.executor, config: job.config ?? {}, isStored: "dst_gap" in job, errorOf, notesOf, onChange: setConfig}),
           job.executor && !job.watched && !job.cron_entry && h(Trial, {job: withRoomForDelay(job, base), saved: name}),
           job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
         ),

@@ -135,7 +135,7 @@ function Type({draft, set, errorOf}) {
   };
   return h(Fragment, null,
     h(Choice, {legend: "Type", name: "type", options: Object.entries(types).map(([one, {text}]) => [one, text]), chosen: type, onChange: choose}),
-    isWhole ? h(ExecutorOptions, {key: type, executor: draft.executor, without: type === "smtp" ? ["subject", "body"] : [], config, errorOf, onChange: (next) => set({config: next})}) : FIELDS[type].map(fieldOf),
+    isWhole ? h(ExecutorOptions, {key: type, executor: draft.executor, without: type === "smtp" ? ["subject", "body"] : [], config, isStored: true, errorOf, onChange: (next) => set({config: next})}) : FIELDS[type].map(fieldOf),
     !isWhole && h("p", {className: "field quiet"}, h("button", {type: "button", onClick: () => setWhole(true)}, "Show all options")),
   );
 }

@@ -35,7 +35,7 @@ export function Once({name, first = undefined, firstHosts = [], isPlain = false}
     h("p", {className: "lead"}, isPlain ? "The values count for this run, and for the jobs that depend on it." : `${name} itself stays as it is.`),
     h("form", {className: "form", onSubmit: start},
       values.fields,
-      !isPlain && may("editor") && h(ExecutorOptions, {executor: job.executor, config, errorOf: (path) => errorAt(problem, path), onChange: (next) => setEdit({base, config: next})}),
+      !isPlain && may("editor") && h(ExecutorOptions, {executor: job.executor, config, isStored: true, errorOf: (path) => errorAt(problem, path), onChange: (next) => setEdit({base, config: next})}),
       job.placement?.hosts && h(Names, {label: "Only on these of its hosts, one per line", placeholder: "any", help: "* stands for any text, and !web-3 leaves a host out.", value: hosts, error: errorAt(problem, "hosts"), onChange: setHosts}),
       h(Check, {text: "Even if the previous run is still running", checked: force, onChange: setForce}),
       !(job.placement?.all && hosts.length > 0) && h(Check, {text: "Start the jobs that depend on it, too", checked: dependents, onChange: setDependents}),
