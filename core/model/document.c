@@ -476,7 +476,7 @@ static void add_default_options(struct parsing *p, const struct plugin_component
             json_get(p->input, "id") != NULL && json_has_true(json_get(p->stored, "config"), "strict");
         const bool is_current = p->defaults->is_edited || is_written_back;
         const enum defaults_era era = is_current ? DEFAULTS_CURRENT : defaults_era_of(p->input);
-        p->no_memory |= !defaults_spell_out(p->input, era);
+        p->no_memory |= !defaults_spell_out(p->input, era, p->defaults->is_edited ? NULL : p->stored);
     } else if (strcmp(component->id, "kubernetes") == 0) {
         if (json_has_true(config, "strict"))
             field_errors_add(p->fields.errors, "/config/strict", "needs feature level %d; upgrade all nodes",

@@ -345,7 +345,7 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
         return false;
     const enum defaults_era era = defaults_era_of(input);
     document.input = make_job(input, name);
-    if (document.input != NULL && era == DEFAULTS_EARLIER && !defaults_spell_out(document.input, era)) {
+    if (document.input != NULL && era == DEFAULTS_EARLIER && !defaults_spell_out(document.input, era, NULL)) {
         cJSON_Delete(document.input);
         document.input = NULL;
     }

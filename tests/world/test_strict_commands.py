@@ -290,6 +290,14 @@ class Upgrade(Case):
         self.out("job", "apply", "-f", self.source)
         self.assertEqual(self.meaning(), (True, "never"))
 
+    def test_a_plan_leaves_a_single_program_alone(self):
+        plain = "name: plain\nschedule: '@manually'\ntimeout: 5m\ncommand: echo a\n"
+        self.out("job", "apply", "-f", self.file("plain.yaml", plain))
+        self.upgrade()
+        self.out("job", "diff", "-f", self.file("plain.yaml", plain))
+        self.out("job", "apply", "-f", self.file("plain.yaml", plain.replace("echo a", "echo a | cat")))
+        self.assertIs(self.job("plain")["config"]["strict"], True)
+
     def test_the_step_of_the_changelog_keeps_the_old_defaults(self):
         kept = self.file("kept.yaml", self.FILE + "strict: false\ntimeout: 1h\n")
         self.out("job", "apply", "-f", kept)

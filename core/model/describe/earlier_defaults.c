@@ -15,12 +15,19 @@ static bool runs_in_shell(const cJSON *document)
     return json_has_string(document, "executor", "shell") && strict_applies(command);
 }
 
+static bool has_strict_form(const cJSON *document)
+{
+    auto_buffer struct buffer ignored = {.limit = 1};
+    return strict_write_argument(json_get_text(json_get(document, "config"), "command"), STRICT_SILENT, &ignored);
+}
+
 static const struct changed_default {
     const char *option;
     bool (*applies)(const cJSON *document);
-    const char *values[2]; /* JSON, by enum defaults_era */
+    bool (*matters)(const cJSON *document); /* whether the two values give different runs */
+    const char *values[2];                  /* JSON, by enum defaults_era */
 } changed_defaults[] = {
-    {"strict", runs_in_shell, {[DEFAULTS_CURRENT] = "true", [DEFAULTS_EARLIER] = "false"}},
+    {"strict", runs_in_shell, has_strict_form, {[DEFAULTS_CURRENT] = "true", [DEFAULTS_EARLIER] = "false"}},
 };
 enum { CHANGED_COUNT = sizeof changed_defaults / sizeof *changed_defaults };
 
@@ -36,7 +43,7 @@ static bool omits(const cJSON *document, const struct changed_default *changed)
     return json_get_given(json_get(document, "config"), changed->option) == NULL && changed->applies(document);
 }
 
-bool defaults_spell_out(cJSON *document, enum defaults_era era)
+bool defaults_spell_out(cJSON *document, enum defaults_era era, const cJSON *stored)
 {
     cJSON *config = json_get(document, "config");
     for (const struct changed_default *changed = changed_defaults; changed < changed_defaults + CHANGED_COUNT;
@@ -45,6 +52,8 @@ bool defaults_spell_out(cJSON *document, enum defaults_era era)
             continue;
 
         cJSON_DeleteItemFromObjectCaseSensitive(config, changed->option); /* It may be null. */
+        if (stored != NULL && omits(stored, changed) && !changed->matters(document))
+            continue;
         if (!cJSON_AddItemToObjectCS(config, changed->option, cJSON_Parse(changed->values[era])))
             return false;
     }

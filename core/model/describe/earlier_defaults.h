@@ -17,8 +17,9 @@ enum defaults_era { DEFAULTS_CURRENT, DEFAULTS_EARLIER };
 enum defaults_era defaults_era_of(const cJSON *document);
 
 /* Adds each changed option that the document omits, with its value in that era. The document has `executor` and
- * `config`. False: out of memory. */
-must_use bool defaults_spell_out(cJSON *document, enum defaults_era era);
+ * `config`. If it replaces `stored` (or NULL), which omits the option too, it gets only a value that changes its runs.
+ * False: out of memory. */
+must_use bool defaults_spell_out(cJSON *document, enum defaults_era era, const cJSON *stored);
 
 /* Whether this option of a config only spells out what `stored` means by omitting it. The new version then omits it
  * too, so that an edit or an import changes no more than it was asked to. `stored` may be NULL. */

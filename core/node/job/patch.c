@@ -195,7 +195,7 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     if (!lift_options(registry, job->executor, patch))
         return NULL;
     cJSON *base = cJSON_Duplicate(job->document, true);
-    if (base == NULL || !defaults_spell_out(base, DEFAULTS_EARLIER) ||
+    if (base == NULL || !defaults_spell_out(base, DEFAULTS_EARLIER, NULL) ||
         !masks_apply(registry, base, PLUGIN_READER_KNOWN) ||
         cJSON_AddBoolToObject(base, "enabled", job->enabled) == NULL || !add_depends(base, job->depends)) {
         cJSON_Delete(base);

@@ -90,7 +90,8 @@ static enum status write_forms(const struct api *api, const cJSON *job, struct b
 
     /* Without its other defaults, a job of an earlier release would not be recognized as one. */
     auto_json cJSON *whole = cJSON_Duplicate(job, true);
-    if (whole == NULL || (defaults_era_of(job) == DEFAULTS_EARLIER && !defaults_spell_out(whole, DEFAULTS_EARLIER)))
+    if (whole == NULL ||
+        (defaults_era_of(job) == DEFAULTS_EARLIER && !defaults_spell_out(whole, DEFAULTS_EARLIER, NULL)))
         return error_no_memory(err);
     auto_json cJSON *file = job_file_form(whole, api->config.registry);
     if (file == NULL)

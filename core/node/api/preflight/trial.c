@@ -164,7 +164,7 @@ static enum status make_input(const struct job_document *job, const struct choic
     if (job->spec.timeout_ms == 0)
         (void)cJSON_SetValuestring(json_get(input, "timeout"), "1d"); /* A shorter text needs no memory. */
 
-    bool is_whole = defaults_spell_out(input, DEFAULTS_EARLIER); /* The definition omits only those. */
+    bool is_whole = defaults_spell_out(input, DEFAULTS_EARLIER, NULL); /* The definition omits only those. */
     is_whole &= cJSON_AddStringToObject(input, "schedule", "@manually") != NULL;
     is_whole &= cJSON_AddFalseToObject(input, "enabled") != NULL;
     is_whole &= cJSON_AddStringToObject(input, "on_node_loss", "fail") != NULL;
