@@ -38,7 +38,7 @@ static int64_t read_duration_or_never(const struct fields *object, const struct 
     const char *text = cJSON_GetStringValue(field_get(object, field->name));
     if (text != NULL && strcmp(text, "never") == 0)
         return value_of_never(field);
-    if (text != NULL && !isalpha((unsigned char)text[0]))
+    if (text != NULL && text[0] != '-' && !isalpha((unsigned char)text[0]))
         return field_duration(object, field->name, fallback);
 
     field_refuse(object, field->name, "must be a duration such as \"5m\", or \"never\"");
