@@ -86,6 +86,8 @@ static inline void text_free_secret(char *text)
 #define CAUSE_HUNG "hung"
 /* The cause of a cancelled run whose work may continue elsewhere, as the message says. It gets no further attempt. */
 #define CAUSE_STILL_RUNNING "still_running"
+/* Likewise, for a run that has committed a part of its work. */
+#define CAUSE_PARTLY_COMMITTED "partly_committed"
 /* The cause of a command that has not started because its directory or its program does not exist. */
 #define CAUSE_MISSING_PATH "missing_path"
 /* The cause of a failed command whose message names a limit that the run has reached. */

@@ -69,16 +69,22 @@ static int64_t ask_server(struct session *s)
     return s->cancel_requests < CANCEL_REQUESTS_MAX ? s->next_request_ns : 0;
 }
 
-/* Ends a run whose cancellation has no answer. Another attempt could run beside the statement, so there is none. */
-static bool end_unconfirmed(struct session *s)
+/* Ends a run without the server's verdict. Another attempt could run beside the statement, so there is none. */
+static bool end_in_doubt(struct session *s, int32_t outcome, const char *why)
 {
     if (s->end->outcome == 0) {
         s->end->retry = CHRONOS_RETRY_NO;
         s->end->cause = CAUSE_STILL_RUNNING;
     }
-    return session_end(s, CHRONOS_OUTCOME_CANCELLED,
-                       "the server did not confirm the cancellation, so the statement may still be running and the run "
-                       "is not retried; look for it in pg_stat_activity");
+    return session_end(s, outcome, why);
+}
+
+static bool end_unconfirmed(struct session *s)
+{
+    return end_in_doubt(
+        s, CHRONOS_OUTCOME_CANCELLED,
+        "the server did not confirm the cancellation, so the statement may still be running and the run "
+        "is not retried; look for it in pg_stat_activity");
 }
 
 /* Waits for the socket or `until_ns` (0: without end). False: the session has ended. */
@@ -240,17 +246,36 @@ bool session_connect(struct session *s)
 
 /* ---- Results ---- */
 
+/* Ends a run whose statement was sent, and has no answer. */
+static bool end_unanswered(struct session *s, const char *why)
+{
+    char text[RUN_MESSAGE_SIZE];
+
+    if (s->cancel_requests > 0) {
+        return end_unconfirmed(s);
+    }
+    (void)snprintf(text, sizeof(text),
+                   "%.300s; the statement may have taken effect or still be running, so the run is not retried", why);
+    return end_in_doubt(s, CHRONOS_OUTCOME_LOST, text);
+}
+
 bool session_lost(struct session *s)
 {
     run_say(s->thread, PQerrorMessage(s->connection));
     if (!s->is_sent) {
         return session_end(s, CHRONOS_OUTCOME_FAILED, "the server ended the new session");
     }
-    if (s->cancel_requests > 0) {
-        return end_unconfirmed(s);
-    }
-    return session_end(s, CHRONOS_OUTCOME_LOST,
-                       "the connection ended before the server's answer; the statement may have taken effect");
+    return end_unanswered(s, "the connection ended before the server's answer");
+}
+
+/* Such an error says why the connection ends, and not what became of the statement. A pool sends one when it gives a
+ * statement up, which the server then finishes. Pools do not translate the severity, and some omit the newer field. */
+static bool ends_connection(const PGresult *result)
+{
+    const char *severity = PQresultErrorField(result, PG_DIAG_SEVERITY_NONLOCALIZED);
+
+    severity = severity != NULL ? severity : PQresultErrorField(result, PG_DIAG_SEVERITY);
+    return severity != NULL && (strcmp(severity, "FATAL") == 0 || strcmp(severity, "PANIC") == 0);
 }
 
 /* The code query_canceled has several causes besides statement_timeout. */
@@ -276,6 +301,9 @@ static bool failed(struct session *s, const PGresult *result)
     (void)snprintf(text, sizeof(text), "%.400s (%s)%s", primary != NULL ? primary : "error", state,
                    strcmp(state, active_transaction) == 0 ? "; it must be the only statement of its job" : "");
     run_say(s->thread, PQresultErrorMessage(result));
+    if (s->is_sent && ends_connection(result)) {
+        return end_unanswered(s, text);
+    }
     return session_end(s, strcmp(state, "57014") == 0 ? ended_early(s, primary) : CHRONOS_OUTCOME_FAILED, text);
 }
 
@@ -296,7 +324,7 @@ static bool add_rows(struct session *s, const PGresult *result)
     if (s->text.size >= FLUSH_AT) {
         flush_rows(s);
     }
-    return fits || session_end(s, CHRONOS_OUTCOME_LOST, "no memory for a row; the statement may have taken effect");
+    return fits || end_unanswered(s, "no memory for a row");
 }
 
 /* COPY ... TO STDOUT. */
@@ -318,6 +346,13 @@ static bool copy_out(struct session *s)
     return true; /* PQgetResult tells how it ended */
 }
 
+/* END has the tag COMMIT, too. A prepared transaction outlasts the session. */
+static bool is_commit(const char *command)
+{
+    return strcmp(command, "COMMIT") == 0 || strcmp(command, "COMMIT PREPARED") == 0 ||
+           strcmp(command, "PREPARE TRANSACTION") == 0;
+}
+
 /* False: the session has ended. */
 static bool take(struct session *s, const PGresult *result)
 {
@@ -335,6 +370,7 @@ static bool take(struct session *s, const PGresult *result)
     case PGRES_COMMAND_OK:
         s->has_own_transaction = s->has_own_transaction || strcmp(command, "BEGIN") == 0 ||
                                  strcmp(command, "START TRANSACTION") == 0 || strcmp(command, "COMMIT") == 0;
+        s->has_committed = s->has_committed || is_commit(command);
         run_say(s->thread, command);
         run_say(s->thread, "\n");
         return true;
@@ -380,6 +416,9 @@ static bool hides(struct session *s, const PGresult *result)
     if (s->hidden > 0 && (PQresultStatus(result) == PGRES_COMMAND_OK || PQresultStatus(result) == PGRES_TUPLES_OK)) {
         s->hidden--;
         s->hidden_rows = PQntuples(result);
+        if (s->hidden_rows > 0 && PQnfields(result) > 0 && strcmp(PQfname(result, 0), "transaction_number") == 0) {
+            s->hidden_number = strtoll(PQgetvalue(result, 0, 0), NULL, 10);
+        }
         return true;
     }
     bool is_refused = s->is_first_try && refuses_transaction(result);
@@ -425,10 +464,27 @@ bool session_read(struct session *s)
     }
 }
 
+/* A retry would repeat the part that the text has committed. */
+static void forbid_retry_after_commit(struct session *s)
+{
+    struct run_end *end = s->end;
+    char error[RUN_MESSAGE_SIZE];
+
+    if (!s->has_committed || end->outcome == CHRONOS_OUTCOME_SUCCESS || end->retry == CHRONOS_RETRY_NO) {
+        return;
+    }
+    end->retry = CHRONOS_RETRY_NO;
+    end->cause = CAUSE_PARTLY_COMMITTED;
+    memcpy(error, end->message, sizeof(error));
+    (void)snprintf(end->message, sizeof(end->message), "%.400s; what it has committed stays, so the run is not retried",
+                   error);
+}
+
 void session_close(struct session *s)
 {
     flush_rows(s);
     (void)session_end(s, CHRONOS_OUTCOME_FAILED, "the connection cannot be used"); /* unless it has an end */
+    forbid_retry_after_commit(s);
     PQfinish(s->connection);
     free(s->text.data);
 }

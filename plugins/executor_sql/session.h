@@ -20,6 +20,8 @@ struct session {
     struct text text;         /* rows that are not passed on yet */
     int hidden;               /* the next results are those of so many statements that the job has not written */
     int hidden_rows;          /* of the newest of these */
+    long long hidden_number;  /* the newest column transaction_number of these; 0: none */
+    long long first_number;   /* that of the transaction before a routine; 0: unknown */
     int syncs;                /* that the server has answered in a pipeline */
     int cancel_requests;      /* that were sent */
     int64_t next_request_ns;  /* when the next one is due */
@@ -32,6 +34,7 @@ struct session {
     bool has_names;           /* those of the current result are written */
     bool is_held;             /* the statement runs in a transaction that we have begun */
     bool has_own_transaction; /* the job's text has begun or committed one */
+    bool has_committed;       /* a part of the job's text, or it may have */
     struct columns columns;
     struct row_list row_list;
     struct notices notices;

@@ -21,6 +21,11 @@ static const char *const value_names[VALUES] = {"chronos.execution_id", "chronos
     "SELECT set_config('chronos.execution_id', $1, false), set_config('chronos.idempotency_key', $2, false), "         \
     "set_config('chronos.scheduled_time', $3, false), set_config('chronos.fencing_number', $4, false)"
 
+/* A session numbers its transactions. No response says that a routine has committed, but a gap in the numbers does. */
+#define TRANSACTION_NUMBER                                                                                             \
+    "SELECT split_part(virtualxid, '/', 2) AS transaction_number FROM pg_catalog.pg_locks "                            \
+    "WHERE locktype = 'virtualxid' AND pid = pg_backend_pid() AND mode = 'ExclusiveLock'"
+
 /* With values a query has one statement; without them several, which form one transaction. */
 static bool send_query(struct session *s, const char *query, int count, const char *const *values)
 {
@@ -37,6 +42,32 @@ static bool run_hidden(struct session *s, const char *query, int count, const ch
     bool is_good = send_query(s, query, count, values) && session_read(s);
     s->hidden = 0;
     return is_good;
+}
+
+/* Returns 0 if the server does not tell the number. The run's end stays as it is. */
+static long long read_transaction_number(struct session *s)
+{
+    struct run_end *end = s->end, ignored = {.outcome = 0};
+
+    s->end = &ignored;
+    s->hidden_number = 0;
+    (void)run_hidden(s, TRANSACTION_NUMBER, 0, NULL);
+    s->end = end;
+    return s->hidden_number;
+}
+
+/* Call it when a routine has failed, with the number of the next transaction. */
+static void judge_failed_routine(struct session *s, long long number)
+{
+    const bool had_one_transaction = s->first_number != 0 && number == s->first_number + 2;
+
+    s->has_committed = s->has_committed || !had_one_transaction;
+}
+
+/* Whether the run has failed by the server's verdict, so that the session can answer further queries. */
+static bool has_failed_routine(const struct session *s)
+{
+    return s->statement.is_routine && s->statement.kind == STATEMENT_SINGLE && s->end->retry != CHRONOS_RETRY_NO;
 }
 
 /* `text` ends with the job's statement. */
@@ -161,6 +192,7 @@ static void await_removal(struct session *s)
 
     s->end = &ignored;
     s->hidden = INT32_MAX;
+    s->hidden_number = 0;
     (void)read_until_sync(s, 2);
     s->end = end;
 }
@@ -175,12 +207,14 @@ static bool send_pipeline(const struct session *s)
 {
     const char *const values[] = {VALUES_OF(s->job)}, *const none[VALUES] = {NULL};
     PGconn *c = s->connection;
+    const bool is_numbered = s->first_number != 0;
 
     (void)setsockopt(PQsocket(c), IPPROTO_TCP, TCP_CORK, &(int){1}, sizeof(int));
     bool is_sent = PQenterPipelineMode(c) && queue(c, "BEGIN", 0, NULL) && queue(c, SET_VALUES, VALUES, values) &&
-                   queue(c, "COMMIT", 0, NULL) &&
+                   (!is_numbered || queue(c, TRANSACTION_NUMBER, 0, NULL)) && queue(c, "COMMIT", 0, NULL) &&
                    queue(c, s->job->statement, s->job->value_count, (const char *const *)s->job->values) &&
-                   PQpipelineSync(c) && queue(c, SET_VALUES, VALUES, none) && PQpipelineSync(c);
+                   PQpipelineSync(c) && queue(c, SET_VALUES, VALUES, none) &&
+                   (!is_numbered || queue(c, TRANSACTION_NUMBER, 0, NULL)) && PQpipelineSync(c);
     (void)setsockopt(PQsocket(c), IPPROTO_TCP, TCP_CORK, &(int){0}, sizeof(int));
     return is_sent;
 }
@@ -192,15 +226,23 @@ static bool run_single(struct session *s)
     s->is_sent = true;
     bool is_good = send_pipeline(s) || session_lost(s);
 
-    for (s->hidden = 3; is_good && s->hidden > 0;) {
+    for (s->hidden = s->first_number != 0 ? 4 : 3; is_good && s->hidden > 0;) {
         is_good = session_read(s);
     }
-    (void)PQsetSingleRowMode(s->connection);
-    if (!is_good || !read_until_sync(s, 1)) {
+    if (!is_good) {
         return false;
     }
-    await_removal(s);
-    return true;
+
+    s->first_number = s->hidden_number; /* this may be another session of the pool */
+    (void)PQsetSingleRowMode(s->connection);
+    is_good = read_until_sync(s, 1);
+    if (is_good || has_failed_routine(s)) {
+        await_removal(s);
+    }
+    if (!is_good && has_failed_routine(s)) {
+        judge_failed_routine(s, s->hidden_number);
+    }
+    return is_good;
 }
 #else
 static bool reads_no_values(struct session *s)
@@ -227,7 +269,11 @@ static bool run_single(struct session *s)
     if (!s->must_run_alone) {
         return !s->is_held || run_hidden(s, "COMMIT", 0, NULL);
     }
-    return (!s->wants_commit || reads_no_values(s)) && run_text(s, s->job->statement);
+    if (s->wants_commit && !reads_no_values(s)) {
+        return false;
+    }
+    s->has_committed = s->wants_commit;
+    return run_text(s, s->job->statement);
 }
 #endif
 
@@ -245,8 +291,15 @@ static bool is_closed(struct session *s)
 
 static bool run_statement(struct session *s)
 {
+    if (s->statement.is_routine) {
+        s->first_number = read_transaction_number(s);
+    }
     if (!s->is_pooled) {
-        return run_text(s, s->job->statement) && is_closed(s);
+        const bool is_good = run_text(s, s->job->statement);
+        if (!is_good && has_failed_routine(s)) {
+            judge_failed_routine(s, read_transaction_number(s));
+        }
+        return is_good && is_closed(s);
     }
     const enum statement_kind kind = s->statement.kind;
     return (kind == STATEMENT_SINGLE ? run_single(s) : run_after_settings(s, kind == STATEMENT_ONE_TRANSACTION)) &&

@@ -61,8 +61,8 @@ class Postgres:
 class PgBouncer:
     """A pool in transaction mode before a Postgres. It uses its few sessions in turn, so each transaction gets another one."""
 
-    def __init__(self, database):
-        self.database, self.port = database, free_port("127.0.0.1")
+    def __init__(self, database, settings=""):
+        self.database, self.settings, self.port = database, settings, free_port("127.0.0.1")
         self.url = f"postgresql://owner@127.0.0.1:{self.port}/postgres"
 
     def __enter__(self):
@@ -82,6 +82,7 @@ pool_mode = transaction
 default_pool_size = 3
 min_pool_size = 3
 server_round_robin = 1
+{self.settings}
 """)
         for name in ("users", "pgbouncer.ini"):
             (work / name).chmod(0o644)

@@ -322,7 +322,8 @@ class SqlTest(TestCase):
 
     def test_a_lost_connection_leaves_the_end_open(self):
         ended, _ = self.run_job("ended", "SELECT pg_terminate_backend(pg_backend_pid())")
-        self.assertEqual((ended["status"], ended["error"]), ("failed", "terminating connection due to administrator command (57P01)"))
+        self.assertEqual((ended["status"], ended["error"]), ("lost", "terminating connection due to administrator command (57P01); "
+                                                                     "the statement may have taken effect or still be running, so the run is not retried"))
 
     def test_refused_jobs(self):
         for config, contains in (({"url": "host=db password=secret", "statement": "SELECT 1"}, "write an address such as postgresql://"),

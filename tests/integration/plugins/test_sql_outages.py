@@ -25,8 +25,8 @@ END $$"""
 HAPROXY = """defaults
     mode tcp
     timeout connect 1m
-    timeout client 1h
-    timeout server 1h
+    timeout client {silence}
+    timeout server {silence}
 listen pools
     bind 127.0.0.1:{port}
     balance {balance}
@@ -52,11 +52,11 @@ class Outages(TestCase):
     def sleepers(self):
         return int(self.database.ask("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))
 
-    def two_pools(self, balance, limit=""):
+    def two_pools(self, balance, limit="", silence="1h"):
         """Returns the URL of a load balancer before them."""
         first, second = (self.enterContext(PgBouncer(self.database)).port for _ in range(2))
         port, file = free_port("127.0.0.1"), self.database.work / "haproxy.cfg"
-        file.write_text(HAPROXY.format(port=port, balance=balance, first=first, second=second, limit=limit))
+        file.write_text(HAPROXY.format(port=port, balance=balance, first=first, second=second, limit=limit, silence=silence))
         balancer = self.enterContext(subprocess.Popen(["/usr/sbin/haproxy", "-db", "-f", file]))
         self.addCleanup(balancer.terminate)
         wait_for(lambda: listens(port), "HAProxy")
@@ -101,6 +101,45 @@ class Outages(TestCase):
         self.node.stop()
         self.node.start()
         self.assert_unconfirmed(self.ended(run), "lost")
+
+    def assert_in_doubt(self, run):
+        self.assertEqual((run["status"], len(run["attempts"]), self.count("tries")), ("lost", 1, 1), run)
+        self.assertIn("may have taken effect or still be running, so the run is not retried", run["error"])
+        self.assertEqual([problem["job_name"] for problem in self.node.get("/api/v1/problems").json["problems"]], ["slow"])
+
+    def test_a_statement_whose_connection_is_cut_is_not_repeated(self):
+        self.assert_in_doubt(self.ended(self.start(self.two_pools("first", silence="2s"), "1s", on_node_loss="retry")))
+
+    def test_a_statement_that_the_pool_gives_up_is_not_repeated(self):
+        pool = self.enterContext(PgBouncer(self.database, "query_timeout = 2"))
+        self.assert_in_doubt(self.ended(self.start(pool.url, "1s")))
+
+    def test_a_statement_whose_session_is_ended_is_not_repeated(self):
+        run = self.start(self.database.url, "1s")
+        wait_for(self.sleepers, "the statement to sleep")
+        self.database.ask("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+        self.assert_in_doubt(self.ended(run))
+
+    def test_only_a_text_that_has_committed_nothing_is_retried(self):
+        insert, fail = "INSERT INTO invoices VALUES (1)", "PERFORM 1 / 0"
+        self.database.ask(f"CREATE PROCEDURE commits() LANGUAGE plpgsql AS $$ BEGIN {insert}; COMMIT; {fail}; END $$;"
+                          f"CREATE PROCEDURE fails() LANGUAGE plpgsql AS $$ BEGIN {insert}; {fail}; END $$")
+        commits = [f"BEGIN; {insert}; COMMIT; SELECT 1 / 0", f"BEGIN; {insert}; END; SELECT 1 / 0", "CALL commits()",
+                   f"DO $$ BEGIN {insert}; COMMIT; {fail}; END $$"]
+        others = [f"{insert}; SELECT 1 / 0", f"BEGIN; {insert}; SELECT 1 / 0; COMMIT", f"BEGIN; {insert}; ROLLBACK; SELECT 1 / 0", "CALL fails()",
+                  f"DO $$ BEGIN {insert}; {fail}; END $$"]
+        urls = {"direct": self.database.url, "pool": self.enterContext(PgBouncer(self.database)).url}
+        node = self.enterContext(Node(CONFIG % "1s", environment={"DATABASE_PASSWORD": PASSWORD}))
+        for name, url in urls.items():
+            for number, statement in enumerate(commits + others):
+                with self.subTest(name, statement=statement):
+                    self.database.ask("TRUNCATE invoices")
+                    node.create(name=f"{name}-{number}", schedule="@manually", executor="sql",
+                                config={"url": url, "password": "${env:DATABASE_PASSWORD}", "statement": statement},
+                                retry_policy={"max_attempts": 2, "initial_interval": "1s"})
+                    run = node.ended(node.trigger(f"{name}-{number}")["id"])
+                    seen = run["status"], len(run["attempts"]), self.database.ask("SELECT count(*) FROM invoices"), "not retried" in run["error"]
+                    self.assertEqual(seen, ("failed", 1, "1", True) if statement in commits else ("failed", 2, "0", False), run["error"])
 
     def test_a_crash_of_the_node_ends_its_statement(self):
         self.start(self.database.url, "1s")
