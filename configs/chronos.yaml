@@ -62,7 +62,7 @@ server:
     #trusted_proxies: []
   # Where people reach the web page. Messages link to it, and ping URLs begin with it.
   #public_url: https://chronos.example.com
-  # When the node stops, runs get this time to end. Then they are cancelled, and start again later.
+  # When the node stops, runs get this time to end. Then they are cancelled, and count as lost.
   #shutdown_timeout: 30s
 
 storage:

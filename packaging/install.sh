@@ -292,7 +292,7 @@ set_up_agent() {
 warn_of_old_systemd() {
     found=$(systemctl --version | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
     [ "${found:-244}" -ge 244 ] || echo "install.sh: warning: commands survive a restart of the node only with systemd 244 or later, and this is" \
-        "$found. A restart or an upgrade ends long commands, and they start again. Before each, run: chronosctl node drain NODE --wait" >&2
+        "$found. A restart or an upgrade ends long commands, which then count as lost. Before each, run: chronosctl node drain NODE --wait" >&2
 }
 
 set_up_node() {

@@ -581,6 +581,10 @@ static void read_policies(struct parsing *p)
     if (may_be_unlimited && runs_process && p->defaults->settings->execution_timeout_ms < 0)
         spec->timeout_ms = 0;
 
+    const bool knows_retry_policy = p->defaults->feature_level >= LEVEL_LOSS_COUNTS;
+    if (!knows_retry_policy || p->defaults->is_notifier) /* a message is better sent twice than never */
+        spec->on_node_loss = NODE_LOSS_RETRY;
+
     for (const struct job_field *const *row = job_field_rows(JOB_ROWS_POLICIES); *row != NULL; row++)
         job_value_write(*row, job_value_read(&p->fields, *row, spec), &p->out);
     if (spec->timeout_ms == 0 && needs_time_limit(p))
@@ -588,6 +592,8 @@ static void read_policies(struct parsing *p)
     else if (spec->timeout_ms == 0 && !may_be_unlimited)
         field_refuse(&p->fields, "timeout", "\"never\" needs feature level %d; upgrade all nodes",
                      LEVEL_STRICT_COMMANDS);
+    if (!knows_retry_policy && spec->on_node_loss == NODE_LOSS_RETRY_POLICY)
+        field_refuse(&p->fields, "on_node_loss", "\"retry_policy\" " NEEDS_LEVEL, (unsigned)LEVEL_LOSS_COUNTS);
     if (p->config != NULL && spec->timeout_ms > 0)
         config_warn_timeouts(p->config, spec->timeout_ms, &p->job->warnings);
 }

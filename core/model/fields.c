@@ -121,10 +121,12 @@ const struct job_field job_fields[] = {
      FLAG(WHEN, "catchup-limit", "N", "execute_all starts at most the newest N missed runs"),
      .label = "Catch-up limit",
      .help = "`execute_all` starts at most this many missed runs, the newest ones."},
-    {.name = "on_node_loss", CHOICE(node_loss_words), AT(on_node_loss), .standard = "retry",
-     FLAG(FAILURE, "on-node-loss", "POLICY", "if the node dies during an attempt: retry (default) or fail"),
+    {.name = "on_node_loss", CHOICE(node_loss_words), AT(on_node_loss), .standard = "retry_policy",
+     FLAG(FAILURE, "on-node-loss", "POLICY", "if the node dies during an attempt: retry_policy (default), retry or fail"),
      .label = "If the node is lost",
-     .help = "For an attempt whose node is lost: `retry` starts another attempt, `fail` does not."},
+     .word_labels = WORDS("Start it again", "Never start it again", "Retry it if attempts are left"),
+     .help = "For an attempt whose node or host is lost: `retry_policy` counts it towards `max_attempts`, `retry` "
+             "starts it again in any case, and `fail` never does."},
     /* run/ reads the word from the document. */
     {.name = "on_lease_loss", CHOICE(WORDS("cancel", JOB_LEASE_LOSS_CONTINUE)), IN_DOCUMENT, .standard = "cancel",
      FLAG(FAILURE, "on-lease-loss", "POLICY", "if the node of a run cannot reach the leader: cancel (default) or continue"),

@@ -10,8 +10,6 @@
 #include "lib/base/scalar.h"
 #include "state/level.h"
 
-#define NEEDS_LEVEL "needs feature level %u; upgrade all nodes"
-
 /* Members are int64_t, uint32_t or enums. */
 int64_t job_value_get(const struct job_field *field, const struct job_spec *spec)
 {

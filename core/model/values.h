@@ -7,6 +7,8 @@
 #include "model/read_member.h"
 #include "state/rows/record.h"
 
+#define NEEDS_LEVEL "needs feature level %u; upgrade all nodes"
+
 /* Sets the field's member of `spec`, and returns its value. If the field is absent or invalid, the member keeps its
  * value, so the caller sets the defaults first. Reports errors. */
 int64_t job_value_read(const struct fields *object, const struct job_field *field, struct job_spec *spec);

@@ -68,7 +68,18 @@ bool command_header_is_known(struct bytes command)
     unsigned format = command_format_of(command);
     bool fits =
         format == COMMAND_FORMAT || (format == COMMAND_FORMAT_TAGGED && command.size >= COMMAND_TAGGED_HEADER_SIZE);
-    return fits && (flags_of(command) & ~COMMAND_IDEMPOTENT) == 0;
+    return fits && (flags_of(command) & ~(COMMAND_IDEMPOTENT | COMMAND_NEEDS_CLAIMS)) == 0;
+}
+
+bool command_needs_claims(struct bytes command)
+{
+    return (flags_of(command) & COMMAND_NEEDS_CLAIMS) != 0;
+}
+
+void command_set_needs_claims(void *command)
+{
+    uint8_t *flags = (uint8_t *)command + COMMAND_FLAGS_OFFSET;
+    store_le16(flags, load_le16(flags) | COMMAND_NEEDS_CLAIMS);
 }
 
 bool command_is_idempotent(struct bytes command)

@@ -23,7 +23,8 @@ enum {
     COMMAND_TAGGED_HEADER_SIZE = 20,
     COMMAND_RAISE_SIZE = 12 /* bytes that format 2 adds, without an origin */
 };
-enum { COMMAND_IDEMPOTENT = 1 };                                                  /* all flags */
+/* All flags. NEEDS_CLAIMS, level 10: the assignments of the command include no claim (state/runs/claims.h). */
+enum { COMMAND_IDEMPOTENT = 1, COMMAND_NEEDS_CLAIMS = 2 };
 enum { HOST_PATTERNS_BYTES_MAX = HOST_PATTERNS_MAX * (HOST_NAME_BYTES_MAX + 2) }; /* each with "!" and a NUL */
 
 /* Tags of the fields that any command may have. Fields of a single type start at COMMAND_FIELD_OWN. */
@@ -82,6 +83,8 @@ unsigned command_format_of(struct bytes command);      /* 0: too short */
 enum command_type command_type_of(struct bytes command); /* 0: too short */
 bool command_header_is_known(struct bytes command);      /* the header is complete, and format and flags are known */
 bool command_is_idempotent(struct bytes command);
+bool command_needs_claims(struct bytes command);
+void command_set_needs_claims(void *command);
 
 enum { COMMAND_ADDRESS_MAX = 127, COMMAND_REQUEST_MAX = 39 };
 
@@ -298,7 +301,10 @@ enum report_kind {
      * started again, at most TAKEOVERS_MAX times; `reason` is that of the lost run after that. */
     REPORT_DETACHED = 7,
     /* Level 9: the attempt was cancelled for `reason`, but its work continues, and it keeps its locks. */
-    REPORT_OVERDUE = 8
+    REPORT_OVERDUE = 8,
+    /* Level 10 (state/runs/claims.h): */
+    REPORT_CLAIM = 9, /* the node is about to begin the attempt */
+    REPORT_YIELD = 10 /* as WAITS, and the node gives up a claim that the assignment has included */
 };
 /* Level 9: hashes of the lines of output that have an error word; 0: there is no such line. The two differ only if the
  * run has another warning. state/warnings/kinds.h says which one counts. */
@@ -361,12 +367,13 @@ void cancel_encode(const struct cancel_run *items, uint32_t count, struct buffer
  * ends with its node. With session 0 it ends waiting runs that have had `attempt` attempts and will not run:
  * NODE_LOSS: pinned to a node that was given up; CATCHUP_WINDOW: older than the job's window without a node (STALE
  * if apply finds it younger). Level 3: an attempt that can outlive its node is detached instead, and NOT_ATTACHED
- * with session 0 ends a detached run as lost. */
+ * with session 0 ends a detached run as lost. Level 10: an unclaimed attempt is released instead, and NODE_ABSENT has
+ * no effect on any other. */
 struct close_attempt {
     struct id execution;
     uint32_t attempt;
     uint64_t session;
-    enum reason reason; /* NODE_RESTART or NODE_LOSS */
+    enum reason reason; /* NODE_RESTART, NODE_LOSS or NODE_ABSENT */
 };
 void close_encode(const struct close_attempt *items, uint32_t count, struct buffer *out);
 

@@ -342,7 +342,7 @@ void take_report(struct reader *r, struct run_report *ret)
         ret->outputs = (struct bytes){NULL, 0};
     cut_output(ret);
     bool ended = ret->kind != REPORT_FINISHED || (run_status_terminal(ret->outcome) && ret->outcome != RUN_SKIPPED);
-    if (ret->kind < REPORT_STARTED || ret->kind > REPORT_OVERDUE || !ended)
+    if (ret->kind < REPORT_STARTED || ret->kind > REPORT_YIELD || !ended)
         r->failed = true;
 }
 

@@ -35,6 +35,7 @@ struct engine {
     struct line delayed; /* requests that wait for the end of a cooldown or of a probe, outside the queue */
     int64_t review_ns;   /* monotonic: when the next of them may continue */
     struct line probes;  /* requests in flight that probe a host */
+    struct line claims;  /* requests that have a connection slot, and wait for their claim */
     struct line streams; /* see stream.h */
     struct single_uses single_uses;
     struct lookups lookups;
@@ -44,6 +45,7 @@ struct engine {
     struct transfer *first, *last; /* every transfer, oldest first */
     struct transfer *posted;       /* the first one that the thread has not taken yet; NULL: it has all */
     size_t cancelled;              /* cancellations that the thread has not handled yet */
+    bool has_grants;               /* claims that the thread has not looked at yet */
     bool stopping;
     bool woken; /* the thread will look at all of this */
 };
@@ -310,21 +312,36 @@ static const char *cancel_text(int32_t reason)
     }
 }
 
-/* False: a cancellation came first, and the run has ended. */
-static bool claim(struct engine *e, struct transfer *t)
+/* Tells the host that the run begins. Returns as claim() of CHRONOS_CLAIM. */
+static int32_t ask_host(const struct engine *e, const struct transfer *t)
 {
-    (void)pthread_mutex_lock(&e->lock);
-    t->is_claimed = !t->cancel_posted;
-    (void)pthread_mutex_unlock(&e->lock);
-    if (!t->is_claimed) {
-        complete_with(e, t, CHRONOS_OUTCOME_CANCELLED, cancel_text(t->cancel_reason));
-        return false;
+    if (e->settings.claims != NULL) {
+        return e->settings.claims->claim(e->settings.host, t->token);
     }
-    transfer_start_timeout(t);
     if (e->settings.defer != NULL) {
         e->settings.defer->begin(e->settings.host, t->token);
     }
-    return true;
+    return CHRONOS_OK;
+}
+
+/* False: the request waits for its claim, or a cancellation came first and the run has ended. The lock is held during
+ * the question, so that a recall either prevents the start or is ignored. */
+static bool claim(struct engine *e, struct transfer *t)
+{
+    (void)pthread_mutex_lock(&e->lock);
+    const int32_t answer = t->cancel_posted ? CHRONOS_NOTFOUND : ask_host(e, t);
+    const int32_t cancel_reason = t->cancel_reason;
+    t->is_claimed = answer == CHRONOS_OK;
+    (void)pthread_mutex_unlock(&e->lock);
+
+    if (answer == CHRONOS_OK) {
+        transfer_start_timeout(t);
+    } else if (answer == CHRONOS_BUSY) {
+        join_line(&e->claims, t);
+    } else {
+        complete_with(e, t, CHRONOS_OUTCOME_CANCELLED, cancel_text(cancel_reason));
+    }
+    return answer == CHRONOS_OK;
 }
 
 static void send_hop(struct engine *e, struct transfer *t)
@@ -356,6 +373,28 @@ static void begin(struct engine *e, struct transfer *t)
     send_hop(e, t);
 }
 
+static void review_claims(struct engine *e)
+{
+    if (e->claims.first == NULL) {
+        return;
+    }
+
+    (void)pthread_mutex_lock(&e->lock);
+    struct line_item *next = e->has_grants ? e->claims.first : NULL;
+    e->has_grants = false;
+    (void)pthread_mutex_unlock(&e->lock);
+
+    if (next != NULL) {
+        e->claims = (struct line){NULL, NULL};
+    }
+    while (next != NULL) {
+        struct transfer *t = (struct transfer *)next;
+        next = next->behind;
+        t->line = NULL;
+        begin(e, t);
+    }
+}
+
 /* First ends the requests that have waited too long, then begins new ones. In the other order, a late wake-up would
  * send requests that have no time left for a response. */
 static void serve_queue(struct engine *e)
@@ -366,6 +405,7 @@ static void serve_queue(struct engine *e)
     char message[MESSAGE_SIZE];
     struct transfer *t;
 
+    review_claims(e);
     review_probes(e, now);
     review_delayed(e, now);
     for (struct transfer *next = queue_find_overdue(&e->queue, now); (t = next) != NULL;) {
@@ -394,13 +434,15 @@ static int poll_ms(const struct engine *e)
 /* The receiver may have acted on the request. Closing the connection lets it notice the end. */
 static void abandon(struct engine *e, struct transfer *t, int32_t outcome, const char *message)
 {
-    if (t->begun) {
+    const bool has_begun = t->begun && t->line != &e->claims;
+
+    if (has_begun) {
         (void)curl_multi_remove_handle(e->multi, t->easy);
         note_end(
             e, t,
             t->cancel_reason == CHRONOS_CANCEL_TIMEOUT ? outcome_for_breaker(t, CURLE_OPERATION_TIMEDOUT) : no_results);
     }
-    if (!t->begun || t->cancel_reason != CHRONOS_CANCEL_TIMEOUT) {
+    if (!has_begun || t->cancel_reason != CHRONOS_CANCEL_TIMEOUT) {
         complete_with(e, t, outcome, message);
         return;
     }
@@ -591,6 +633,17 @@ int32_t engine_review(struct engine *e, const struct chronos_run *run, struct ch
                         "this node denies webhooks to %s; executors.http.allow_networks can allow it", denied);
 }
 
+void engine_resume_claims(struct engine *e)
+{
+    (void)pthread_mutex_lock(&e->lock);
+    e->has_grants = true;
+    const bool sleeps = must_wake(e);
+    (void)pthread_mutex_unlock(&e->lock);
+    if (sleeps) {
+        (void)curl_multi_wakeup(e->multi);
+    }
+}
+
 void engine_cancel(struct engine *e, uint64_t token, int32_t reason)
 {
     (void)pthread_mutex_lock(&e->lock);
@@ -643,7 +696,8 @@ int32_t engine_new(const struct chronos_host *host, const struct engine_options 
                                              .streams = &e->streams,
                                              .single_uses = &e->single_uses,
                                              .networks = options->networks,
-                                             .defer = host->ops->get_extension(host, CHRONOS_DEFER)};
+                                             .defer = host->ops->get_extension(host, CHRONOS_DEFER),
+                                             .claims = host->ops->get_extension(host, CHRONOS_CLAIM)};
     e->settings.watch_fd = stale_connection_open_watch();
     if (e->settings.watch_fd < 0) {
         const int reason = errno;

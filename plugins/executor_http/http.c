@@ -124,16 +124,25 @@ static void http_destroy(void *self)
     engine_free(self);
 }
 
+static void http_granted(void *self)
+{
+    engine_resume_claims(self);
+}
+
 /* validate() only scans the parameters, so it promises to be quick. That matters when clients create thousands of
  * jobs. */
 static const void *http_get_extension(void *self, const char *id)
 {
     static const struct chronos_quick_validate quick = {.struct_size = sizeof(quick)};
     static const struct chronos_review review = {.struct_size = sizeof(review), .review = http_review};
+    static const struct chronos_claim claim = {.struct_size = sizeof(claim), .granted = http_granted};
 
     (void)self;                           /* all instances have the same ones */
     if (strcmp(id, CHRONOS_CHECK) == 0) { /* it needs no table */
         return &quick;
+    }
+    if (strcmp(id, CHRONOS_CLAIM) == 0) {
+        return &claim;
     }
     return strcmp(id, CHRONOS_QUICK_VALIDATE) == 0 ? &quick
            : strcmp(id, CHRONOS_REVIEW) == 0       ? (const void *)&review

@@ -3,6 +3,8 @@
 #ifndef EXECUTOR_HTTP_TRANSFER_H
 #define EXECUTOR_HTTP_TRANSFER_H
 
+#include <chronos/ext/draft/claim.h>
+
 #include "breaker.h"
 #include "doubts.h"
 #include "groups.h"
@@ -34,7 +36,8 @@ struct transfer_settings {
     int watch_fd;              /* see stale_connection.h */
     struct single_uses *single_uses;
     struct networks networks;
-    const struct chronos_defer *defer; /* NULL: the host does not have it */
+    const struct chronos_defer *defer;       /* NULL: the host does not have it */
+    const struct chronos_claim_host *claims; /* likewise */
 };
 
 struct transfer {
@@ -65,7 +68,7 @@ struct transfer {
     enum queue_limit held_by;
 
     /* For the circuit breaker. */
-    struct line *line;      /* the engine's list of delayed requests or of probes; NULL: it is in neither */
+    struct line *line;      /* the engine's list of delayed requests, of probes or of claims; NULL: none */
     uint64_t failed_probes; /* breaker.failed_probes when the request arrived */
 
     /* The current hop. */

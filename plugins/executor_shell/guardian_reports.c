@@ -80,6 +80,9 @@ static void report_ready(struct supervisor *s, const struct guardian_report *rep
 static void report_started(struct supervisor *s, struct run *run, const struct guardian_report *report)
 {
 
+    if (s->claims != NULL) {
+        s->claims->spawned(s->host, run->token);
+    }
     run->state = RUN_RUNNING;
     run->pid = report->pid;
     run_pipe_watch(s, &run->pipes[0]);

@@ -329,6 +329,7 @@ static int32_t create(const struct chronos_host *host, const struct guardian_lin
         return plugin_error(err, CHRONOS_NOMEM, 0, "no memory for the shell executor");
     }
     s->host = host;
+    s->claims = host->ops->get_extension(host, CHRONOS_CLAIM);
     drain_link_init(&s->drain);
     s->guardian = *guardian;
     s->cgroups.fd = -1;

@@ -4,6 +4,8 @@
 
 #include <pthread.h>
 
+#include <chronos/ext/draft/claim.h>
+
 #include "../run_cgroups/cgroup_home.h"
 #include "drain_link.h"
 #include "guardian_link.h"
@@ -14,6 +16,7 @@ enum { READ_SIZE = 64 * 1024, EVENTS_MAX = 128 };
 
 struct supervisor {
     const struct chronos_host *host;
+    const struct chronos_claim_host *claims; /* NULL: the host does not have it */
     struct guardian_link guardian;
     struct drain_link drain;
     struct syslog_writer *syslog;

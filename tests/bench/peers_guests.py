@@ -88,7 +88,7 @@ class Service(InGuest):
 
 class Chronos(Service):
     unit = "chronos.service"
-    on_node_loss = "retry"
+    on_node_loss = "retry_policy"
 
     def prepare(self, stack: ExitStack) -> None:
         super().prepare(stack)

@@ -176,6 +176,7 @@ class Proxy:
         self.refusal = None  # a status line, such as "403 Forbidden"
         self.silent = []  # clients whose tunnels drop all bytes
         self.drops_from_agent = False
+        self.drops_after = None  # once the node sends so many bytes at once, the proxy drops those of the agent
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self):
@@ -208,6 +209,7 @@ class Proxy:
                 data = source.recv(65536)
                 if not data:
                     return
+                self.drops_from_agent |= source is node and self.drops_after is not None and len(data) >= self.drops_after
                 if client not in self.silent and not (source is client and self.drops_from_agent):
                     (node if source is client else client).sendall(data)
 
@@ -226,7 +228,7 @@ class Proxy:
         self.silent = self.clients[:]
 
     def mend(self):
-        self.refusal, self.drops_from_agent = None, False
+        self.refusal, self.drops_after, self.drops_from_agent = None, None, False
 
     def close(self):
         self.cut()

@@ -190,6 +190,13 @@ class Agent:
         with open(self.data_dir / "skew", "r+b") as file:
             file.write(struct.pack("q", round(seconds * 1000)))
 
+    def cut(self):
+        """Its network is dead until heal(). Neither side is told."""
+        (self.data_dir / "cut").touch()
+
+    def heal(self):
+        (self.data_dir / "cut").unlink()
+
     def program(self, *words):
         return self.node.run("agent", *words, "--data-dir", self.data_dir)
 

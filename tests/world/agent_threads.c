@@ -12,7 +12,31 @@
 #include "agent/supervisor/supervise.h"
 #include "agent/uplink.h"
 
+#include "lib/base/system_clock.h"
+
+/* --- cuts: while the file `cut` is in the data directory, the link of that agent passes nothing, not even its end ---
+ */
+
+static _Thread_local const char *cut_path;
+
+static bool is_cut(void)
+{
+    struct stat about;
+    return stat(cut_path, &about) == 0;
+}
+
+static int poll_link(struct pollfd *fds, nfds_t count, int timeout_ms)
+{
+    enum { LOOK_EVERY_MS = 200 };
+    const int ready = poll(fds, count, timeout_ms);
+    while (is_cut())
+        (void)clock_poll(NULL, 0, LOOK_EVERY_MS);
+    return ready;
+}
+
+#define poll poll_link
 #include "agent/network.c" /* for serve() */
+#undef poll
 
 static void start_thread(void *(*run)(void *arg), void *arg)
 {
@@ -84,13 +108,18 @@ void __wrap_cgroup_homes_await_end(int parent, int wait_ms)
 struct link_thread {
     struct network_order order;
     int fds[2];
+    char cut_path[2 * FILE_PATH_SIZE];
 };
 
 static void *run_link(void *arg)
 {
     struct link_thread *link = arg;
     struct network network = {0};
-    serve(&network, &link->order, link->fds, NULL);
+    const struct error no_answer = {.message = "the connection has timed out"};
+    cut_path = link->cut_path;
+    if (is_cut())
+        (void)clock_poll(NULL, 0, link->order.connect_ms);
+    serve(&network, &link->order, link->fds, is_cut() ? &no_answer : NULL);
     protocol_session_free(network.session);
     protocol_context_free(network.context);
     free(link);
@@ -109,7 +138,10 @@ enum status __wrap_uplink_dial(struct uplink *uplink, const struct uplink_call *
         abort();
     *link = (struct link_thread){
         {.has_pin = call->has_pin, .connect_ms = call->connect_ms, .handshake_ms = call->handshake_ms},
-        {pair[1], node}};
+        {pair[1], node},
+        ""};
+    if (keeper_paths != NULL)
+        (void)snprintf(link->cut_path, sizeof link->cut_path, "%s/cut", keeper_paths->data);
     TEXT_COPY(link->order.target, call->target);
     memcpy(link->order.seed, call->identity->seed, sizeof link->order.seed);
     memcpy(link->order.pin, call->identity->pin, sizeof link->order.pin);

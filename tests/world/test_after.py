@@ -208,7 +208,7 @@ class Outages(Chain):
         self.assertEqual([status for _, status in self.runs("status")], ["lost", "success"])
 
     def test_explain_names_a_lost_attempt(self):
-        self.create()
+        self.create(retry_policy={"max_attempts": 2})
         self.until(65)
         self.node.kill9()
         self.node.start()

@@ -217,7 +217,7 @@ class Return(Case):
 
     def test_a_crash_in_the_first_run_and_a_restore(self):
         self.list.write("jobs inherited")
-        self.create("plain", command="sleep 60")
+        self.create("plain", command="sleep 60", retry_policy={"max_attempts": 2})
         run = self.node.trigger("plain")["id"]
         wait_for(self.outside, "the start")
         self.node.kill9()

@@ -17,7 +17,13 @@ class Reports(TestCase):
         return next((run for run in self.node.get("/api/v1/jobs/tick/executions").json["executions"] if wanted(run)), None)
 
     def test_no_report_is_awaited_from_a_copy_that_ended_during_a_reboot(self):
-        self.node = self.enterContext(Node(listens()))
+        self.end_copy_during_reboot({}, "Chronos did not make up for this due time")
+
+    def test_the_same_at_the_feature_level_before(self):
+        self.end_copy_during_reboot({"CHRONOS_TEST_FEATURE_LEVEL": "9"}, "No report will come: the host web-1")
+
+    def end_copy_during_reboot(self, environment, verdict):
+        self.node = self.enterContext(Node(listens(), environment))
         fleet = self.enterContext(Fleet(self.node))
         fleet.add("web-1")
         self.node.create(name="tick", schedule="* * * * *", command="true", autonomous=True, placement={"hosts": ["web-1"]})
@@ -33,7 +39,7 @@ class Reports(TestCase):
         for is_autonomous in (False, True):
             self.node.patch("/api/v1/jobs/tick", {"autonomous": is_autonomous})
             self.node.clock.step(120)
-            self.assertIn("No report will come: the host web-1", self.explain(due)["detail"])
+            self.assertIn(verdict, self.explain(due)["detail"])
 
     def test_explain(self):
         self.node = self.enterContext(Node(listens() + "storage: {executions_per_job: 3}\n"))

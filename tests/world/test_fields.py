@@ -172,7 +172,7 @@ AFTER = Effect("@after 30s", lambda job: [round(b - a, -1) for a, b in zip(job.s
 PLACED = Effect(None, lambda job: sorted(set(job.places)), None)
 MISSED = Effect("execute_all", lambda job: len(job.starts), 3, due=(120, 180, 240), plot="outage")
 WINDOW = MISSED.but(value="3m", sees=1, beside={"missed_run_policy": "execute_all"})
-LOST = Effect("fail", lambda job: len(job.starts), 1, command="sleep 200", plot="outage")
+LOST = Effect("fail", lambda job: len(job.starts), 1, {"retry_policy": {"max_attempts": 2}}, command="sleep 200", plot="outage")
 LEASE = Told("warned", "continue")
 RUNNER_HEEDS_LEASE = Elsewhere("unit/runner/test_lease.c", "on_lease_loss: continue. A running attempt continues")
 ABSENT = Effect("20s", results, ["skipped"], plot="absent")

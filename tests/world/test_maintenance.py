@@ -69,7 +69,7 @@ class OnlyNodeIsDrained(Case):
 
 class Drain(Case):
     def start_long_run(self):
-        self.node.create(name="invoices", schedule="@manually", command="sleep 300", timeout="1h")
+        self.node.create(name="invoices", schedule="@manually", command="sleep 300", timeout="1h", retry_policy={"max_attempts": 2})
         run = self.node.trigger("invoices")["id"]
         self.node.clock.step(5)
         return run

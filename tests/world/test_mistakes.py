@@ -82,7 +82,7 @@ MISTAKES = [
     ("asks_for_input", "apt-get update && apt-get upgrade", "apt-get update && apt-get -y upgrade"),
     ("asks_for_input", "mysqldump -p shop", "mysqldump --defaults-extra-file=FILE ..."),
     ("pgrep_finds_itself", "pgrep -f worker || worker", "#!/bin/bash"),
-    *(("stops_own_node", command, "on_node_loss: fail") for command in (
+    *(("stops_own_node", retried(command), "on_node_loss: fail") for command in (
         "rotate && sudo systemctl restart chronos", "service chronos stop", "upgrade && reboot", "shutdown -r now", "pkill chronos")),
     ("unquoted_pattern", "find /srv -name *.log -delete", "find /srv -name '*.log' -delete"),
     ("unquoted_pattern", "find /srv -name *.$USER", 'find /srv -name "*.$USER"'),

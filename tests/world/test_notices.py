@@ -27,7 +27,7 @@ class OnHosts(TestCase):
         return [(one["kind"], one["execution_id"]) for one in self.node.get("/api/v1/attention").json.get("notices", [])]
 
     def test_a_repeated_start_is_announced_and_shown_for_a_while(self):
-        run = self.trigger("sleep 100")
+        run = self.trigger("sleep 100", retry_policy={"max_attempts": 2})
         wait_for(lambda: self.node.execution(run)["status"] == "running", "the start")
         host = self.node.execution(run)["host"]
         self.node.stop()

@@ -23,7 +23,7 @@ class Values(Case):
         self.assertEqual((self.problems(), self.health("load"), self.told()), ([], "ok", ["failed who=us", "recovered who=us"]))
 
     def test_a_late_success_covers_a_failure_but_no_later_miss(self):
-        self.job("a", "sleep 100;", schedule="40 * * * *", missed_run_policy="ignore")
+        self.job("a", "sleep 100;", schedule="40 * * * *", missed_run_policy="ignore", on_node_loss="retry")
         self.fails("a")
         self.trigger("a")
         self.node.clock.step(110)

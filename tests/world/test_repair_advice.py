@@ -246,11 +246,12 @@ class DeletedDuringRun(AdviceCase):
         self.hosts("web-1", "web-2")
         fixed = self.begin("fixed", {**ALL_HOSTS, "hosts": ["web-1"]})
         self.assertEqual(self.dropped("DELETE", "hosts/web-2"), [])
-        movable = self.begin("movable", {"hosts": ["web-*"]})
+        once = self.begin("once", {"hosts": ["web-*"]})
+        movable = self.begin("movable", {"hosts": ["web-*"]}, retry_policy={"max_attempts": 2})
         self.assertEqual(self.dropped("PATCH", "hosts/web-1", {"tags": {"role": "db"}}), [])
         [token] = self.node.get("/api/v1/host-tokens").json["host_tokens"]
         path = f"host-tokens/{token['name']}?dry_run=true"
-        wanted = [("deletes_open_runs", fixed), ("may_repeat_work", movable)]
+        wanted = [("deletes_open_runs", fixed), ("deletes_open_runs", once), ("may_repeat_work", movable)]
         self.assertEqual(self.dropped("DELETE", path), [])
         self.assertEqual(self.dropped("DELETE", f"{path}&remove_hosts=true"), wanted)
         self.assertEqual(self.dropped("DELETE", "hosts/web-1"), wanted)

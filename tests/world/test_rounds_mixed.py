@@ -14,8 +14,9 @@ class JoinTest(StageCase):
         return [sorted(runs[parent] for parent in run["parents"]) for run in self.stage.runs_of(name) if run["status"] == "success"]
 
     def catch_up(self, slow):
+        self.api("PUT", "/teams/other", {})  # within one team, the late commands would wait for each other
         self.job("a", schedule="0 * * * *", missed_run_policy="execute_all")
-        self.job("b", schedule="10 * * * *", missed_run_policy="execute_all")
+        self.job("b", schedule="10 * * * *", missed_run_policy="execute_all", tags={"team": "other"})
         self.job("join", "a", "b")
         self.commands.hold(slow)
         self.stage.kill_all()

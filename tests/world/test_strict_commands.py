@@ -299,7 +299,7 @@ class Upgrade(Case):
         self.assertIs(self.job("plain")["config"]["strict"], True)
 
     def test_the_step_of_the_changelog_keeps_the_old_defaults(self):
-        kept = self.file("kept.yaml", self.FILE + "strict: false\ntimeout: 1h\n")
+        kept = self.file("kept.yaml", self.FILE + "strict: false\ntimeout: 1h\non_node_loss: retry\n")
         self.out("job", "apply", "-f", kept)
         version = self.job("old")["version"]
         self.upgrade()

@@ -2,6 +2,8 @@
  * start at most once: runs_choose, the sync of the records, runs_launch. */
 #include <stdlib.h>
 
+#include <chronos/executor.h>
+
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
@@ -14,7 +16,7 @@
 #include "state/watched/decline.h"
 
 enum {
-    STARTS_PER_TURN = 64, /* the link gets its turn between them */
+    STARTS_PER_TURN = 16, /* a power cut loses them all; the link gets its turn between them */
     SPARE_SLOTS = 8,      /* so many runs start on a full disk */
     LOOK_FIRST_MS = 50,
     LINE_LOOK_FIRST_MS = 2000, /* most lines have ended by then, and cost the cluster one report */
@@ -116,7 +118,13 @@ static int64_t retry_at(const struct copies *copies, const struct copy *copy, co
                         const struct run_report *report)
 {
     const struct job_retry *retry = copy->job != NULL ? &copy->job->spec.retry : NULL;
-    if (retry == NULL || !policy_retries(retry, run->attempt, run->cancel, report))
+    if (retry == NULL)
+        return 0;
+
+    const bool may_repeat = report->outcome == RUN_LOST && report->retry != CHRONOS_RETRY_NO;
+    const bool retries_lost =
+        may_repeat && run->cancel == REASON_NONE && policy_retries_lost(&copy->job->spec, run->attempt);
+    if (!retries_lost && !policy_retries(retry, run->attempt, run->cancel, report))
         return 0;
     return copies->now_ms + policy_retry_delay_ms(retry, run->attempt, &report->execution, report);
 }

@@ -294,6 +294,8 @@ struct attempt_times attempts_times(struct attempts *attempts, const struct atte
                                   .is_given_back = attempt->is_given_back,
                                   .completed = attempt->completed,
                                   .waits = attempt->waits,
+                                  .wants_claim = attempt->wants_claim,
+                                  .is_spawned = attempt->is_spawned,
                                   .started_ms = attempt->started_ms,
                                   .started_ns = attempt->started_ns,
                                   .ended_ns = attempt->ended_ns};
@@ -745,6 +747,52 @@ int32_t attempts_defer(struct attempts *attempts, const struct dispatcher *dispa
         end_wait(attempts, attempt);
     unlock(attempts);
     return code;
+}
+
+int32_t attempts_claim(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token)
+{
+    int32_t code = CHRONOS_OK;
+    lock(attempts);
+    struct attempt *attempt = at(attempts, token);
+    if (!is_active(attempt, dispatcher) || attempt->written_off) {
+        code = CHRONOS_NOTFOUND;
+    } else if (attempt->needs_claim) {
+        code = CHRONOS_BUSY;
+        if (attempt->start_returned && !attempt->wants_claim)
+            post(attempts, attempt);
+        attempt->wants_claim = true;
+    } else if (attempt->waits) {
+        end_wait(attempts, attempt);
+    }
+    unlock(attempts);
+    return code;
+}
+
+void attempts_grant_claim(struct attempts *attempts, struct attempt *attempt)
+{
+    lock(attempts);
+    attempt->needs_claim = false;
+    unlock(attempts);
+}
+
+bool attempts_yield_claim(struct attempts *attempts, struct attempt *attempt)
+{
+    lock(attempts);
+    const bool waits = attempt->waits;
+    attempt->needs_claim |= waits;
+    unlock(attempts);
+    return waits;
+}
+
+void attempts_note_spawn(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token)
+{
+    lock(attempts);
+    struct attempt *attempt = at(attempts, token);
+    if (is_active(attempt, dispatcher) && attempt->reports_spawn) {
+        attempt->is_spawned = true;
+        post(attempts, attempt);
+    }
+    unlock(attempts);
 }
 
 /* Call it with the lock held. The loop reads the result after the lock is released. NULL: the run has ended. */

@@ -82,6 +82,7 @@ struct attempt {
     bool runs_alone;               /* an isolated executor gives it a process of its own */
     bool logs_output;              /* see exec/attempt/jobs_file/echo.h */
     bool has_teams;                /* the cluster has any */
+    bool reports_spawn;            /* the loop wants to know `is_spawned` */
     /* It survived a restart of this node (reattach.h). An attempt that attaches uses `found`, its version and time. */
     bool is_found;
     struct buffer found; /* data of the plugin, with its version */
@@ -116,8 +117,9 @@ struct attempt {
     struct run_report report;  /* FINISHED: the report; its texts are borrowed from this struct and the capture */
     bool report_queued, is_outboxed;
     struct attempt *next_report;
-    bool start_waits;   /* it is in the list of start_reports.c */
-    bool is_deferred;   /* the loop has handled `waits` (deferred.c) */
+    bool start_waits; /* it is in the list of start_reports.c */
+    bool is_deferred; /* the loop has handled `waits` (deferred.c) */
+    bool is_claim_requested;
     enum reason recall; /* why the executor was asked to give it back; NONE: it was not */
     uint64_t start_report_ms, finished_before;
     uint32_t start_report_delays;
@@ -160,6 +162,9 @@ struct attempt {
     bool is_kept; /* `local/` has data that finds it after a restart */
     bool start_returned;
     bool waits;         /* the executor has deferred it, and has not begun its work (CHRONOS_DEFER) */
+    bool needs_claim;   /* it must not begin yet (state/runs/claims.h); only the loop writes this */
+    bool wants_claim;   /* the executor waits for that (CHRONOS_CLAIM) */
+    bool is_spawned;    /* the process of a command exists */
     bool is_given_back; /* the plugin did not get the run, because its process had ended */
     bool completed;     /* it has ended: complete() was called, or start() failed */
     bool written_off;   /* the loop does not wait for it any more: a completion has no effect */
@@ -228,9 +233,12 @@ void attempts_reap(struct attempts *attempts, struct attempt *attempt);
 struct attempt *attempts_take_posted(struct attempts *attempts);
 /* Stops waiting for the attempt. False: it has just ended, and the loop will be notified. */
 bool attempts_write_off(struct attempts *attempts, struct attempt *attempt);
+void attempts_grant_claim(struct attempts *attempts, struct attempt *attempt);
+/* Makes a deferred attempt need a claim. False: it has just begun. */
+bool attempts_yield_claim(struct attempts *attempts, struct attempt *attempt);
 /* The current times and flags. Once `completed` is set, they do not change. */
 struct attempt_times {
-    bool called, start_returned, is_given_back, completed, waits;
+    bool called, start_returned, is_given_back, completed, waits, wants_claim, is_spawned;
     int64_t started_ms;
     uint64_t started_ns, ended_ns;
 };
@@ -276,6 +284,9 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
                           const struct chronos_result *result);
 /* `waits` true: only during start(). False: the run starts now. */
 int32_t attempts_defer(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, bool waits);
+/* CHRONOS_CLAIM. */
+int32_t attempts_claim(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token);
+void attempts_note_spawn(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token);
 /* CHRONOS_DETACH; the host has checked the sizes. */
 int32_t attempts_commit(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                         uint32_t version, struct bytes handle);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <chronos/ext/draft/claim.h>
 #include <chronos/ext/draft/reattach.h>
 
 #include "lib/base/array.h"
@@ -29,8 +30,8 @@ struct found_run {
     char data[];
 };
 
-enum call_kind { CALL_DRAIN, CALL_CANCEL, CALL_DISCARD, CALL_COMMITTED, CALL_DETACH, CALL_RELEASE };
-static const char *const call_names[] = {"drain", "cancel", "discard", "committed", "detach", "release"};
+enum call_kind { CALL_DRAIN, CALL_CANCEL, CALL_DISCARD, CALL_COMMITTED, CALL_DETACH, CALL_RELEASE, CALL_GRANTED };
+static const char *const call_names[] = {"drain", "cancel", "discard", "committed", "detach", "release", "granted"};
 
 struct short_call {
     enum call_kind kind;
@@ -54,6 +55,11 @@ bool dispatcher_detaches(const struct dispatcher *dispatcher)
     return dispatcher_detach_table(dispatcher) != NULL;
 }
 
+bool dispatcher_claims(const struct dispatcher *dispatcher)
+{
+    return dispatcher->claim != NULL;
+}
+
 static void make_short_call(struct dispatcher *dispatcher, const struct short_call *wanted)
 {
     void *self = dispatcher->instance->self;
@@ -69,6 +75,8 @@ static void make_short_call(struct dispatcher *dispatcher, const struct short_ca
     plugin_call_begin(&call);
     if (wanted->kind == CALL_CANCEL)
         dispatcher->ops->cancel(self, wanted->token, wanted->reason, wanted->grace_ms);
+    else if (wanted->kind == CALL_GRANTED)
+        dispatcher->claim->granted(self);
     else if (wanted->kind == CALL_COMMITTED)
         dispatcher_detach_table(dispatcher)->committed(self, wanted->token);
     else if (wanted->kind == CALL_DETACH)
@@ -211,6 +219,8 @@ static void work(struct dispatcher *dispatcher)
         cancel = dispatcher->cancels[dispatcher->cancel_first++];
         if (--dispatcher->cancel_count == 0)
             dispatcher->cancel_first = 0;
+        if (cancel.kind == CALL_GRANTED)
+            dispatcher->is_grant_queued = false;
         if (cancel.kind == CALL_CANCEL)
             cancel_if_waiting(dispatcher, cancel.token);
     } else if (dispatcher->drain_wanted) {
@@ -311,6 +321,18 @@ static void sink_defer(void *arg, uint64_t token, bool waits)
                  LOG_STRING("reason", "defer() was called outside of start()"));
 }
 
+static int32_t sink_claim(void *arg, uint64_t token)
+{
+    const struct dispatcher *dispatcher = arg;
+    return attempts_claim(dispatcher->config.attempts, dispatcher, token);
+}
+
+static void sink_spawned(void *arg, uint64_t token)
+{
+    const struct dispatcher *dispatcher = arg;
+    attempts_note_spawn(dispatcher->config.attempts, dispatcher, token);
+}
+
 static int32_t sink_commit(void *arg, uint64_t token, uint32_t version, struct bytes handle)
 {
     const struct dispatcher *dispatcher = arg;
@@ -409,6 +431,8 @@ enum status dispatcher_new(const struct dispatcher_config *config, struct dispat
         .arg = dispatcher,
         .keep = config->component->isolated == NULL && config->keep != NULL ? sink_keep : NULL,
         .defer = sink_defer,
+        .claim = sink_claim,
+        .spawned = sink_spawned,
         .commit = sink_commit,
         .waits = sink_waits,
         .ended = sink_ended,
@@ -427,6 +451,8 @@ enum status dispatcher_new(const struct dispatcher_config *config, struct dispat
     if (status == STATUS_OK) {
         dispatcher->loop_fd = plugin_instance_loop_fd(dispatcher->instance);
         dispatcher->detach = plugin_instance_detach(dispatcher->instance);
+        if (config->component->isolated == NULL && config->component->get_extension != NULL)
+            dispatcher->claim = config->component->get_extension(dispatcher->instance->self, CHRONOS_CLAIM);
         int failed = pthread_create(&dispatcher->thread, NULL, run, dispatcher);
         if (failed != 0)
             status =
@@ -548,6 +574,30 @@ bool dispatcher_start(struct dispatcher *dispatcher, struct attempt *attempt)
     return fits;
 }
 
+bool dispatcher_hold(struct dispatcher *dispatcher, struct attempt *attempt)
+{
+    wake_lock(&dispatcher->wake);
+    const bool fits = dispatcher->queued < RUN_QUEUE_MAX;
+    if (fits)
+        link_attempt(dispatcher, &dispatcher->held, attempt);
+    wake_unlock(&dispatcher->wake);
+    return fits;
+}
+
+void dispatcher_start_held(struct dispatcher *dispatcher, struct attempt *attempt)
+{
+    wake_lock(&dispatcher->wake);
+    unlink_attempt(dispatcher, attempt);
+    link_attempt(dispatcher, &dispatcher->starts, attempt);
+    wake_signal(&dispatcher->wake);
+    wake_unlock(&dispatcher->wake);
+}
+
+struct attempt *dispatcher_next_held(const struct dispatcher *dispatcher, const struct attempt *after)
+{
+    return after != NULL ? after->queue_next : dispatcher->held.head;
+}
+
 /* The plugin was not asked for a run that survived the restart. */
 static void discard_found(struct dispatcher *dispatcher, const struct attempt *attempt)
 {
@@ -571,6 +621,8 @@ struct attempt *dispatcher_take_back_any(struct dispatcher *dispatcher)
 {
     wake_lock(&dispatcher->wake);
     struct attempt *attempt = dispatcher->starts.head != NULL ? dispatcher->starts.head : dispatcher->set_aside.head;
+    if (attempt == NULL)
+        attempt = dispatcher->held.head;
     if (attempt != NULL)
         unlink_attempt(dispatcher, attempt);
     wake_unlock(&dispatcher->wake);
@@ -632,6 +684,16 @@ void dispatcher_cancel(struct dispatcher *dispatcher, uint64_t token, enum chron
     queue_call(dispatcher,
                &(struct short_call){
                    .kind = CALL_CANCEL, .token = token, .grace_ms = (uint64_t)grace_ms, .reason = (int32_t)reason});
+}
+
+void dispatcher_notify_granted(struct dispatcher *dispatcher, uint64_t token)
+{
+    wake_lock(&dispatcher->wake);
+    const bool was_queued = dispatcher->is_grant_queued;
+    dispatcher->is_grant_queued = true;
+    wake_unlock(&dispatcher->wake);
+    if (!was_queued)
+        queue_call(dispatcher, &(struct short_call){.kind = CALL_GRANTED, .token = token});
 }
 
 void dispatcher_committed(struct dispatcher *dispatcher, uint64_t token)

@@ -55,10 +55,18 @@ const struct dispatcher_config *dispatcher_config(const struct dispatcher *dispa
 const struct chronos_reattach *dispatcher_reattach(const struct dispatcher *dispatcher); /* NULL: it does not */
 /* The executor has CHRONOS_DETACH. Of an isolated one it is known once its process has worked. */
 bool dispatcher_detaches(const struct dispatcher *dispatcher);
+bool dispatcher_claims(const struct dispatcher *dispatcher); /* the executor has CHRONOS_CLAIM */
 const struct plugin_instance *dispatcher_instance(const struct dispatcher *dispatcher);
 
 /* Loop thread. */
 bool dispatcher_start(struct dispatcher *dispatcher, struct attempt *attempt); /* false: the queue is full */
+/* As dispatcher_start, but the attempt waits until dispatcher_start_held. */
+bool dispatcher_hold(struct dispatcher *dispatcher, struct attempt *attempt);
+void dispatcher_start_held(struct dispatcher *dispatcher, struct attempt *attempt);
+/* The held attempt behind `after`, or the oldest if that is NULL. NULL: there is none. */
+struct attempt *dispatcher_next_held(const struct dispatcher *dispatcher, const struct attempt *after);
+/* Calls granted() of CHRONOS_CLAIM for this attempt; one call may stand for several. */
+void dispatcher_notify_granted(struct dispatcher *dispatcher, uint64_t token);
 /* False: start() was or is being called. */
 bool dispatcher_take_back(struct dispatcher *dispatcher, struct attempt *attempt);
 /* Takes back any waiting attempt; NULL: none. */

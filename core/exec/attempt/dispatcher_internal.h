@@ -18,11 +18,14 @@ struct dispatcher {
     const struct chronos_detach *detach; /* of a plugin in this process; NULL: none */
     struct offered_program *programs;
     uint32_t program_count;
+    const struct chronos_claim *claim; /* likewise */
     pthread_t thread;
     struct wake wake;
     /* Protected by the mutex. */
     struct attempt_queue starts, set_aside; /* the second ones wait for a file */
-    uint32_t queued;                        /* in both */
+    struct attempt_queue held;              /* only the loop uses it */
+    uint32_t queued;                        /* in all three */
+    bool is_grant_queued;                   /* `cancels` has a call of granted() */
     int64_t files_look_ms;                  /* monotonic */
     struct short_call *cancels;             /* handled before starts */
     uint32_t cancel_first, cancel_count, cancel_capacity;

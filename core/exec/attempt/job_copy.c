@@ -72,9 +72,16 @@ void job_copy_encode(const struct job_copy *copy, struct buffer *out)
 {
     struct run_assignment assignment = copy->assignment;
     assignment.attempt = 1;
+
+    /* Agents before 0.10.0 refuse that value in a spec. They ignore it at the end, and retry no lost attempt. */
+    const bool counts_loss = copy->spec.on_node_loss == NODE_LOSS_RETRY_POLICY;
+    struct job_spec spec = copy->spec;
+    if (counts_loss)
+        spec.on_node_loss = NODE_LOSS_FAIL;
+
     size_t at = out->size;
     put_u32(out, 0);
-    job_spec_encode(&copy->spec, out);
+    job_spec_encode(&spec, out);
     end_blob(out, at);
     at = out->size;
     put_u32(out, 0);
@@ -94,6 +101,7 @@ void job_copy_encode(const struct job_copy *copy, struct buffer *out)
     put_string(out, copy->cron_path);
     if (copy->spec.rules.on_excluded != ON_EXCLUDED_SKIP)
         put_move_marks(out, &copy->moves);
+    put_u8(out, counts_loss);
 }
 
 static bool are_calendars(struct bytes calendars)
@@ -142,5 +150,7 @@ enum status job_copy_decode(struct bytes encoded, struct job_copy *ret, struct e
     ret->moves = (struct move_marks){.at_ms = 0};
     if (ret->spec.rules.on_excluded != ON_EXCLUDED_SKIP)
         take_move_marks(&r, &ret->moves);
+    if (r.at < r.end && take_u8(&r) == 1)
+        ret->spec.on_node_loss = NODE_LOSS_RETRY_POLICY;
     return r.failed ? error_set(err, STATUS_INVALID, "the copy of a job is damaged") : STATUS_OK;
 }

@@ -15,6 +15,7 @@
 #include "lib/base/logging.h"
 #include "state/notices/notices.h"
 #include "state/policy/exit_code.h"
+#include "state/policy/policy.h"
 #include "exec/attempt/script_hints.h"
 
 enum {
@@ -211,10 +212,10 @@ static void allow_retry_of_missing_path(struct attempt *attempt)
         attempt->report.retry = CHRONOS_RETRY_BY_OUTCOME;
 }
 
-/* A bundled executor marks a cancelled run whose work may continue with this cause (plugins/run_params.h). */
-static bool may_still_run(const struct attempt *attempt)
+/* A bundled executor marks a cancelled run whose work may continue, or is partly done, with such a cause. */
+static bool is_unsafe_to_repeat(const struct attempt *attempt)
 {
-    return attempt->report.retry == CHRONOS_RETRY_NO && strcmp(attempt->cause, "still_running") == 0;
+    return attempt->report.retry == CHRONOS_RETRY_NO && policy_loss_is_final(attempt->cause);
 }
 
 /* The timeout had passed when this node attached, but the work had failed by itself, or is missing. */
@@ -261,7 +262,7 @@ static void judge(struct attempt *attempt, bool has_met_limit)
         duration_format(attempt_start_limit_ms(attempt), text);
         const size_t progress = run_progress_size(attempt->message);
         const char *message = attempt->message + progress;
-        const char *detail = may_still_run(attempt) ? message : timeout_detail(attempt, message);
+        const char *detail = is_unsafe_to_repeat(attempt) ? message : timeout_detail(attempt, message);
         const char *hang = take_hang(attempt, message);
         if (snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)%s%s%s%s", (int)progress,
                      attempt->message, text, detail[0] != '\0' ? "; " : "", detail, hang[0] != '\0' ? "; " : "",
@@ -270,7 +271,7 @@ static void judge(struct attempt *attempt, bool has_met_limit)
         report->outcome = RUN_TIMEOUT;
         report->reason = REASON_TIMEOUT;
         verdict_set_error(attempt, error);
-    } else if (reason_is_interruption(attempt->cancel) && may_still_run(attempt)) {
+    } else if (reason_is_interruption(attempt->cancel) && is_unsafe_to_repeat(attempt)) {
         report->outcome = RUN_LOST; /* An interrupted attempt would be repeated, but a final loss is not. */
         report->reason = attempt->cancel;
     } else if (attempt->cancel != REASON_NONE) {

@@ -148,6 +148,7 @@ bool start_order_write(struct attempt *attempt, const struct chronos_run *run)
     identity_put(out, attempt, attempt->started_ms);
     put_u64(out, clock_boot_ns());
     put_i64(out, attempt->timeout_ms);
+    put_u8(out, attempt->reports_spawn);
     put_blob(out, attempt->values.data, attempt->values.size);
     masker_put_texts(attempt->masker, out);
     wire_put_run(out, run);
@@ -179,6 +180,7 @@ enum status start_order_take(const struct reader *body, struct attempt *attempt,
     ret->prepared.started_ms = attempt->found_started_ms;
     ret->prepared.started_ns = take_u64(&copy);
     attempt->timeout_ms = take_i64(&copy);
+    attempt->reports_spawn = take_u8(&copy) != 0;
 
     const struct bytes values = take_blob(&copy);
     buffer_init(&attempt->values, SUPERVISOR_FRAME_MAX);

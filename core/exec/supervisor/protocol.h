@@ -25,6 +25,7 @@ enum supervisor_message {
     NEWS_ENDED,      /* key, blob report_record; it follows all output */
     NEWS_LOG,        /* as WIRE_LOG */
     NEWS_RECENT,     /* key, blob: recent output (exec/attempt/capture.h), u64 position after it */
+    NEWS_SPAWNED,    /* key: the process exists; only if the order has asked for it */
 };
 
 enum {

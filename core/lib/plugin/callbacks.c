@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <chronos/ext/draft/claim.h>
 #include <chronos/ext/draft/reattach.h>
 #include <chronos/ext/draft/secrets.h>
 #include <chronos/plugin_error.h>
@@ -438,6 +439,21 @@ static void host_begin(const struct chronos_host *host, uint64_t run_token)
 static const struct chronos_defer defer_table = {
     .struct_size = sizeof defer_table, .defer = host_defer, .begin = host_begin};
 
+static int32_t host_claim(const struct chronos_host *host, uint64_t run_token)
+{
+    const struct plugin_host_data *data = host->data;
+    return data->sink.claim(data->sink.arg, run_token);
+}
+
+static void host_spawned(const struct chronos_host *host, uint64_t run_token)
+{
+    const struct plugin_host_data *data = host->data;
+    data->sink.spawned(data->sink.arg, run_token);
+}
+
+static const struct chronos_claim_host claim_table = {
+    .struct_size = sizeof claim_table, .claim = host_claim, .spawned = host_spawned};
+
 static int32_t host_commit(const struct chronos_host *host, uint64_t run_token, uint32_t version,
                            const struct chronos_bytes *handle)
 {
@@ -470,6 +486,8 @@ static const void *host_get_extension(const struct chronos_host *host, const cha
         return NULL;
     if (strcmp(id, CHRONOS_DEFER) == 0)
         return data->sink.defer ? &defer_table : NULL;
+    if (strcmp(id, CHRONOS_CLAIM) == 0)
+        return data->sink.claim ? &claim_table : NULL;
     if (strcmp(id, CHRONOS_DETACH) == 0)
         return data->sink.commit ? &detach_table : NULL;
     if (strcmp(id, CHRONOS_REATTACH) == 0)

@@ -41,6 +41,9 @@ struct plugin_sink {
     /* CHRONOS_DETACH, with checked arguments; `why` "": it runs. NULL: the plugin does not get that extension. */
     int32_t (*commit)(void *arg, uint64_t run_token, uint32_t version, struct bytes handle);
     int32_t (*waits)(void *arg, uint64_t run_token, const char *why);
+    /* CHRONOS_CLAIM. NULL: the plugin does not get that extension. */
+    int32_t (*claim)(void *arg, uint64_t run_token);
+    void (*spawned)(void *arg, uint64_t run_token);
 };
 
 struct plugin_instance {

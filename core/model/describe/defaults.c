@@ -32,7 +32,7 @@ void job_spec_set_defaults(struct job_spec *spec, const struct scheduler_setting
     spec->missed_policy = (enum missed_policy)settings->missed_run_policy;
     spec->catchup_window_ms = settings->catchup_window_ms;
     spec->catchup_limit = settings->catchup_limit;
-    spec->on_node_loss = NODE_LOSS_RETRY;
+    spec->on_node_loss = NODE_LOSS_RETRY_POLICY;
 
     const struct retry_policy *retry = &settings->retry;
     spec->retry = (struct job_retry){.max_attempts = retry->max_attempts,

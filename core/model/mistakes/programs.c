@@ -276,7 +276,9 @@ static bool stops_node(const struct script_command *command)
 bool finds_stops_own_node(const struct review *review, struct mistake *out)
 {
     const struct job_spec *spec = review->job->spec;
-    if (spec->rules.hosts.size > 0 || spec->on_node_loss != NODE_LOSS_RETRY)
+    const bool repeats_lost = spec->on_node_loss == NODE_LOSS_RETRY ||
+                              (spec->on_node_loss == NODE_LOSS_RETRY_POLICY && spec->retry.max_attempts > 1);
+    if (spec->rules.hosts.size > 0 || !repeats_lost)
         return false;
 
     SCRIPT_EACH_COMMAND(command, &review->shell.script) {

@@ -139,8 +139,10 @@ static bool is_duplicate(const struct agent_server *server, const struct agent *
                          const struct agent *old)
 {
     bool may_be_elsewhere = !row->is_away && strcmp(row->node, cluster_node_id(server->config.cluster)) != 0;
+    /* The state must first learn which attempts the old link never sent, because the new boot cannot prove that. */
+    const bool is_old_open = old != NULL && (old->stage != AGENT_GONE || (old->unsent.size > 0 && !old->is_away));
     return row->is_up && memcmp(&row->incarnation, &agent->incarnation, INCARNATION_BOOT_SIZE) != 0 &&
-           (may_be_elsewhere || (old != NULL && old->stage != AGENT_GONE));
+           (may_be_elsewhere || is_old_open);
 }
 
 /* A machine that has crashed did not close its link. */

@@ -6,6 +6,7 @@
 #include "lib/base/logging.h"
 #include "node/agent_server/checks.h"
 #include "node/agent_server/server_internal.h"
+#include "state/runs/claims.h"
 #include "state/tables.h"
 
 enum {
@@ -72,7 +73,24 @@ void agent_free(struct agent_server *server, struct agent *agent)
     server_queue_leave(&agent->all);
     server_queue_leave(&agent->place);
     server_queue_leave(&agent->due);
+    buffer_deinit(&agent->unsent);
     free(agent);
+}
+
+/* Lists the attempts that waited to be sent. Without memory, they count as sent. */
+static void note_unsent(const struct agent_server *server, struct agent *agent)
+{
+    if (cluster_feature_level(server->config.cluster) < LEVEL_CLAIMS)
+        return;
+
+    buffer_init(&agent->unsent, (size_t)PROTOCOL_OPEN_MAX * HOST_UNSENT_SIZE);
+    for (struct server_place *place = agent->attempts.first; place != NULL; place = place->next) {
+        const struct assigned *assigned = OWNER_OF(place, assigned, of_agent);
+        if (!assigned->is_unsent || assigned->is_known)
+            continue;
+        buffer_append(&agent->unsent, assigned->id.run.bytes, sizeof assigned->id.run.bytes);
+        put_u32(&agent->unsent, assigned->id.number);
+    }
 }
 
 /* The agent still has each result and its output, and sends them again on its next link. */
@@ -85,6 +103,7 @@ static void detach(struct agent_server *server, struct agent *agent)
     server_queue_leave(&agent->place);
     server_queue_leave(&agent->due);
     buffer_deinit(&agent->open);
+    note_unsent(server, agent);
     while (agent->attempts.first != NULL)
         assigned_free(server, OWNER_OF(agent->attempts.first, assigned, of_agent));
     copies_forget(server, agent);
@@ -192,6 +211,11 @@ static void serve(struct agent_server *server, struct agent *agent, const struct
         agent->beat = message->beat;
         agent->heard_ms = server->now_ms;
         agent->probed_ms = 0;
+        if (agent->awaits_beat) {
+            agent->awaits_beat = false;
+            agent->assignable = SERVER_ASSIGNS_MAX;
+            agent_wake(server, agent);
+        }
         clocks_take_beat(server, agent);
         send_lease(server, agent);
         attempts_probe(server, agent);
@@ -336,6 +360,7 @@ void agent_work(struct agent_server *server, struct agent *agent)
         agent->differences.served_ms = server->now_ms;
         agent_send_welcome(server, agent, PROTOCOL_WELCOME);
         agent->needs_walk = true;
+        agent->assignable = SERVER_ASSIGNS_MAX;
         attempts_work(server, agent); /* its cancels come before the first lease */
         send_lease(server, agent);
     } else if (agent->stage == AGENT_SERVED) {

@@ -138,6 +138,21 @@ static enum status load_assignment(struct agent_server *server, const struct pro
     return status;
 }
 
+/* An attempt that was sent to a dead host may have begun, for all that the cluster knows. So attempts are sent only in
+ * response to a beat, and the beat after them shows that the agent has taken them. */
+static bool take_turn_to_assign(struct agent_server *server, struct agent *agent)
+{
+    if (agent->assignable > 0) {
+        agent->assignable--;
+        return true;
+    }
+
+    if (!agent->awaits_beat)
+        agent_send(server, agent, PROTOCOL_PROBE, &(struct protocol_attempt){.number = 0});
+    agent->awaits_beat = true;
+    return false;
+}
+
 /* False: not now. */
 static bool assign(struct agent_server *server, struct assigned *assigned, const struct host_run *run,
                    int64_t start_within_ms)
@@ -145,7 +160,8 @@ static bool assign(struct agent_server *server, struct assigned *assigned, const
     struct agent *agent = assigned->agent;
     struct error err = {.message = ""};
     int64_t lease_ms = agent_lease_ms(server, agent), age_ms = server->now_ms - agent->heard_ms;
-    if (lease_ms == 0 || channel_is_congested(agent->channel))
+    assigned->is_unsent = true;
+    if (lease_ms == 0 || channel_is_congested(agent->channel) || !take_turn_to_assign(server, agent))
         return false;
     enum status status =
         load_assignment(server, &assigned->id, agent_version_is_before_0_10(agent->facts.version), &err);
@@ -266,11 +282,13 @@ void attempts_probe(struct agent_server *server, struct agent *agent)
     if (agent->attempts.count == 0 ||
         (agent->compared_ms != 0 && server->now_ms - agent->compared_ms < SERVER_COMPARE_MS))
         return;
-    agent->compared_ms = server->now_ms;
     for (struct server_place *place = agent->attempts.first; place != NULL; place = place->next) {
         const struct assigned *assigned = OWNER_OF(place, assigned, of_agent);
-        if (assigned->is_known && !assigned->is_decided && assigned->stage == ASSIGNED_OPEN)
-            agent_send(server, agent, PROTOCOL_PROBE, &assigned->id);
+        if (!assigned->is_known || assigned->is_decided || assigned->stage != ASSIGNED_OPEN)
+            continue;
+
+        agent_send(server, agent, PROTOCOL_PROBE, &assigned->id);
+        agent->compared_ms = server->now_ms; /* not for the beat that precedes the first assignment */
     }
 }
 
@@ -322,4 +340,5 @@ void attempts_work(struct agent_server *server, struct agent *agent)
             reports_store(server, assigned);
         agent->has_waiting |= assigned->is_stale || assigned->stage == ASSIGNED_FETCHING;
     }
+    agent->assignable = 0;
 }

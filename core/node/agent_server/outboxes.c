@@ -70,6 +70,8 @@ static void describe(const struct agent_server *server, struct agent *agent, str
         if (server->now_ms - agent->heard_ms < PROTOCOL_SILENCE_MS)
             ret->kind = PRESENCE_AWAY;
         ret->sent_until_ms = agent->sent_until_ms;
+        if (!agent->is_away)
+            ret->unsent = buffer_bytes(&agent->unsent);
         return;
     }
     ret->kind = agent->stage == AGENT_SERVED ? PRESENCE_FACTS : PRESENCE_UP;
@@ -108,8 +110,11 @@ static void encode_presence(struct agent_server *server, struct outbox *outbox, 
     } *batch = malloc(sizeof *batch);
     struct server_place *place;
     uint32_t count = 0;
-    for (; batch != NULL && count < PRESENCES_MAX && (place = outbox_take(outbox)) != NULL; count++)
+    size_t work = 0; /* of apply: hosts and their unsent attempts */
+    for (; batch != NULL && work < PRESENCES_MAX && (place = outbox_take(outbox)) != NULL; count++) {
         describe(server, OWNER_OF(place, agent, place), &batch->items[count], batch->lists[count]);
+        work += 1 + batch->items[count].unsent.size / HOST_UNSENT_SIZE;
+    }
     if (count > 0)
         host_presence_encode(batch->items, count, out);
     free(batch);

@@ -13,6 +13,7 @@ enum {
     SERVER_TICK_MS = 250,
     SERVER_LEADERLESS_MS = 5000, /* then the node sends its agents elsewhere */
     SERVER_AWAY_MS = 2000,       /* after the end of its link a host gets no new runs; a restart is quicker */
+    SERVER_ASSIGNS_MAX = 16,     /* after one beat; the death of a host loses no more before their start */
     SERVER_PROBE_MS = 3000,      /* for the answer of a link whose host also calls with another boot id */
     SERVER_COMPARE_MS = 60000,   /* between the questions whether an agent still has its attempts */
     SERVER_CALLERS_MAX = 2048,   /* connections that are not judged yet, or are joining */
@@ -107,6 +108,9 @@ struct agent {
     int64_t old_leases_ms;   /* by then the leases of earlier links have ended */
     int64_t probed_ms;       /* of a probe that no beat has answered; 0: none */
     int64_t compared_ms;     /* see attempts_probe; 0: never */
+    uint32_t assignable;     /* attempts that the next pass may send, because the agent has just shown that it lives */
+    bool awaits_beat;        /* a probe asks for that */
+    struct buffer unsent;    /* of a link that is GONE, until the state has it: see struct host_presence */
     int64_t leaves_ms;       /* then it is sent elsewhere, because this node cannot store its output; 0: no */
     struct {
         int64_t changes_ms, confirmations_ms, reports_ms, inventories_ms, differences_ms;
@@ -167,6 +171,7 @@ struct assigned {
     bool is_granted; /* the state says that it is this host's */
     bool is_started; /* this link has reported it, so the state knows where its output is */
     bool is_cancelled;
+    bool is_unsent;      /* the agent provably lacks it, and it waits to be sent */
     bool is_stray;       /* the cluster before a restore has started it, and the state lacks it */
     struct stray *stray; /* from its first report until the state has it; owned */
     bool is_decided;     /* by the agent; only then `due` counts */

@@ -13,6 +13,7 @@
 #include "node/runner/node_sandbox.h"
 #include "node/runner/runner_internal.h"
 #include "state/homes/homes.h"
+#include "state/notices/notices.h"
 #include "state/runs/warning.h"
 #include "state/warnings/kinds.h"
 
@@ -83,7 +84,7 @@ static void leave_active(struct runner *runner, struct attempt *attempt)
         given_up_note_end(runner);
 }
 
-static void base_report(const struct runner *runner, struct attempt *attempt, enum report_kind kind)
+void attempt_base_report(const struct runner *runner, struct attempt *attempt, enum report_kind kind)
 {
     attempt->report = (struct run_report){
         .execution = attempt->execution,
@@ -227,7 +228,7 @@ void attempt_started(struct runner *runner, struct attempt *attempt)
         count_start(runner, attempt, times.started_ms);
     if (attempt->phase == ATTEMPT_QUEUED && !times.completed) {
         attempt_move(attempt, ATTEMPT_RUNNING);
-        base_report(runner, attempt, REPORT_STARTED);
+        attempt_base_report(runner, attempt, REPORT_STARTED);
         attempt->report.started_ms = times.started_ms;
         if (attempt->detaching == NULL)
             start_report_later(runner, attempt);
@@ -256,7 +257,7 @@ static void fit_warning(struct attempt *attempt)
 
 void attempt_report_detached(struct runner *runner, struct attempt *attempt, enum reason reason, const char *error)
 {
-    base_report(runner, attempt, REPORT_DETACHED);
+    attempt_base_report(runner, attempt, REPORT_DETACHED);
     attempt->report.reason = reason;
     verdict_set_error(attempt, error);
     queue_finished(runner, attempt);
@@ -278,7 +279,7 @@ void attempt_completed(struct runner *runner, struct attempt *attempt)
     struct attempt_times times = attempts_times(&runner->attempts, attempt);
     if (attempt->in_dispatcher && times.called && attempt->phase == ATTEMPT_QUEUED && !attempt->is_found)
         count_start(runner, attempt, times.started_ms); /* the run ended before start() returned */
-    base_report(runner, attempt, REPORT_FINISHED);
+    attempt_base_report(runner, attempt, REPORT_FINISHED);
     if (attempt->result_record.size > 0)
         supervised_take_report(runner, attempt);
     else
@@ -298,7 +299,7 @@ void attempt_never_ran(struct runner *runner, struct attempt *attempt, enum run_
         attempt_report_detached(runner, attempt, REASON_EXECUTOR_FAILED, error);
         return;
     }
-    base_report(runner, attempt, REPORT_FINISHED);
+    attempt_base_report(runner, attempt, REPORT_FINISHED);
     attempt->report.outcome = outcome;
     attempt->report.reason = reason;
     attempt->report.retry = CHRONOS_RETRY_NO;
@@ -317,10 +318,18 @@ void attempt_give_back(struct runner *runner, struct attempt *attempt, enum reas
 {
     leave_dispatcher(runner, attempt);
     const bool is_takeover = attempt->detaching != NULL && attempt->detaching->number > 0;
-    base_report(runner, attempt, is_takeover ? REPORT_DETACHED : REPORT_RELEASED);
+    attempt_base_report(runner, attempt, is_takeover ? REPORT_DETACHED : REPORT_RELEASED);
     attempt->report.reason = reason;
     verdict_set_error(attempt, "");
     queue_finished(runner, attempt);
+}
+
+void attempt_cancel_unstarted(struct runner *runner, struct attempt *attempt, enum reason reason)
+{
+    if (reason_is_interruption(reason) && !attempt->is_found)
+        attempt_give_back(runner, attempt, reason);
+    else
+        attempt_never_ran(runner, attempt, RUN_CANCELLED, reason, "");
 }
 
 bool attempt_write_off(struct runner *runner, struct attempt *attempt, enum run_status outcome, enum reason reason,
@@ -330,7 +339,7 @@ bool attempt_write_off(struct runner *runner, struct attempt *attempt, enum run_
         return false;
     struct attempt_times times = attempts_times(&runner->attempts, attempt);
     uint64_t now_ns = clock_read_monotonic_ns(runner->config.clock);
-    base_report(runner, attempt, REPORT_FINISHED);
+    attempt_base_report(runner, attempt, REPORT_FINISHED);
     verdict_without_result(attempt, &times, now_ns, outcome, reason, error);
     keep_output(runner, attempt);
     runner->finished += attempt->check == 0;
@@ -369,7 +378,7 @@ static void cancel_once(struct runner *runner, struct attempt *attempt, enum rea
         return; /* the first reason and its deadline stay */
     attempt->cancel = reason;
     if (dispatcher_take_back(attempt->dispatcher, attempt)) {
-        attempt_never_ran(runner, attempt, RUN_CANCELLED, reason, "");
+        attempt_cancel_unstarted(runner, attempt, reason);
         return;
     }
     send_cancel(runner, attempt);
@@ -460,7 +469,8 @@ void attempt_disown(struct runner *runner, struct attempt *attempt)
         return;
     bool begun = !dispatcher_take_back(attempt->dispatcher, attempt);
     deferred_recall(runner, attempt, REASON_NODE_LOSS);
-    say_disowned(attempt, goes_on && begun && attempt->report.kind != REPORT_WAITS);
+    if (!attempt->needs_claim) /* otherwise its run has only moved */
+        say_disowned(attempt, goes_on && begun && !attempt->is_deferred);
     attempt->given_up = true;
     if (goes_on && begun)
         return;

@@ -11,6 +11,12 @@ void attempt_set_places(const struct runner *runner, struct attempt *attempt)
     attempt->places = places - (attempt->has_teams ? places_kept_from_team(places) : 0);
 }
 
+static bool report_is_of_wait(const struct attempt *attempt)
+{
+    const enum report_kind kind = attempt->report.kind;
+    return kind == REPORT_WAITS || kind == REPORT_YIELD || kind == REPORT_CLAIM;
+}
+
 static void defer(struct runner *runner, struct attempt *attempt)
 {
     if (attempt->cancel == REASON_NONE)
@@ -23,7 +29,7 @@ static void defer(struct runner *runner, struct attempt *attempt)
 
 static void begin(struct runner *runner, struct attempt *attempt, const struct attempt_times *times)
 {
-    const bool was_reported = attempt->report.kind == REPORT_WAITS && !attempt->start_waits;
+    const bool was_reported = report_is_of_wait(attempt) && !attempt->start_waits;
     attempt->report.kind = REPORT_STARTED;
     attempt->report.reason = REASON_NONE;
     attempt->report.started_ms = times->started_ms;
@@ -35,19 +41,30 @@ static void begin(struct runner *runner, struct attempt *attempt, const struct a
 
 void deferred_follow(struct runner *runner, struct attempt *attempt, const struct attempt_times *times)
 {
-    if (attempt->phase != ATTEMPT_RUNNING || attempt->detaching != NULL || times->completed ||
-        times->waits == attempt->is_deferred)
+    if (attempt->phase != ATTEMPT_RUNNING || attempt->detaching != NULL || times->completed)
         return;
+
+    const bool was_deferred = attempt->is_deferred;
     attempt->is_deferred = times->waits;
-    if (times->waits)
+    if (times->waits && !was_deferred)
         defer(runner, attempt);
-    else
+    else if (!times->waits && was_deferred)
         begin(runner, attempt, times);
+
+    if (times->wants_claim && attempt->recall == REASON_NONE)
+        claims_request(runner, attempt);
+}
+
+void deferred_yield(struct runner *runner, struct attempt *attempt)
+{
+    const bool can_claim_later = dispatcher_claims(attempt->dispatcher) && claims_are_in_force(runner);
+    if (attempt->report.kind == REPORT_WAITS && can_claim_later && attempts_yield_claim(&runner->attempts, attempt))
+        attempt->report.kind = REPORT_YIELD;
 }
 
 static bool waits_in_state(const struct attempt *attempt)
 {
-    return attempt->phase == ATTEMPT_RUNNING && attempt->report.kind == REPORT_WAITS && attempt->tried == NULL;
+    return attempt->phase == ATTEMPT_RUNNING && report_is_of_wait(attempt) && attempt->tried == NULL;
 }
 
 enum reason deferred_given_back_for(const struct attempt *attempt, const struct attempt_times *times)
@@ -70,6 +87,8 @@ uint32_t deferred_count(const struct runner *runner)
 
 void deferred_recall(struct runner *runner, struct attempt *attempt, enum reason reason)
 {
+    if (attempt->phase == ATTEMPT_QUEUED && attempt->needs_claim && dispatcher_take_back(attempt->dispatcher, attempt))
+        attempt_give_back(runner, attempt, reason);
     if (!waits_in_state(attempt) || attempt->recall != REASON_NONE)
         return;
     attempt->recall = reason;

@@ -82,7 +82,7 @@ static void go_without_lease(struct runner *runner, struct attempt *attempt)
     else if (attempt_needs_lease(attempt))
         attempt_cancel(runner, attempt, REASON_NODE_LOSS);
     else if (dispatcher_take_back(attempt->dispatcher, attempt)) /* without a lease nothing starts */
-        attempt_never_ran(runner, attempt, RUN_CANCELLED, REASON_NODE_LOSS, "");
+        attempt_cancel_unstarted(runner, attempt, REASON_NODE_LOSS);
 }
 
 static void lose_lease(struct runner *runner)

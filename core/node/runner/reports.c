@@ -114,7 +114,7 @@ static void answered(struct runner *runner, const struct report_batch *batch, en
                     attempt); /* attempt and session identify the report, so a repetition is harmless */
         else if (attempt->phase == ATTEMPT_FINISHED)
             settle(runner, attempt);
-        else if (attempt->detaching != NULL)
+        else if (attempt->detaching != NULL && batch->items[i].kind != REPORT_CLAIM)
             detach_reported(runner, attempt);
     }
     if (status != STATUS_OK)
@@ -138,6 +138,8 @@ static void on_reported(void *arg, uint64_t number, const struct outcome *outcom
     if (runner->stage < RUNNER_FLUSHING)
         answered(runner, batch, outcome->status);
     free(batch);
+    if (runner->reports.has_claims)
+        attempts_wake(&runner->attempts); /* the loop sends them */
     drain_step(runner);
 }
 
@@ -220,11 +222,13 @@ static void on_reports_due(uv_timer_t *timer)
     drain_step(runner);
 }
 
-/* Further steps may wait for the end of a step, so it waits only for a command that is on its way. */
+/* Starts wait for a claim, and further steps may wait for the end of a step. So these reports wait only for a command
+ * that is on its way. */
 static bool is_urgent(const struct runner *runner)
 {
     const struct attempt *first = runner->reports.head;
-    return first->trigger == TRIGGER_DEPENDENCY && first->phase == ATTEMPT_FINISHED && !reports_in_flight(runner);
+    const bool ends_step = first->trigger == TRIGGER_DEPENDENCY && first->phase == ATTEMPT_FINISHED;
+    return (ends_step || runner->reports.has_claims) && !reports_in_flight(runner);
 }
 
 /* True: the last command was just sent, and the timer sends the next one. */
@@ -243,9 +247,10 @@ void reports_flush(struct runner *runner)
     struct reports *reports = &runner->reports;
     struct error err;
     trials_report(runner);
+    claims_fill_windows(runner);
     if (runner->cluster == NULL || reports->head == NULL || runner->reattaching.is_pending || is_too_soon(runner))
         return;
-    reports->refused = false;
+    reports->refused = reports->has_claims = false;
     for (;;) {
         skip_gone(runner);
         uint32_t count = gather(runner);

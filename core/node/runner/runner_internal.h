@@ -6,6 +6,7 @@
 #include "exec/attempt/dispatcher.h"
 #include "exec/attempt/verdict.h"
 #include "lib/base/process/boot.h"
+#include "node/runner/claims.h"
 #include "node/runner/detach.h"
 #include "node/runner/failure_log.h"
 #include "node/runner/host_outputs.h"
@@ -53,6 +54,7 @@ struct instance {
     bool is_down;           /* its process has ended, and is to start again */
     bool validates_quickly; /* the plugin promises it */
     bool is_for_programs;   /* a shell executor that the node does not offer to jobs */
+    struct claim_window claims;
 };
 
 /* Reports that were proposed together. They refer to attempts by token, because the runner may have freed these
@@ -76,6 +78,7 @@ struct reports {
     struct attempt **attempts; /* REPORTS_PER_COMMAND elements */
     struct buffer command, row, outbox_rows, outbox_keys;
     bool refused;             /* the last proposal was refused */
+    bool has_claims;          /* among the reports to send */
     uint64_t sent_ms;         /* loop time of the last command; 0: none */
     uint64_t usual_commit_us; /* a moving average */
 };
@@ -170,6 +173,7 @@ struct runner {
     struct runner_hooks hooks;
     struct boot_wait boot;
     bool has_held_for_boot;  /* at some time */
+    uint32_t unsure_yields;  /* reports of held_report that may still be applied */
     int64_t dropped_said_ms; /* time of the last log line about dropped output; 0: none */
 };
 
@@ -211,12 +215,15 @@ void given_up_note_end(struct runner *runner);
 
 /* conclude.c: changes of an attempt after its start. */
 bool attempt_is_command(const struct attempt *attempt); /* a run of a shell command or a container */
+void attempt_base_report(const struct runner *runner, struct attempt *attempt, enum report_kind kind);
 void attempt_started(struct runner *runner, struct attempt *attempt);
 /* The executor has completed it, or start() failed. */
 void attempt_completed(struct runner *runner, struct attempt *attempt);
 /* The attempt never ran: makes it FINISHED with that outcome and message, without a retry. */
 void attempt_never_ran(struct runner *runner, struct attempt *attempt, enum run_status outcome, enum reason reason,
                        const char *error);
+/* Ends an attempt that was taken from a queue. If the reason is a stop or a lost lease, another node gets the run. */
+void attempt_cancel_unstarted(struct runner *runner, struct attempt *attempt, enum reason reason);
 /* Gives the attempt back; it must not be in a queue any more. */
 void attempt_give_back(struct runner *runner, struct attempt *attempt, enum reason reason);
 /* The executor does not watch the attempt any more; `error` may be attempt->message. */
@@ -234,6 +241,8 @@ void attempt_disown(struct runner *runner, struct attempt *attempt);
 /* deferred.c */
 void attempt_set_places(const struct runner *runner, struct attempt *attempt); /* before a dispatcher gets it */
 void deferred_follow(struct runner *runner, struct attempt *attempt, const struct attempt_times *times);
+/* Call it before the report of a long wait. That report gives up the claim, if the executor asks for claims. */
+void deferred_yield(struct runner *runner, struct attempt *attempt);
 /* Of a completed attempt: why it is given back; NONE: it has ended. */
 enum reason deferred_given_back_for(const struct attempt *attempt, const struct attempt_times *times);
 uint32_t deferred_count(const struct runner *runner);

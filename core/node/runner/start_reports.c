@@ -63,6 +63,7 @@ void on_start_reports(uv_timer_t *timer)
             attempt->start_report_delays++;
             start_report_later(runner, attempt);
         } else {
+            deferred_yield(runner, attempt);
             report_queue(runner, attempt);
         }
     }

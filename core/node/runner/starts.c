@@ -46,7 +46,7 @@ void starts_dispatch(struct runner *runner, struct attempt *attempt)
 {
     attempt_set_places(runner, attempt);
     attempt->in_dispatcher = true;
-    if (!dispatcher_start(attempt->dispatcher, attempt))
+    if (!claims_dispatch(runner, attempt))
         attempt_give_back(runner, attempt, REASON_CAPACITY);
     else
         instances_watch(runner);
@@ -137,6 +137,7 @@ static void begin(struct runner *runner, const struct open_run *run)
         report_give_back_unknown(runner, run);
         return;
     }
+    attempt->needs_claim = open_run_is_unclaimed(run) || (runner->unsure_yields > 0 && !detach_is_takeover(run));
     const bool ignores_drain = is_internal(run) || run_continues_pipeline(run);
     attempt->cancel = detach_is_takeover(run) ? run->cancel : REASON_NONE;
     if (run->cancel != REASON_NONE && !detach_is_takeover(run))
@@ -186,6 +187,8 @@ static bool may_begin(struct runner *runner, const struct open_run *run)
     const bool is_given_back = runner->stage != RUNNER_OPEN; /* that needs no lease */
     if (!is_to_begin(run) && !held_is_waiting(runner, run))
         return false;
+    if (run->extras.claim == CLAIM_GRANTED)
+        return false; /* The attempt that asked for it has ended since. */
     if (!lease_is_held(runner) && !is_given_back)
         return false;
     if (is_recalled(run) || held_has_lost_line(runner, run))
@@ -210,6 +213,8 @@ void starts_follow(struct runner *runner, const struct open_run *run)
         deferred_recall(runner, attempt, run->reason);
     else if (ours && attempt == NULL && may_begin(runner, run))
         begin(runner, run);
+    else if (ours && attempt != NULL)
+        claims_follow(runner, attempt, run);
     if (attempt != NULL && attempt->detaching != NULL)
         detach_row_changed(runner, attempt, run);
 }

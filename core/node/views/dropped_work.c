@@ -7,6 +7,7 @@
 #include "node/views/private_params.h"
 #include "state/hosts/match.h"
 #include "state/hosts/missing.h"
+#include "state/policy/policy.h"
 #include "state/problems/problems.h"
 #include "state/rounds/conditions.h"
 #include "state/runs/recall.h"
@@ -357,7 +358,8 @@ static enum status name_command(struct closing *c, uint64_t serial, const struct
     TRY(state_get_spec(c->d->view, serial, &spec, c->d->err));
     id_format(EXECUTION_ID_PREFIX, &run->execution, id);
 
-    const bool may_move = run->is_movable && spec.on_node_loss == NODE_LOSS_RETRY;
+    const bool may_move =
+        run->is_movable && (spec.on_node_loss == NODE_LOSS_RETRY || policy_retries_lost(&spec, run->failures + 1));
     const char *code = may_move ? "may_repeat_work" : "deletes_open_runs";
     const char *effect = may_move ? "another host may repeat it" : "its result is lost";
     warnings_add_about(c->d->warnings, code, "", SUBJECT("run", id), "the run %s of %s may continue on %s, and %s", id,

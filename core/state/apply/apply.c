@@ -118,6 +118,7 @@ static enum status apply_entry(struct apply *a, const struct state_entry *entry,
     a->level = work->feature_level >= LEVEL_ROUNDS ? work->feature_level : command_format_of(entry->command);
     a->wall_ms = has_fields ? command_wall_of(entry->command) : a->now_ms;
     a->body = command_body(entry->command);
+    a->claim = command_needs_claims(entry->command) ? CLAIM_NEEDED : CLAIM_INCLUDED;
     a->item_count = 0;
     a->event_count = 0;
     a->down_nodes[0] = '\0';

@@ -5,6 +5,7 @@
 #define CHRONOS_STATE_APPLY_APPLY_INTERNAL_H
 
 #include "state/policy/old_rules.h"
+#include "state/runs/claims.h"
 #include "state/policy/phases.h"
 #include "state/state_internal.h"
 
@@ -41,6 +42,7 @@ struct apply {
     struct command_own own; /* fields of this type of command */
     struct bytes shown;     /* COMMAND_FIELD_SHOWN: the new document of a job; empty: not given */
     bool is_shown_enabled;
+    enum claim claim;     /* of the attempts that the entry assigns to nodes */
     uint32_t event_count; /* events that the entry has written */
     int64_t now_ms;       /* the newest stamp, which never goes back; timers use it */
     int64_t wall_ms;      /* the leader's wall clock, for times that users see; at level 1 the same as now_ms */

@@ -32,6 +32,7 @@ static const struct member_field presence_fields[] = {
     INT(71, host_presence, facts.syncs_journal),
     BYTES(90, host_presence, clone_boot),
     INT(91, host_presence, facts.exposes_data),
+    BYTES(100, host_presence, unsent),
 };
 static const struct member_field edit_fields[] = {
     INT(1, host_edit, host),   INT(2, host_edit, expected_version), INT(3, host_edit, changes),

@@ -35,7 +35,10 @@ struct host_presence {
     struct host_facts facts; /* UP and FACTS; a list that is too long or damaged is left out */
     int64_t sent_until_ms;   /* AWAY: a stamp; the link has sent no attempt that was assigned later */
     struct bytes clone_boot; /* FACTS, level 9: a boot to add to `clone_boots` of the row; UP is void for such a boot */
+    /* AWAY and LOST, level 10: attempts that the agent never got, each as id and u32 number. They are released. */
+    struct bytes unsent;
 };
+enum { HOST_UNSENT_SIZE = sizeof(struct id) + 4 };
 void host_presence_encode(const struct host_presence *items, uint32_t count, struct buffer *out);
 
 /* HOST_EDIT: NOT_FOUND, VERSION_MISMATCH, TOO_LARGE. The result has the new version. */

@@ -227,7 +227,9 @@ enum rule {
     RULE_CAUGHT_UP_WORK = 9,    /* a retry or backfill also starts where the agent has caught up its due time since */
     RULE_LATE_FAILURE = 9,      /* the message about a run that fails after a newer one describes the newer run again */
 
-    RULE_HANGING_RUNS = 10, /* a note about a run always means that it is past warn_after */
+    RULE_HANGING_RUNS = 10,        /* a note about a run always means that it is past warn_after */
+    RULE_FINAL_LOSS_OF_CALLS = 10, /* a call is repeated although the work of its lost attempt may still be running */
+    RULE_UNDECIDED_TIMES = 10,     /* a due time that the agent has never handled stays `not_reported` */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -1,5 +1,7 @@
 #include "state/policy/policy.h"
 
+#include <string.h>
+
 #include <chronos/executor.h>
 
 enum { RETRY_AFTER_MAX_MS = 24 * 3600 * 1000 };
@@ -76,6 +78,13 @@ bool policy_is_blocking(int64_t elapsed_ms, uint32_t due_times, int64_t usual_ms
     return due_times >= BLOCKING_DUE_TIMES || elapsed_ms >= BLOCKING_LONG_MS;
 }
 
+/* With the same lag, two commands start as far apart as their due times are. */
+int64_t policy_late_start_ms(int64_t due_ms, int64_t lag_ms, int64_t held_ms)
+{
+    const int64_t latest_ms = held_ms + LATE_WAIT_MAX_MS;
+    return lag_ms < latest_ms - due_ms ? due_ms + lag_ms : latest_ms;
+}
+
 bool policy_replaces(enum concurrency concurrency, bool keeps_turn)
 {
     return concurrency == CONCURRENCY_REPLACE && !keeps_turn;
@@ -102,6 +111,18 @@ int64_t policy_retry_delay_ms(const struct job_retry *retry, uint32_t failures, 
 bool policy_repeats_lost(enum node_loss_policy on_node_loss, int64_t left)
 {
     return on_node_loss == NODE_LOSS_RETRY && left > 0;
+}
+
+bool policy_retries_lost(const struct job_spec *spec, uint32_t failures)
+{
+    const bool has_retry_left = failures < spec->retry.max_attempts && failures < ATTEMPTS_MAX;
+    return spec->on_node_loss == NODE_LOSS_RETRY_POLICY && has_retry_left;
+}
+
+/* The causes are those of plugins/run_params.h. */
+bool policy_loss_is_final(const char *cause)
+{
+    return strcmp(cause, "still_running") == 0 || strcmp(cause, "partly_committed") == 0;
 }
 
 struct run_result policy_give_up(enum run_status last, enum reason reason)

@@ -55,6 +55,15 @@ enum {
  * `elapsed_ms`. `usual_ms` -1: unknown. */
 bool policy_is_blocking(int64_t elapsed_ms, uint32_t due_times, int64_t usual_ms);
 
+/* --- late commands --- */
+
+enum { LEVEL_LATE_ORDER = 10, LATE_WAIT_MAX_MS = 60 * 60 * 1000 };
+#define LATE_NOT_STARTED INT64_MAX
+
+/* When a late command may start while earlier late commands of its node and team are open. `lag_ms`: the longest time
+ * from the due time of one of them to its start, or LATE_NOT_STARTED. `held_ms`: when this one began to wait. */
+int64_t policy_late_start_ms(int64_t due_ms, int64_t lag_ms, int64_t held_ms);
+
 /* --- replace --- */
 
 /* Whether a newer run that waits ends this one. */
@@ -70,6 +79,10 @@ int64_t policy_retry_delay_ms(const struct job_retry *retry, uint32_t failures, 
                               const struct run_report *report);
 /* Whether work is done again after its node or host was lost. `left`: the losses that its limit still allows. */
 bool policy_repeats_lost(enum node_loss_policy on_node_loss, int64_t left);
+/* Whether the job counts a lost attempt as a failed one, and has a retry left. `failures` includes that attempt. */
+bool policy_retries_lost(const struct job_spec *spec, uint32_t failures);
+/* Whether the cause of a lost attempt forbids every automatic repetition, also that of its call. */
+bool policy_loss_is_final(const char *cause);
 
 /* --- result --- */
 

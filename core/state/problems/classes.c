@@ -81,6 +81,7 @@ enum reason_class reason_class(enum reason reason)
     case REASON_PING:
     case REASON_CONNECTION:
     case REASON_BOOTING:
+    case REASON_LATE_ORDER:
     case REASON_EXCLUDED_HOURS:
     case REASON_SPREAD:
     case REASON_REBOOTING:

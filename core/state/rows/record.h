@@ -120,11 +120,14 @@ enum {
     X(NODE_ABSENT, "node_absent", "The node that is to run the job is restarting, is stopped or does not respond.")    \
     X(BOOTING, "booting",                                                                                              \
       "The run is late, and waits until its machine has finished booting, for at most two minutes.")                   \
-    X(EXCLUDED_HOURS, "excluded_hours", "The calendars of the job exclude this hour, so the run starts later.")
+    X(EXCLUDED_HOURS, "excluded_hours", "The calendars of the job exclude this hour, so the run starts later.")        \
+    X(LATE_ORDER, "late_order",                                                                                        \
+      "The run is late, and waits for the late commands that were due before it, for at most an hour.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")
-#define NODE_LOSS_TABLE(X) X(RETRY, "retry") X(FAIL, "fail")
+#define NODE_LOSS_TABLE(X) X(RETRY, "retry") X(FAIL, "fail") X(RETRY_POLICY, "retry_policy")
+enum { LEVEL_LOSS_COUNTS = 10 }; /* the feature level of RETRY_POLICY */
 /* Which of the nodes with the executor and the tags run the job. */
 #define PLACEMENT_TABLE(X) X(ANY, "any") X(LEADER, "leader") X(ALL, "all") X(SPREAD, "spread")
 

@@ -159,6 +159,7 @@ static const struct member_field extra_fields[] = {
     INT(182, run_extras, hours.until_ms),
     INT(183, run_extras, hours.is_lifted),
     INT(200, run_extras, program),
+    INT(210, run_extras, claim),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),

@@ -243,6 +243,7 @@ struct run_extras {
     struct run_lease lease;
     int64_t moved_from_ms; /* level 9: the time from which `on_excluded` has moved its due time; 0: none */
     struct run_hours hours;
+    int64_t claim;       /* level 10: enum claim of its newest attempt (state/runs/claims.h) */
     struct bytes causes; /* only inside the codec: `cause` and `is_output_lost` of the run's history */
     struct bytes usages; /* likewise: `output_bytes` and `usage` */
 };

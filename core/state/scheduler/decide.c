@@ -3,6 +3,7 @@
 
 #include "lib/base/array.h"
 #include "state/jobs/missed.h"
+#include "state/scheduler/nodes/late_order.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 
@@ -233,7 +234,8 @@ static bool starts_later(const struct scheduler *s, const struct job *job, struc
 static void place_due_times(struct scheduler *s, struct flight *flight, struct job *job, struct decision *decision)
 {
     struct decided_due_time *due_times = s->due_times;
-    if (job_awaits_start(s, job) && !demand_is_for_all(job->demand))
+    const bool keeps_late_order = late_order_note_decision(s, job);
+    if (job_has_run_held_in_order(s, job) || (job_awaits_start(s, job) && !demand_is_for_all(job->demand)))
         return;
     uint32_t first = 0; /* the runs of the first due time wait for none of this decision */
     while (first < decision->due_time_count && due_times[first].scheduled_ms == due_times[0].scheduled_ms)
@@ -247,7 +249,7 @@ static void place_due_times(struct scheduler *s, struct flight *flight, struct j
         if (job->rules != NULL && !is_autonomous(job) && job_hours_hold(s, job, due_times[i].scheduled_ms))
             continue;
         int node = place_for(s, job, &due_times[i]);
-        if (node < 0)
+        if (node < 0 || (catchup && keeps_late_order))
             continue;
         due_times[i].node = (uint8_t)node;
         flight_place_due_time(s, flight, job, node, catchup);

@@ -11,6 +11,7 @@
 #include "state/homes/staying.h"
 #include "state/nodes/match.h"
 #include "state/runs/inputs.h"
+#include "state/scheduler/nodes/late_order.h"
 #include "state/scheduler/scheduler_internal.h"
 
 void demands_init(struct scheduler *s)
@@ -130,6 +131,7 @@ static struct demand *demand_ref(struct scheduler *s, const struct demand_key *k
         return NULL;
     }
     memcpy(&demand->head, key->bytes, sizeof demand->head);
+    demand->is_command = demand->head.is_program || executor_uses_node_files(demand_executor(demand));
     demand->team = team_share_ref(s, key->bytes + sizeof demand->head);
     return demand;
 }
@@ -584,6 +586,11 @@ void run_enqueue(struct scheduler *s, struct run *run)
         run->turn_ms = s->wall_ms;
     run->roll_call = s->roll.begun;
     wait_watch(s, run);
+    if (run_is_held_in_order(s, run)) {
+        run_list_push(&s->late.held, run);
+        return;
+    }
+
     if (gate_holds(s, run)) {
         gate_push(s, run);
     } else {

@@ -3,6 +3,7 @@
 #include <stddef.h>
 
 #include "lib/base/process/boot.h"
+#include "state/scheduler/nodes/late_order.h"
 #include "state/scheduler/scheduler_internal.h"
 
 /* How often a run that is older than the window is checked again while a node for it exists, because that may be
@@ -44,14 +45,15 @@ static void follow_clock(struct scheduler *s, int64_t now_ms)
             expiry_watch(s, run);
 }
 
-/* Time in a pause does not count, nor does a boot for which the run in front may have waited. */
+/* Time in a pause does not count, nor does the wait for earlier late commands, nor a boot for which the run in front
+ * may have waited. */
 int64_t run_expires_ms(struct scheduler *s, const struct run *run, int64_t now_ms)
 {
     int64_t window_ms = run->job != NULL ? run->job->catchup_window_ms : 0, since_ms = waits_since(run);
     int64_t paused_ms = s->pauses != NULL ? job_paused_ms(s, run->serial, since_ms, now_ms) : 0;
     const bool is_behind_run = run_is_queued(run) || run->list == &s->gated;
     const int64_t boot_ms = is_behind_run && s->booting_ms >= since_ms ? BOOT_WAIT_MAX_MS : 0;
-    return since_ms + window_ms + paused_ms + boot_ms + 1;
+    return since_ms + window_ms + paused_ms + late_order_waited_ms(run, since_ms) + boot_ms + 1;
 }
 
 enum expiry { EXPIRED, EXPIRY_LATER, EXPIRY_NEVER };
@@ -60,6 +62,8 @@ static enum expiry judge(struct scheduler *s, const struct run *run)
 {
     if (run_is_paused(s, run))
         return EXPIRY_NEVER; /* runs_follow_pauses begins anew */
+    if (run_is_held_in_order(s, run))
+        return EXPIRY_NEVER; /* the end of the hold begins anew */
     if (run_is_queued(run) || run->list == &s->gated)
         return EXPIRED; /* it waited for other runs, or for a lock */
     if (run->phase == PHASE_WAITING && run_is_blocked(run))

@@ -5,6 +5,7 @@
 
 #include "lib/base/array.h"
 #include "state/scheduler/deadlines.h"
+#include "state/scheduler/nodes/claims.h"
 #include "state/scheduler/scheduler_internal.h"
 
 bool flight_can_begin(const struct scheduler *s)
@@ -26,6 +27,7 @@ struct flight *flight_begin(struct scheduler *s, enum command_type type)
         s->flight_count++;
         flight->type = type;
         flight->count = 0;
+        flight->needs_claims = false;
         return flight;
     }
     return NULL; /* a result frees an element, and scheduler_run is called after each result */
@@ -43,7 +45,8 @@ void flight_place(struct scheduler *s, struct flight *flight, const struct place
 {
     const bool has_memory = ARRAY_RESERVE(&flight->places, &flight->place_capacity, flight->place_count + 1);
     assert(has_memory); /* as must_have */
-    flight->places[flight->place_count++] = place_take(s, request);
+    flight->places[flight->place_count] = place_take(s, request);
+    flight->needs_claims |= claims_are_needed(s, &flight->places[flight->place_count++]);
     s->nodes[request->node].placed = ++s->placements;
     if (!request->demand->head.is_internal)
         team_served(s, request->demand->team);
@@ -60,6 +63,8 @@ void flight_end(struct scheduler *s, struct flight *flight)
 {
     uint64_t index = (uint64_t)(flight - s->flights);
     assert(s->arena.failed == STATUS_OK);
+    if (flight->needs_claims)
+        command_set_needs_claims(s->arena.data + s->offsets[s->command_count]);
     s->commands[s->command_count].token = ((uint64_t)flight->generation << 32) | index;
     s->commands[s->command_count].ignores_full_disk = false;
     s->command_count++;

@@ -54,6 +54,10 @@ bool attempt_is_over(const struct scheduler *s, const struct run *run, enum reas
         return false;
 
     const struct node *node = &s->nodes[run->node];
+    if (run_is_unclaimed(run)) { /* It needs no lease. With this reason, apply spares an attempt that has a claim. */
+        *ret_reason = REASON_NODE_ABSENT;
+        return node->session != run->session || node_is_down(node);
+    }
     if (node->session != run->session) {
         *ret_reason = REASON_NODE_RESTART;
         return !awaits_replaced_machine(s, run, node);

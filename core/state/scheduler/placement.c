@@ -230,7 +230,7 @@ static bool is_placeable(const struct node *node)
     return node->health == NODE_PLACEABLE && node_responds(node);
 }
 
-static uint32_t placeable_nodes(const struct scheduler *s)
+uint32_t placeable_nodes(const struct scheduler *s)
 {
     uint32_t nodes = 0;
     for (uint32_t i = 0; i < s->node_count; i++)

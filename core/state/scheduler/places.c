@@ -1,6 +1,7 @@
 /* Counts the places that nodes, teams and jobs use, and says who may take one more (docs/guides/placement.md, "Fair
  * turns").
  */
+#include "state/runs/claims.h"
 #include "state/scheduler/scheduler_internal.h"
 
 /* --- counting --- */
@@ -13,6 +14,8 @@ static void count(struct scheduler *s, const struct place *place, uint32_t step)
         return;
     struct node *node = &s->nodes[place->node];
     node->active += step;
+    if (place->is_unstarted)
+        *(place->is_command ? &node->unstarted_commands : &node->unstarted_requests) += step;
     if (place->is_deferred) {
         node->deferred += step;
         return;
@@ -25,13 +28,26 @@ static void count(struct scheduler *s, const struct place *place, uint32_t step)
     node->active_catchup += place->is_catchup ? step : 0;
 }
 
+/* Commands count with any claim, so that no assignment with an included claim overtakes those that wait for theirs. */
+static bool counts_as_unstarted(const struct run *run, bool is_command)
+{
+    if (run == NULL)
+        return true;
+    if (run->phase != PHASE_ASSIGNED || run_is_deferred(run))
+        return false;
+    return is_command || run->claim == CLAIM_INCLUDED;
+}
+
 struct place place_take(struct scheduler *s, const struct place_request *request)
 {
+    const bool is_command = request->demand->is_command;
     const struct place place = {.team = request->demand->team,
                                 .job = job_share_ref(s, request->serial),
                                 .node = (int8_t)(request->demand->head.is_on_hosts ? -1 : request->node),
                                 .is_catchup = request->is_catchup,
                                 .is_internal = request->demand->head.is_internal,
+                                .is_command = is_command,
+                                .is_unstarted = counts_as_unstarted(request->run, is_command),
                                 .is_deferred = request->is_deferred && request->node >= 0 &&
                                                s->nodes[request->node].deferred < RUN_DEFERRED_MAX};
     place.team->references++;
@@ -49,11 +65,12 @@ void place_free(struct scheduler *s, struct place *place)
     *place = (struct place){.team = NULL};
 }
 
-/* After a crash of the node it is unknown which requests it had sent. So with on_node_loss: fail they keep their
- * places, and further runs stay with the leader. */
+/* A crash of the node loses each claimed attempt. So one that waits keeps its place unless its job repeats lost
+ * attempts, and further runs stay with the leader. */
 static bool needs_no_place(const struct run *run)
 {
-    return run_is_deferred(run) && (run->job == NULL || !run->job->fails_with_node);
+    const bool is_safe = run_is_unclaimed(run) || run->job == NULL || run->job->repeats_lost;
+    return run_is_deferred(run) && is_safe;
 }
 
 void node_occupy(struct scheduler *s, struct run *run)
@@ -66,7 +83,8 @@ void node_occupy(struct scheduler *s, struct run *run)
                                 .serial = run->serial,
                                 .node = run->node >= 0 && s->nodes[run->node].session == run->session ? run->node : -1,
                                 .is_catchup = run->trigger == TRIGGER_CATCHUP,
-                                .is_deferred = needs_no_place(run)});
+                                .is_deferred = needs_no_place(run),
+                                .run = run});
 }
 
 void node_vacate(struct scheduler *s, struct run *run)

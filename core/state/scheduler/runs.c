@@ -1,7 +1,9 @@
 /* The next action for each open run, and the commands for it. */
 #include <stddef.h>
 
+#include "state/runs/claims.h"
 #include "state/runs/recall.h"
+#include "state/scheduler/nodes/late_order.h"
 #include "state/scheduler/scheduler_internal.h"
 
 /* --- lists --- */
@@ -56,6 +58,11 @@ bool run_is_under_way(const struct run *run)
 bool run_is_asked_for(const struct run *run)
 {
     return run->trigger == TRIGGER_MANUAL || run->trigger == TRIGGER_REPLAY;
+}
+
+bool run_is_unclaimed(const struct run *run)
+{
+    return run->phase == PHASE_ASSIGNED && run->claim == CLAIM_NEEDED;
 }
 
 bool run_is_deferred(const struct run *run)
@@ -275,6 +282,8 @@ static void assign_exempt(struct scheduler *s, struct assigning *assigning)
         return;
 
     assigning->is_exempt = assign(s, assigning, run, node);
+    if (assigning->is_exempt)
+        assigning->flight->needs_claims = false; /* a full disk may refuse the claim */
     flush_assignments(s, assigning);
     assigning->is_exempt = false;
 }
@@ -313,10 +322,10 @@ static bool assign_waiting(struct scheduler *s, struct assigning *assigning, boo
         if (!is_ready(s, run))
             continue;
         int node = node_choose_for(s, run, &reason);
-        if (node >= 0)
-            room = assign(s, assigning, run, node);
-        else /* they wait until a report or a node brings free capacity */
+        if (node < 0) /* they wait until a report or a node brings free capacity */
             turns_pass(s, queue, demand_waits_for(s, run->demand, catchup) != REASON_NONE, &passed);
+        else if (!late_order_holds(s, run))
+            room = assign(s, assigning, run, node);
     }
     turns_restore(s, passed);
     return room;
@@ -332,7 +341,7 @@ static bool assign_gated(struct scheduler *s, struct assigning *assigning)
         if (!assign_waiting(s, assigning, false, run->demand->team->served))
             return false;
         next = s->placements == placements ? run->next : run; /* otherwise its node may be full */
-        if (next != run && !assign(s, assigning, run, node))
+        if (next != run && !late_order_holds(s, run) && !assign(s, assigning, run, node))
             return false;
     }
     return true;
@@ -570,12 +579,15 @@ void runs_propose(struct scheduler *s, int64_t now_ms)
 
     enqueue_retries(s, &assigning, now_ms);
     flush_assignments(s, &assigning); /* attend_jobs begins other commands */
+    const bool has_reviewed_late_runs = late_order_review(s);
     attend_jobs(s);
     if (s->exempt_runs != NULL)
         assign_exempt(s, &assigning);
     if (assign_gated(s, &assigning) && assign_waiting(s, &assigning, false, INT64_MAX))
         (void)assign_waiting(s, &assigning, true, INT64_MAX); /* nothing follows, so the result does not matter */
     flush_assignments(s, &assigning);
+    if (has_reviewed_late_runs)
+        late_order_propose_reasons(s);
     team_waits_propose(s);
     waits_propose(s);
     expiries_propose(s, now_ms);

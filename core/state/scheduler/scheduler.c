@@ -14,6 +14,8 @@
 
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/index/index_internal.h"
+#include "state/scheduler/nodes/claims.h"
+#include "state/scheduler/nodes/late_order.h"
 #include "state/scheduler/offers_internal.h"
 
 int64_t scheduler_wait_ms(const struct scheduler *s, int64_t ms)
@@ -101,6 +103,7 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_due_time
         return 0;
     roll_call_follow(s, passed_ms);
     absences_follow(s);
+    claims_follow_nodes(s);
     delays_follow_clock(s);
     pauses_follow(s, now_ms);
     if (s->must_extend)
@@ -180,6 +183,8 @@ int64_t scheduler_next_ms(const struct scheduler *s)
     next = roll_call_next_ms(s);
     if (absences_next_ms(s) < next)
         next = absences_next_ms(s);
+    if (late_order_next_ms(s) < next)
+        next = late_order_next_ms(s);
     if (!s->roll.is_awaited && due_times_next_ms(s) < next)
         next = due_times_next_ms(s);
     if (retry != NULL && retry->key - s->now.stamp_ahead_ms < next)

@@ -52,6 +52,9 @@ struct team_share {
     int64_t last_in_line;    /* key of its newest job in scheduler.line */
     const struct team *team; /* NULL: none, or deleted */
     struct turn turns[2];    /* [1]: of catch-up */
+    /* nodes/late_order.c, within the review with that number */
+    uint64_t late_review;
+    int64_t late_lags_ms[COMMAND_NODES_MAX];
     char name[];
 };
 
@@ -62,6 +65,7 @@ struct job_share {
     uint32_t places[COMMAND_NODES_MAX];
     struct run_queue *queues;
     struct run_counts counts;
+    int64_t held_from_ms, held_until_ms; /* by nodes/late_order.c; 0: never */
 };
 
 /* How an attempt, or its assignment in flight, is counted. It has references to both shares. */
@@ -70,6 +74,7 @@ struct place {
     struct job_share *job;
     int8_t node; /* -1: its session is over, so it counts only for the team's max_running */
     bool is_catchup, is_internal, is_deferred;
+    bool is_command, is_unstarted; /* for node.unstarted_commands and unstarted_requests */
 };
 
 /* Whose node the `home` of a demand is (state/homes/homes.h). The last is for run_continues_pipeline. */
@@ -104,6 +109,7 @@ struct demand {
         nodes_without_team; /* bits of the nodes that fit, as of nodes_version; also if the team's tags do not */
     uint32_t home, unfit;   /* likewise, the bits of these nodes */
     bool stays;             /* likewise: it has a home, which need not exist, and takes no other node */
+    bool is_command;        /* or a container, or a program */
     uint64_t nodes_version;
     struct demand_head head;
     struct team_share *team;
@@ -139,7 +145,7 @@ struct job {
     bool has_passed : 1;       /* scheduler.passes has its old mark */
     bool start_is_awaited : 1; /* runs of it in scheduler.retries wait until a node has started another one */
     bool awaits_handover : 1;  /* MARKS_AWAITS_HANDOVER */
-    bool fails_with_node : 1;  /* on_node_loss: fail */
+    bool repeats_lost : 1;     /* on_node_loss: retry */
     bool asks : 1;             /* runs wait for approval; `active` and `waiting` leave them out */
     bool has_dependents : 1;   /* MARKS_HAS_DEPENDENTS */
     bool is_in_line : 1;
@@ -236,6 +242,7 @@ struct run {
     uint64_t roll_call; /* roll_call.begun when it began to wait for a node */
     int64_t turn_ms;    /* wall clock: when a run of a set that had waited got its turn; 0: it did not */
     uint32_t attempt;
+    uint32_t late_position; /* in scheduler.late.runs, from 1; 0: it is not there */
     uint8_t phase, cancel, trigger;
     int8_t node;    /* index; -1: none */
     bool pinned;    /* stays on `node`, once it has one */
@@ -253,6 +260,7 @@ struct run {
     bool lacks_place : 1;          /* in the last pass of the gate its locks were free, but no place was */
     bool is_step : 1;              /* another run has begun its round */
     bool is_bound : 1;             /* state/runs/binding.h */
+    uint8_t claim : 2;             /* state/runs/claims.h */
     bool on_full_disk : 1;         /* nodes/full_disk.h */
     bool is_in_excluded_hours : 1; /* calendars/hours.c holds it */
     bool shows_excluded_hours : 1; /* that is its run_shown_reason */
@@ -340,6 +348,24 @@ struct waits {
     uint32_t review_count, review_capacity;
 };
 
+/* nodes/late_order.c. Times are by the wall clock. */
+struct late_order {
+    struct late_run *runs;
+    uint32_t count, capacity;
+    uint32_t open; /* of `count`, the runs that have not ended */
+    struct run_list held;
+    uint64_t reviews;
+    int64_t reviewed_ms, review_ms;        /* the last review; when the next run may start */
+    int64_t deciding_since_ms, decided_ms; /* the first and the last of a series of decisions about missed due times */
+    bool is_stale;
+};
+
+/* nodes/claims.c: how many runs other than commands have ended on a node. */
+struct request_pace {
+    int64_t period;
+    uint32_t ends, earlier_ends; /* in that period; in the one before */
+};
+
 struct node {
     char name[NODE_TEXT_SIZE];
     uint64_t session;
@@ -358,6 +384,11 @@ struct node {
     /* Attempts of this session, including those in commands in flight: all; those that take a place; of these, the
      * catch-up runs; those that wait for a connection. */
     uint32_t active, places, active_catchup, deferred;
+    /* nodes/claims.c. Of those attempts, the ones without a report of their start or wait: all commands and
+     * containers; the others, if their assignment has included the claim. */
+    uint32_t unstarted_commands, unstarted_requests;
+    struct request_pace pace;
+    bool was_down; /* in the last turn */
     /* leases.c */
     uint64_t seen_session;
     int64_t seen_session_ms;    /* monotonic: since when this leader knows it */
@@ -377,6 +408,7 @@ struct node {
 struct flight {
     enum command_type type;
     bool used;
+    bool needs_claims; /* COMMAND_NEEDS_CLAIMS */
     uint32_t generation, count, capacity;
     union flight_item {
         uint64_t serial;
@@ -439,6 +471,7 @@ struct scheduler {
     uint32_t node_count;
     struct roll_call roll;
     struct waits waits;
+    struct late_order late;
     struct run_list orphans;
     struct run_list recalls; /* runs of paused jobs that wait for a connection */
     struct job *attention;
@@ -824,6 +857,7 @@ void run_list_remove(struct run *run);                        /* for a run that 
 struct run *job_oldest_run(const struct job *job);            /* the others follow by job_previous; NULL: none */
 bool run_is_under_way(const struct run *run);
 bool run_is_asked_for(const struct run *run); /* by a person, so no pause holds it */
+bool run_is_unclaimed(const struct run *run); /* state/runs/claims.h */
 bool run_is_deferred(const struct run *run);  /* its node has it, and it waits for a connection */
 /* A node got a run of the job and does not start it. The job may have crashed that node, so no other one gets it
  * now. */
@@ -917,6 +951,14 @@ bool job_follow_teams(struct scheduler *s, struct job *job);
 bool runs_follow_teams(struct scheduler *s); /* false: it continues in the next turn */
 
 /* team_waits.c */
+/* New reasons of waiting runs, for one command. */
+struct telling {
+    struct run_report items[DECISIONS_PER_ENTRY_MAX];
+    struct run *runs[DECISIONS_PER_ENTRY_MAX];
+    uint32_t count;
+};
+void telling_add(struct telling *telling, struct run *run, enum reason reason);
+void telling_propose(struct scheduler *s, struct telling *telling);     /* needs flight_can_begin, unless it is empty */
 void team_wait_watch(const struct scheduler *s, const struct run *run); /* the run has joined its queue */
 void team_waits_retry(struct scheduler *s); /* a REPORT of the leader may not be in the log */
 void team_waits_propose(struct scheduler *s);
@@ -937,6 +979,7 @@ struct place_request {
     uint64_t serial;
     int node;
     bool is_catchup, is_deferred;
+    const struct run *run; /* NULL: its assignment is in flight */
 };
 struct place place_take(struct scheduler *s, const struct place_request *request);
 void place_free(struct scheduler *s, struct place *place);
@@ -949,6 +992,7 @@ bool team_is_full(const struct demand *demand); /* by max_running */
 
 /* placement.c */
 int node_find(const struct scheduler *s, const char *name);
+uint32_t placeable_nodes(const struct scheduler *s); /* as bits, with or without free capacity */
 void node_left(struct scheduler *s, struct bytes name);
 /* The nodes that fit the job and have the keys of all its secrets, if the keys of the nodes differ; otherwise 0. */
 uint32_t nodes_with_keys(const struct scheduler *s, const struct job *job, struct demand *demand);

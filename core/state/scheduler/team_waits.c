@@ -2,11 +2,29 @@
  * cause, the leader writes that to the state. Likewise if a run with locks waits for something else than a lock. */
 #include "state/scheduler/scheduler_internal.h"
 
-struct telling {
-    struct run_report items[DECISIONS_PER_ENTRY_MAX];
-    struct run *runs[DECISIONS_PER_ENTRY_MAX];
-    uint32_t count;
-};
+void telling_add(struct telling *telling, struct run *run, enum reason reason)
+{
+    telling->runs[telling->count] = run;
+    telling->items[telling->count++] = (struct run_report){
+        .execution = run->execution, .attempt = run->attempt, .kind = REPORT_WAITS, .reason = reason};
+}
+
+/* The runs are not marked as in flight: the command changes only their reason, and they keep their turn. */
+void telling_propose(struct scheduler *s, struct telling *telling)
+{
+    if (telling->count == 0)
+        return;
+
+    struct flight *flight = flight_begin(s, COMMAND_REPORT);
+    for (uint32_t i = 0; i < telling->count; i++) {
+        run_count(s, telling->runs[i], -1);
+        telling->runs[i]->reason = (uint8_t)telling->items[i].reason;
+        run_count(s, telling->runs[i], +1);
+    }
+    report_encode(telling->items, telling->count, &s->arena);
+    flight_end(s, flight);
+    telling->count = 0;
+}
 
 /* A team at its limit is below it for a moment after each run, and that is not worth a write for each waiting run. */
 static bool is_outdated(const struct scheduler *s, const struct run *run, enum reason reason)
@@ -16,7 +34,7 @@ static bool is_outdated(const struct scheduler *s, const struct run *run, enum r
         return false;
     if (run->list == &s->gated &&
         (reason == REASON_NO_NODE || run->reason == REASON_NO_NODE || run->reason == REASON_CAPACITY ||
-         run->reason == REASON_LOCK || run->reason == REASON_PAUSED))
+         run->reason == REASON_LOCK || run->reason == REASON_PAUSED || run->reason == REASON_LATE_ORDER))
         return true;
     return reason_is_team(reason) || run->reason == REASON_TEAM_NODES ||
            (run->reason == REASON_TEAM_LIMIT && (team == NULL || team->max_running == 0));
@@ -36,9 +54,7 @@ static bool add(const struct scheduler *s, struct telling *telling, struct run *
         return true;
     if (telling->count == DECISIONS_PER_ENTRY_MAX)
         return false;
-    telling->runs[telling->count] = run;
-    telling->items[telling->count++] = (struct run_report){
-        .execution = run->execution, .attempt = run->attempt, .kind = REPORT_WAITS, .reason = reason};
+    telling_add(telling, run, reason);
     return true;
 }
 
@@ -84,7 +100,6 @@ static void add_gated(struct scheduler *s, struct telling *telling)
             return;
 }
 
-/* The runs are not marked as in flight: the command changes only their reason, and they keep their turn. */
 void team_waits_propose(struct scheduler *s)
 {
     struct telling telling; /* most turns use none of its items, so they are not cleared */
@@ -96,20 +111,13 @@ void team_waits_propose(struct scheduler *s)
         add_teams(s, &telling, &s->waiting[1]);
     }
     add_gated(s, &telling);
-    if (telling.count == 0)
-        return;
-    struct flight *flight = flight_begin(s, COMMAND_REPORT);
-    for (uint32_t i = 0; i < telling.count; i++) {
-        run_count(s, telling.runs[i], -1);
-        telling.runs[i]->reason = (uint8_t)telling.items[i].reason;
-        run_count(s, telling.runs[i], +1);
-    }
-    report_encode(telling.items, telling.count, &s->arena);
-    flight_end(s, flight);
+    telling_propose(s, &telling);
 }
 
 void team_waits_retry(struct scheduler *s)
 {
+    s->late.is_stale = true;
+
     uint32_t cursor = 0;
     for (struct run *run = map_next(&s->runs, &cursor); run != NULL; run = map_next(&s->runs, &cursor)) {
         if (run->reason == run->stored_reason)

@@ -107,6 +107,7 @@ static const struct reason_words {
     [REASON_BOOTING] = {.clause = "its machine is still booting", .awaited = "for its machine to finish booting"},
     [REASON_EXCLUDED_HOURS] = {.clause = "a calendar excludes this hour",
                                .awaited = "for the end of the excluded hours"},
+    [REASON_LATE_ORDER] = {.clause = "earlier late commands come first", .awaited = "for earlier late commands"},
     [REASON_NO_LINE] = {.clause = "no host has the line"},
     [REASON_CLOCK_AHEAD] = {.clause = "a clock was ahead"},
     [REASON_WITH_CRON] = {.clause = "cron was responsible for this time"},

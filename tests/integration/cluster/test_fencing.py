@@ -60,7 +60,7 @@ class FrozenNode(TestCase):
                 return wait_for(lambda: len(lines := starts.read_text().splitlines()) >= count and [line.split() for line in lines], "a holder")
             leader = cluster.leader()
             wait_for(lambda: leader.status()["feature_level"] >= 3, "the feature level")
-            write(leader, name="a", schedule="@manually", locks=["db"],
+            write(leader, name="a", schedule="@manually", locks=["db"], retry_policy={"max_attempts": 2},
                   command=f"echo $CHRONOS_NODE_ID $$ $CHRONOS_FENCING_NUMBER >> {starts}; exec sleep 100")
             leader.trigger("a")
             frozen = next(node for node in cluster.nodes if node.name == holders(1)[0][0])

@@ -85,7 +85,7 @@ class Leases(TestCase):
     def test_a_dead_nodes_run_goes_on_elsewhere(self):
         pids = Pids(self)
         with QuickCluster(extra=LONG_LEASE) as cluster:
-            job, execution, node, pid = self.long_run(cluster, pids)
+            job, execution, node, pid = self.long_run(cluster, pids, retry_policy={"max_attempts": 2})
             started = len(pids.read())
             node.kill9()
             self.outlast_lease(cluster, pids, node, pid)
@@ -109,7 +109,7 @@ class Leases(TestCase):
     def test_at_most_once_is_lost(self):
         pids = Pids(self)
         with QuickCluster(extra=LONG_LEASE) as cluster:
-            _, execution, node, pid = self.long_run(cluster, pids, on_node_loss="fail")
+            _, execution, node, pid = self.long_run(cluster, pids)
             node.kill9()
             self.outlast_lease(cluster, pids, node, pid)
             run = cluster.leader().ended(execution)
@@ -176,7 +176,7 @@ class Leases(TestCase):
     def test_a_node_that_was_silent_begins_anew(self):
         pids = Pids(self)
         with QuickCluster(extra=LONG_LEASE) as cluster:
-            _, execution, node, pid = self.long_run(cluster, pids)
+            _, execution, node, pid = self.long_run(cluster, pids, on_node_loss="retry")
             started = len(pids.read())
             os.kill(node.process.pid, signal.SIGSTOP)
             self.outlast_lease(cluster, pids, node, pid)

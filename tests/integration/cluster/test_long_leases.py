@@ -87,7 +87,7 @@ class Supervised(Outage):
 
     def test_a_daemon_that_stays_away(self):
         self.listen()
-        run, command = self.count_at_home()
+        run, command = self.count_at_home(retry_policy={"max_attempts": 2})
         self.home.kill9()
         self.pass_time(WAIT_S - 2 * STEP_S)
         command.goes_on()
@@ -109,8 +109,8 @@ class Supervised(Outage):
         self.assertEqual(self.told(), ["count moved away from chronos-2", "count was interrupted and starts again"])
 
     def test_late_results(self):
-        locked, locked_command = self.count_at_home("locked", locks=["disk"], placement={"node": self.home.name})
-        once, once_command = self.count_at_home("once", locks=["tape"], on_node_loss="fail")
+        locked, locked_command = self.count_at_home("locked", locks=["disk"], placement={"node": self.home.name}, retry_policy={"max_attempts": 2})
+        once, once_command = self.count_at_home("once", locks=["tape"])
         self.home.kill9()
         locked_command.end()
         once_command.end()
@@ -125,7 +125,7 @@ class Supervised(Outage):
         self.assertIn("attempt 1 had succeeded", self.leader.get("/api/v1/problems").body.decode())
 
     def test_a_late_success_during_the_repetition(self):
-        run, command = self.count_at_home(locks=["disk"])
+        run, command = self.count_at_home(locks=["disk"], retry_policy={"max_attempts": 2})
         self.home.kill9()
         command.end()
         wait_for(lambda: not self.home.supervisors(), "the supervisor to save the result")
@@ -255,7 +255,7 @@ class KilledSupervisor(Case):
         self.listen()
         command = Counting(self)
         command.config["command"] = "exec >/dev/null\n" + command.config["command"]  # otherwise SIGPIPE ends it
-        self.leader.create(**command.job())
+        self.leader.create(**command.job(retry_policy={"max_attempts": 2}))
         run = self.begin()
 
         guard_file, = self.leader.data_dir.glob("runs/*.guard")

@@ -217,7 +217,7 @@ class PlacementAll(TestCase):
     def test_a_node_that_restarts_within_its_lease(self):
         with self.cluster() as cluster:
             leader, restarted = cluster.leader(), cluster.followers()[0]
-            job = write(leader, name="long", schedule="@manually", command="sleep 300", placement="all")
+            job = write(leader, name="long", schedule="@manually", command="sleep 300", placement="all", retry_policy={"max_attempts": 2})
             triggered = leader.trigger(job["id"])
             wait_for(lambda: all(r["status"] == "running" for r in self.runs(leader, triggered).values()), "a run on each node")
             mine = self.runs(leader, triggered)[restarted.name]["id"]

@@ -30,7 +30,7 @@ class Removal(TestCase):
     def run_on(self, cluster, command, wanted):
         """Starts a run on a node for which `wanted` is true; other runs of the job go to other nodes."""
         leader = cluster.leader()
-        job = write(leader, name="long", schedule="@manually", command=command, concurrency="allow")
+        job = write(leader, name="long", schedule="@manually", command=command, concurrency="allow", retry_policy={"max_attempts": 2})
         for _ in range(10):
             execution = leader.trigger(job["id"])["id"]
             run = wait_for(lambda: (r := leader.execution(execution))["status"] == "running" and r, "the run to start")

@@ -169,8 +169,8 @@ class NeverTest(Steps, TestCase):
         gate = self.home.work / "gate"
         gate.touch()
         command = f"test -e {gate} || exec sleep 600"
-        create_at(self.first, "long", HOME, command=command, timeout="365d", **NEVER)
-        create(self.first, "pinned", command, timeout="365d", placement={"node": HOME})
+        create_at(self.first, "long", HOME, command=command, timeout="365d", retry_policy={"max_attempts": 2}, **NEVER)
+        create(self.first, "pinned", command, timeout="365d", placement={"node": HOME}, on_node_loss="retry")
         gate.unlink()
         runs = [self.first.trigger(name) for name in ("long", "pinned")]
         wait_for(lambda: all(self.newest(name)["status"] == "running" for name in ("long", "pinned")), "the commands")

@@ -125,7 +125,7 @@ class OwnUserTest(ServiceCase):
         self.expect([*pids, self.supervisor, self.guardian], living=False)
 
     def test_kill_9_of_the_guardian(self):
-        run, pids = self.begin(self.node, "unguarded", "sleep 1000 & echo $! >> $IDS; echo $$ >> $IDS; wait", 2)
+        run, pids = self.begin(self.node, "unguarded", "sleep 1000 & echo $! >> $IDS; echo $$ >> $IDS; wait", 2, retry_policy={"max_attempts": 2})
         os.kill(self.guardian, signal.SIGKILL)
         self.expect(pids, living=False)
         again = self.pids(self.node.work / "unguarded.pids", 4)[2:]  # the run continues with another attempt and another guardian
@@ -181,7 +181,7 @@ class CgroupTest(ServiceCase):
         node.post(f"/api/v1/executions/{run['id']}/cancel")
         self.assertEqual(node.ended(run["id"])["status"], "cancelled")
         self.expect(pids, living=False)
-        run, pids = self.begin(node, "unguarded", "[ $CHRONOS_ATTEMPT -eq 1 ] || exit 0; " + SESSION + "wait", 1)
+        run, pids = self.begin(node, "unguarded", "[ $CHRONOS_ATTEMPT -eq 1 ] || exit 0; " + SESSION + "wait", 1, retry_policy={"max_attempts": 2})
         os.kill(guardian_of(node), signal.SIGKILL)
         self.expect(pids, living=False)
         self.assertEqual(node.ended(run["id"])["status"], "success")

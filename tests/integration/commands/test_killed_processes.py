@@ -192,7 +192,7 @@ class Agent(Case):
         for subset in subsets(AGENT, [("run",), ("run", "guardian")]):
             with trying(subset):
                 # The cluster does not repeat this attempt, but the queued run starts as soon as it is over.
-                name, directory = self.begin(f"--user root --concurrency queue {self.ON_HOST}")
+                name, directory = self.begin(f"--user root --concurrency queue --on-node-loss fail {self.ON_HOST}")
                 self.kill(AGENT, subset, name, directory)
                 self.shell(f"chronosctl job trigger {name}")
                 if subset == ("agent",):

@@ -127,7 +127,7 @@ class Survival(SurvivalCase):
         wait_for(lambda: not self.node.supervisors(), "the supervisors to end")
 
     def test_a_lost_run_shows_how_far_it_got(self):
-        run = self.begin(on_node_loss="fail")
+        run = self.begin()
         wait_for(lambda: any(b"line 3 " in path.read_bytes() for path in self.node.data_dir.glob("runs/*.output")), "output on the disk")
         wait_for(lambda: any(self.node.data_dir.glob("runs/*.state")), "the file that names the attempt of that output")
         self.node.crash()
@@ -136,7 +136,7 @@ class Survival(SurvivalCase):
         self.assertIn(f"line 3 {MASK}\n", self.output(run))
 
     def test_the_supervisor_dies(self):
-        run = self.begin()
+        run = self.begin(retry_policy={"max_attempts": 2})
         self.node.kill_supervisors()
         wait_for(lambda: len(self.command.starts()) == 2, "a second attempt")
         self.command.end()

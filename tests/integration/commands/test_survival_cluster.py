@@ -54,7 +54,7 @@ class ClusterSurvival(TestCase):
 
     def test_a_daemon_that_stays_away(self):
         self.form(UNBOUND_LEASE, kills_leader=True)
-        run, node = self.begin()
+        run, node = self.begin(retry_policy={"max_attempts": 2})
         node.kill9()
         wait_for(lambda: len(self.command.starts()) == 2, "another node to repeat the run")
         self.assertFalse(self.command.has_overlapped())

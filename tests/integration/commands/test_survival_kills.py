@@ -55,7 +55,7 @@ class Kills(TestCase):
 
     def try_kill(self, victim, step):
         command, name = Counting(self), f"{victim}-{step}"
-        self.node.create(**command.job(name))
+        self.node.create(**command.job(name, on_node_loss="retry"))
         run = self.node.trigger(name)["id"]
         self.reach(step, run, command)
         self.kill(victim, command)

@@ -125,11 +125,17 @@ class JobCheck:
             return
         self.check_apart("at the same time", attempts)
         attempts = sorted(attempts, key=lambda t: t["attempt"])
+        counts_losses = self.job["on_node_loss"] != "retry"
+        if counts_losses and len(attempts) > self.job["retry_policy"]["max_attempts"]:
+            self.wrong("repeated", "more starts than the job has attempts", attempts)
+            return
         failures = 0
         for before, after in zip(attempts, attempts[1:]):
             failures += bool(before["exit_code"])
             if self.is_movable and self.hits(before["host"], before["last"] - LEASE_S, after["begin"], SILENCES, KILLS):
                 self.verdict.counts["moved"] += 1
+            elif counts_losses and self.hits(before["host"], before["begin"], after["begin"], KILLS):
+                self.verdict.counts["retried after a loss"] += 1
             elif not before["exit_code"] or failures >= self.job["retry_policy"]["max_attempts"]:
                 self.wrong("repeated", "another attempt without a cause", [before, after])
 

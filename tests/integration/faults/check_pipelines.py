@@ -21,8 +21,9 @@ def judge(history):
     for trace in history["traces"]:
         by_value[trace["value"]].append(trace)
     problems = []
+    repeats_lost = history.get("on_node_loss", "retry") == "retry"  # jobs from before an upgrade do
     for one in history["rounds"]:
-        problems += [f"{one['value']} ({one['id']}): {text}" for text in check_round(one, by_value.pop(one["value"], []), faults)]
+        problems += [f"{one['value']} ({one['id']}): {text}" for text in check_round(one, by_value.pop(one["value"], []), faults, repeats_lost)]
     for key, call in history["calls"].items():
         runs = {run: one["status"] for run, one in history["call_runs"].items() if one["key"] == key}
         problems += [f"{key}: {text}" for text in check_call(call, by_value.pop(key, []), runs, faults)]
@@ -43,7 +44,7 @@ def check_repetitions(traces, faults):
 
 # --- rounds ---
 
-def check_round(one, traces, faults):
+def check_round(one, traces, faults, repeats_lost):
     yield from check_approvals(traces)
     traces = [trace for trace in traces if trace["job"] not in DECISIONS]
     before, known = None, set()
@@ -56,7 +57,7 @@ def check_round(one, traces, faults):
             elif not is_wanted and steps[name] != before[name]:
                 yield f"a resume changed {name} from {before[name]} to {steps[name]}"
             elif is_wanted:
-                yield from check_step(name, steps, traces, faults)
+                yield from check_step(name, steps, traces, faults, repeats_lost)
         before, known = steps, known | {step["execution"] for step in steps.values()} - {None}
     for trace in traces:
         if trace["execution"] not in known and not disturbed(restores(faults), trace["at"], trace["at"]):
@@ -68,10 +69,12 @@ def is_repeated(name, named, before):
     return begins or any(is_repeated(parent, named, before) for parent in PARENTS[name])
 
 
-def check_step(name, steps, traces, faults):
+def check_step(name, steps, traces, faults, repeats_lost):
     own = [trace for trace in traces if trace["execution"] == steps[name]["execution"]]
     inputs = [steps[parent]["execution"] for parent in PARENTS[name]]
     yield from check_repetitions(own, faults)
+    if len(own) > 1 and not repeats_lost:
+        yield f"{name} has one attempt, and started {len(own)} times"
     if steps[name]["status"] == "success" and not own:
         yield f"{name} succeeded without its command"
     if own and any(steps[parent]["status"] != "success" for parent in PARENTS[name]):

@@ -8,7 +8,8 @@ decides what may happen instead of a successful run:
     concurrency replace      cancelled (replaced) or skipped (superseded), if the next run was decided by then and is of a newer slot
     missed_run_policy execute_one    a range in /missed, of slots that were older than misfire_threshold when they were decided
     any job                  skipped (disabled), if the run still waited when the test disabled the job
-    any job                  lost, if faults have ended more than LOSSES_RETRIED of its attempts
+    missed_run_policy execute_one    skipped (superseded), if the run was late and waited for earlier late commands
+    any job                  lost, if a fault has ended its last attempt. With `on_node_loss: retry`, more than LOSSES_RETRIED of them
     placement all            lost, if a fault affected the run's node
     any job                  a range in /missed (restored), of slots between a snapshot and its restore; lost (restored), if the run was open
                              in the snapshot. The old cluster may have run them, once
@@ -21,9 +22,10 @@ after
     max(slot, begin) + RECOVERY_S         during a fault that leaves a working majority
     max(slot, end) + RECOVERY_S           during a fault that may stop the whole cluster
 
-Faults that follow each other closely count as one, and a run that waits for others of its job may begin after them. A slot runs at least
-once: a run whose node was lost has further attempts, each of which may have left its trace. These are extra runs: the same attempt twice, a
-trace without a run, an attempt after a successful one, and another attempt although no node was lost.
+Faults that follow each other closely count as one, and a run that waits for others of its job may begin after them. Late commands keep their
+distances, so a slot of an outage may begin as late as the first slot of that outage. These are extra runs: the same attempt twice, a trace
+without a run, an attempt after a successful one, another attempt although no node was lost, and more starts than `max_attempts` unless
+the job has `on_node_loss: retry`.
 """
 import json
 import math
@@ -90,6 +92,12 @@ def deadline(slot, disturbances, is_pinned=False, has_home=False, wait_s=0):
         elif has_home and d.kind != "transfer":
             at = max(at, min(d.end + PROMPT_S, max(slot, d.begin) + STOP_S + recovery_s))
     return at
+
+
+def deadline_in_order(slot, disturbances, *arguments):
+    """As deadline(), for a late run that waits for the earlier late commands of its node."""
+    until = deadline(slot, disturbances, *arguments)
+    return until + max((slot - d.begin for d in disturbances if d.begin <= slot <= d.end + RECOVERY_S), default=0)
 
 
 def clock_error(at, disturbances):
@@ -252,6 +260,7 @@ class JobCheck:
         self.verdict, self.job, self.missed, self.disturbances, self.nodes = verdict, job, missed, disturbances, nodes
         self.is_for_all = isinstance(job.get("placement"), dict) and job["placement"].get("all") or job.get("placement") == "all"
         self.has_home = job.get("placement") != "spread"
+        self.repeats_lost = job["on_node_loss"] == "retry"
         traces = defaultdict(list)
         for effect in effects:
             traces[effect["execution"]].append(effect)
@@ -367,6 +376,10 @@ class JobCheck:
             has_waited = reason == "node_absent" or ended - run.slot > BACKLOG_LATE_S
             if not has_waited or not disturbed(self.disturbances, ended - RECOVERY_S, ended):
                 self.verdict.untrue.append(f"{run} is skipped ({reason}), though it did not wait for a node that was away")
+        elif (status, reason) == ("skipped", "superseded") and "earlier late commands" in (run.json["error"] or ""):
+            self.verdict.skipped[reason] += 1
+            if self.job["missed_run_policy"] != "execute_one" or not disturbed(self.disturbances, run.slot - RECOVERY_S, run.slot + PROMPT_S):
+                self.verdict.untrue.append(f"{run} gave way, though it counts or was not late")
         elif (status, reason) in (("cancelled", "replaced"), ("skipped", "superseded")) and concurrency == "replace":
             self.verdict.skipped[reason] += 1
             self.check_replaced(run)
@@ -385,8 +398,15 @@ class JobCheck:
         elif status == "lost" and sum(a["outcome"] in ("lost", "cancelled") for a in run.json["attempts"]) > LOSSES_RETRIED:
             self.verdict.skipped["lost too often"] += 1
             self.check_attempts(run)
+        elif status == "lost" and self.has_lost_last_attempt(run):
+            self.verdict.skipped["lost" if run.first else "lost before its start"] += 1
+            self.check_attempts(run)
         else:
             self.verdict.missing.append(f"{run} ended with {status} ({reason}, {run.json['error']}); attempts: {run.json['attempts']}")
+
+    def has_lost_last_attempt(self, run):
+        is_last = not self.repeats_lost and len(run.json["attempts"]) == self.job["retry_policy"]["max_attempts"]
+        return is_last and disturbed(unplanned(self.disturbances), run.slot - RECOVERY_S, instant(run.json["completed_at"]))
 
     def neighbours(self, run):
         near = [r for r in self.lane(run).begun if abs(r.slot - run.slot) < 3 or r.begin - 3 < run.slot < r.end + 3][:6]
@@ -417,7 +437,8 @@ class JobCheck:
             return
         self.check_attempts(run)
         at, _, node = run.first
-        until = deadline(self.turn_in_backlog(run), self.disturbances, self.is_for_all, self.has_home, FAILOVER_S.get(self.job["name"], 0))
+        is_late = run.json.get("trigger") == "catchup" or at - run.slot > MISFIRE_S
+        until = (deadline_in_order if is_late else deadline)(self.turn_in_backlog(run), self.disturbances, self.is_for_all, self.has_home, FAILOVER_S.get(self.job["name"], 0))
         turn = at if self.job["concurrency"] == "allow" else self.lane(run).busy_since(at)
         if turn == at:
             self.verdict.latest_s = max(self.verdict.latest_s, at - run.slot)
@@ -428,6 +449,9 @@ class JobCheck:
             self.verdict.early.append(f"{run} began {run.slot - at:.2f} s before it on {node}")
 
     def check_traces(self, run):
+        starts = {t["attempt"] for t in run.traces}
+        if not self.repeats_lost and len(starts) > self.job["retry_policy"]["max_attempts"]:
+            self.verdict.extra.append(f"{run} has more starts than its job has attempts: {run.traces}")
         for (attempt, name), count in Counter((t["attempt"], t["what"]) for t in run.traces).items():
             if count > 1:
                 self.verdict.extra.append(f"{run}: attempt {attempt} left \"{name}\" {count} times: {run.traces}")

@@ -26,9 +26,10 @@ KINDS = {
     "spread": (10, 0, 0, everywhere(*ALL_KINDS, spread="6s")),
     "named": (2, 1, 30, {"placement": {"hosts": ["web-01"]}, **RETRIED}),
     "movable": (1, 0.5, 0, ANY_WORKER),
+    "movable-retried": (2, 0.5, 30, {**ANY_WORKER, **RETRIED}),
     "movable-forbid": (2, 3, 0, {**ANY_WORKER, "concurrency": "forbid"}),
     # Longer than the cluster needs to give a host up, so that only the lease prevents two attempts at once.
-    "movable-long": (None, 75, 0, ANY_WORKER),
+    "movable-long": (None, 75, 0, {**ANY_WORKER, "on_node_loss": "retry"}),
 }
 
 
@@ -51,7 +52,7 @@ class HostJobs:
                 document["rollout"] = {**more.get("rollout", {}), "wait_for_absent": f"{period_s}s"}
             answer = certain(lambda d=document: self.node.request("POST", JOBS, d))
             assert answer.status == 201, answer
-            self.jobs[name] = {**document, "period_s": period_s, "created_at": answer.json["created_at"]}
+            self.jobs[name] = {**document, "period_s": period_s, **{key: answer.json[key] for key in ("created_at", "on_node_loss")}}
 
     def occupy(self, hosts):
         """Triggers long runs until one has begun on each of these hosts."""

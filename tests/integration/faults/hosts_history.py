@@ -12,7 +12,7 @@ class History:
 
     def __init__(self, hosts=("*",), is_all=True, concurrency="allow", attempts=1, **rollout):
         self.job = {"placement": {"hosts": list(hosts), "all": is_all}, "concurrency": concurrency, "rollout": rollout, "period_s": 10,
-                    "retry_policy": {"max_attempts": attempts}, "created_at": rfc3339(DUE - 5), "ends_at": rfc3339(DUE + 5)}
+                    "on_node_loss": "retry", "retry_policy": {"max_attempts": attempts}, "created_at": rfc3339(DUE - 5), "ends_at": rfc3339(DUE + 5)}
         self.run = {"id": "run", "scheduled_time": rfc3339(DUE), "completed_at": rfc3339(DUE + 9), "status": "success", "reason": None}
         self.run |= {"host_runs": [], "hosts": {"stopped": False}} if is_all else {}
         self.runs, self.traces, self.faults = [self.run], [], []

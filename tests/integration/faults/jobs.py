@@ -9,11 +9,12 @@ from operators import EDITED, TRIGGERED
 
 EFFECT = ('echo "$CHRONOS_EXECUTION_ID $CHRONOS_JOB_NAME $CHRONOS_SCHEDULED_TIME $CHRONOS_ATTEMPT $CHRONOS_NODE_ID {what} '
           '$(date +%s.%N)" >>{folder}/$CHRONOS_NODE_ID')
-USE_SECRET = 'read -r wanted <{folder}/secret; echo "$SECRET"; test "$SECRET" = "$wanted" || exit 9'
+USE_SECRET = 'read -r wanted <{folder}/secret || true; echo "$SECRET"; test "$SECRET" = "$wanted" || exit 9'
 EACH_SECOND = "* * * * * *"
 NO_SLOT_MISSED = {"missed_run_policy": "execute_all", "catchup_limit": 10000}
 SPANNING_S = 12  # longer than a restart, and than a lease
 SPANNING = {"concurrency": "allow", **NO_SLOT_MISSED, "schedule": "*/3 * * * * *"}
+REPEATED = {"on_node_loss": "retry"}
 # name: (duration of a run in seconds, fields of the document besides name, schedule and command)
 KINDS = {
     "default": (0, {}),
@@ -23,7 +24,8 @@ KINDS = {
     "allow-all": (0, {"concurrency": "allow", **NO_SLOT_MISSED}),
     "allow-all-long": (2, {"concurrency": "allow", **NO_SLOT_MISSED}),
     "spanning": (SPANNING_S, SPANNING),
-    "patient": (2 * SPANNING_S, {**SPANNING, "failover_after": f"{FAILOVER_S['patient']}s",  # the first run gives it a home at once
+    "spanning-repeated": (SPANNING_S, {**SPANNING, **REPEATED}),
+    "patient": (2 * SPANNING_S, {**SPANNING, **REPEATED, "failover_after": f"{FAILOVER_S['patient']}s",  # the first run gives it a home at once
                                  "command": "{begin}; mkdir {folder}/has-home 2>/dev/null || sleep {seconds}; {end}"}),
     "spanning-spread": (SPANNING_S, {**SPANNING, "placement": "spread"}),
     "spanning-everywhere": (SPANNING_S, {**SPANNING, "placement": "all"}),

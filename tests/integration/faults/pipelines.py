@@ -16,7 +16,7 @@ from operators import IN_VAIN_S
 
 CALLED = "called"
 ROUNDS = "/api/v1/rounds"
-TRACE = 'echo "$CHRONOS_JOB_NAME $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $(date +%s.%N) $CHRONOS_PARAM_VALUE $INPUTS" >>{folder}/trace'
+TRACE = 'echo "$CHRONOS_JOB_NAME $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $(date +%s.%N) $CHRONOS_PARAM_VALUE ${{INPUTS:-}}" >>{folder}/trace'
 FAILING = "step-left"  # until its round is resumed
 
 
@@ -161,7 +161,7 @@ class Calls(Client):
         self.counts["deleted"] += status == 204
 
     def finish(self, patience_s):
-        """After stop(). A full disk can make calls fail."""
+        """After stop(). A full disk or a lost node can make calls fail."""
         def is_done():
             counts = self.read(f"{JOBS}/{CALLED}").get("call_counts", {})
             if counts.get("failed"):

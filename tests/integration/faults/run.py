@@ -196,7 +196,7 @@ class Test:
         rounds.finish(HEALED_S)
         calls.finish(HEALED_S)
         history = {"rounds": rounds.rounds, "calls": calls.calls, "call_runs": calls.runs(), "traces": rounds.traces(),
-                   "disturbances": [vars(d) for d in self.disturbances]}
+                   "disturbances": [vars(d) for d in self.disturbances], "on_node_loss": rounds.read(f"{JOBS}/step-top")["on_node_loss"]}
         (self.folder / "pipelines.json").write_text(json.dumps(history))
         self.problems += check_pipelines.judge(history)
         counts = rounds.counts + calls.counts

@@ -110,6 +110,12 @@ class Checks(unittest.TestCase):
         self.finds(moved(45.1).fault("a", 5, 45, SILENCES, FREEZES))
         self.finds(moved(49).fault("a", 5, 45, SILENCES, FREEZES), "at the same time")
 
+    def test_by_default_a_loss_uses_up_an_attempt(self):
+        for attempts, kinds in (1, ("repeated",)), (2, ()):
+            history = moved(10).fault("a", 5, 60, SILENCES)
+            history.job |= {"on_node_loss": "retry_policy", "retry_policy": {"max_attempts": attempts}}
+            self.finds(history, *kinds)
+
     def test_forbid(self):
         history = History(is_all=False, concurrency="forbid").ran("a", 0, 5).trace("b", 4, 6, execution="next")
         self.finds(history, "overlap", "stray")

@@ -66,7 +66,8 @@ class Judged(unittest.TestCase):
     def judge(self):
         verdict = Verdict()
         job = {"name": "tick", "schedule": "* * * * * *", "created_at": rfc3339(BASE - 0.5), "updated_at": rfc3339(BASE + 9.5),
-               "concurrency": "forbid", "missed_run_policy": "execute_one", "placement": "any", **self.document}
+               "concurrency": "forbid", "missed_run_policy": "execute_one", "placement": "any", "on_node_loss": "retry",
+               "retry_policy": {"max_attempts": 1}, **self.document}
         check_job(verdict, job, list(self.runs.values()), self.missed, self.traces, self.disturbances, NODES)
         return verdict
 
@@ -89,6 +90,30 @@ class Backlog(Judged):
         self.disturb(7, 12)
         self.good()
         self.add(9, late=60 + PROMPT_S)
+        self.only("late")
+
+
+class OneAttempt(Judged):
+    document = {**ALL, "on_node_loss": "retry_policy"}
+
+    def test_a_loss_needs_a_fault(self):
+        self.add(4, status="lost", reason="node_loss")
+        self.only("missing")
+        self.disturb(4, 5)
+        self.good()
+
+    def test_no_fault_explains_a_second_start(self):
+        self.disturb(4, 5)
+        attempts = self.runs[4]["attempts"]
+        attempts[:] = [{**attempts[0], "outcome": "lost"}, {**attempts[0], "attempt": 2}]
+        self.trace(4, late=1, attempt=2)
+        self.only("extra")
+
+    def test_a_late_command_may_keep_the_lag_of_the_first(self):
+        self.disturb(1, 9)
+        self.add(9, late=RECOVERY_S + 7, trigger="catchup")
+        self.good()
+        self.add(9, late=RECOVERY_S + 9, trigger="catchup")
         self.only("late")
 
 
@@ -276,7 +301,7 @@ class AllSlots(Judged):
         self.disturb(4, 60, stops=False)
         self.add(5, late=RECOVERY_S - 0.1)
         self.good()
-        self.add(5, late=RECOVERY_S + 0.1)
+        self.add(5, late=RECOVERY_S + 1.1)  # the late commands of the second before come first
         self.only("late")  # the other nodes continued, so it need not wait for the node
         self.disturbances[0].stops = True
         self.good()

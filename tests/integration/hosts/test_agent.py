@@ -4,6 +4,7 @@
 import contextlib
 import os
 import re
+import secrets
 import shutil
 import signal
 import socket
@@ -108,9 +109,9 @@ class WithOneNode(AgentCase):
         agent = self.agent("restored", "--proxy", proxy.address)
         copy = shutil.copytree(agent.data_dir, agent.work / "copy", ignore=shutil.ignore_patterns("runs"))
         agent.start()
-        proxy.drops_from_agent = True  # the cluster must not hear of the start
+        proxy.drops_after = 2000  # only the assignment is so long, and the cluster must not hear of the start
         starts = agent.work / "starts"
-        run = self.begin("restored", f"echo >> {starts}")
+        run = self.begin("restored", f"echo >> {starts} # {secrets.token_hex(2000)}")
         wait_for(starts.exists, "the command to start")
         agent.kill9()
         proxy.cut()

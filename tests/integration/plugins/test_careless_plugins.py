@@ -144,7 +144,7 @@ class CarelessTest(TestCase):
             self.assertNotRegex(self.node.log(), ended("validate").format(name="validate_hangs", job=".*"), "another check has waited for it")
             self.problem(hung.result(), 422, "INVALID", contains=CHECKS["validate_hangs"])
             wait_for(lambda: self.healths()["bad_validate_hangs"]["health"] == "ok", "the executor to work again")
-            self.node.create(name="crashes-again", schedule="@manually", executor="bad_abort_thread")
+            self.node.create(name="crashes-again", schedule="@manually", executor="bad_abort_thread", on_node_loss="retry")
             for name, answer in zip(RUNS, pool.map(self.create, RUNS)):
                 self.assertEqual(answer.status, 201, (name, answer))
             runs = {name: self.node.trigger(job_of(name))["id"] for name in RUNS}

@@ -35,10 +35,10 @@ class OneNode(FaultyCase):
 
     def test_a_crash_with_several_suspects(self):
         node = self.node
-        self.create(node, "orders", {"gate": str(self.gate)})
-        self.create(node, "users", {"gate": str(self.gate)}, on_node_loss="fail")
+        self.create(node, "orders", {"gate": str(self.gate)}, retry_policy={"max_attempts": 2})
+        self.create(node, "users", {"gate": str(self.gate)})
         self.create(node, "later", {})
-        self.create(node, "guilty", {"do": "crash"})
+        self.create(node, "guilty", {"do": "crash"}, on_node_loss="retry")
         orders, users = self.begin(node, "orders"), self.begin(node, "users")
         self.assertEqual(self.pids("orders"), self.pids("users"))
 
@@ -122,7 +122,7 @@ class OneNode(FaultyCase):
 class WithoutProcessesOfTheirOwn(FaultyCase):
     def crash_beside_a_healthy_run(self, node, times):
         gate = self.directory / "gate"
-        self.create(node, "healthy", {"gate": str(gate)})
+        self.create(node, "healthy", {"gate": str(gate)}, on_node_loss="retry")
         self.create(node, "guilty", {"do": "crash"}, on_node_loss="fail")
         healthy = self.begin(node, "healthy")
         for count in range(2, times + 2):
@@ -182,7 +182,7 @@ class ThreeNodes(FaultyCase):
             name = f"{kind}-{number}"
             locks = [f"lock-{number % 3}"] if kind == "hang" else rng.sample(["lock-0", "lock-1", "lock-2"], rng.randrange(2))
             forbids = rng.random() < 0.7
-            fields = {"concurrency": "forbid" if forbids else "allow", "locks": locks}
+            fields = {"concurrency": "forbid" if forbids else "allow", "locks": locks, "on_node_loss": "retry"}
             if kind == "hang":
                 fields["timeout"] = "1s"
             if number >= len(on_nodes):

@@ -36,7 +36,7 @@ class ClusterTest(TestCase):
 
     def begin(self, cluster, **job):
         write(cluster.leader(), name="steady", schedule="@every 1s", command="true")
-        write(cluster.leader(), **{**fatal(), **job})
+        write(cluster.leader(), **{**fatal(), "on_node_loss": "retry", **job})
         if not job:
             cluster.leader().trigger("fatal")
 
@@ -141,7 +141,7 @@ class NodeTest(TestCase):
         return self.node.get(f"/api/v1/jobs/{job}").json.get("disabled_reason") == "quarantined"
 
     def quarantine(self, job, **how):
-        self.node.create(**fatal(job, **how))
+        self.node.create(**fatal(job, **how), on_node_loss="retry")
         self.crash(job)
         self.assertEqual(self.node.wait_exit(), -11)  # the run was lost, and starts again
         self.node.start()

@@ -29,7 +29,7 @@ class ReattachTest(TestCase):
         self.addCleanup(self.node.close)
         self.node.start()
         self.gate = self.node.work / "gate"
-        Steps(self.node).create("probe", {"act": "detached", "gate": str(self.gate)}, name="away", outputs=["state"], retry_policy=None,
+        Steps(self.node).create("probe", {"act": "detached", "gate": str(self.gate)}, name="away", outputs=["state"], retry_policy={"max_attempts": 2},
                                 expect={"output_lacks": "ERROR"})
         self.run_id = self.node.trigger("away")["id"]
         wait_for(lambda: self.node.execution(self.run_id)["status"] == "running", "the run")

@@ -83,7 +83,7 @@ ROWS = [
     Row("asks_for_input", "apt-get upgrade", "apt-get -y upgrade"),
     Row("pgrep_finds_itself", "pgrep -f work && work"),
     Row("unquoted_pattern", "find . -name *", "find . -name *"),
-    setting("stops_own_node", {}, command="sv stop chronos", does="sv stop chronos"),
+    setting("stops_own_node", {"retry_policy": {"max_attempts": 2}}, "--max-attempts 2", command="sv stop chronos", does="sv stop chronos"),
     setting("dispatcher_skips_minute", {"schedule": "* * * * *"}, command="work schedule:run", does="work schedule:run"),
     *(setting(code, {"params": {"place": "a"}}, "--param place=a", command=command, fill=example("NAME", "PLACE", form="work {}")) for code, command in (
         ("unknown_parameter", "work $CHRONOS_PARAM_PLAEC"), ("foreign_template", "work {{ params.place }}"))),

@@ -83,7 +83,7 @@ class FairTurns(TestCase):
         node = self.start(f"plugins: {{load: [{{path: {HTTP}, isolation: process}}]}}\nserver: {{shutdown_timeout: 1m}}\n"
                           "executors: {max_concurrent: 2, http: {max_connections_per_host: 1}}\n")
         slow = self.slow_receiver()
-        self.hook("slow", slow.url + "/slow")
+        self.hook("slow", slow.url + "/slow", on_node_loss="retry")  # Such a process cannot claim, so other runs keep their places.
         node.create(name="shell", schedule="@manually", command="true")
         first, second = node.trigger("slow"), node.trigger("slow")
         self.waits(second, "connection")
@@ -131,16 +131,18 @@ class FairTurns(TestCase):
         self.assertEqual(node.ended(runs["paused"]["id"])["status"], "success")
         self.assertEqual([request[1] for request in slow.received], ["/slow", "/paused"])
 
-    def test_with_on_node_loss_fail_a_crash_loses_only_runs_with_a_place(self):
+    def test_a_crash_loses_no_request_that_waits_for_a_connection(self):
         node, slow = self.start("executors: {max_concurrent: 2, http: {max_connections_per_host: 1}}\n"), self.slow_receiver()
-        self.hook("slow", slow.url + "/slow", on_node_loss="fail")
+        self.hook("slow", slow.url + "/slow")
         runs = [node.trigger("slow") for _ in range(4)]
-        self.waits(runs[1], "connection")
-        self.waits(runs[3], "capacity")
+        for run in runs[1:]:
+            self.waits(run, "connection")
+        wait_for(lambda: slow.received, "the first request")
         node.kill9()
         self.release.set()
         node.start()
-        self.assertEqual([node.ended(run["id"])["status"] for run in runs], ["lost", "lost", "success", "success"])
+        self.assertEqual([node.ended(run["id"])["status"] for run in runs], ["lost", "success", "success", "success"])
+        self.assertEqual(len(slow.received), 4)
 
     def test_each_team_has_its_own_breaker(self):
         node, receiver = self.start("executors: {http: {breaker: {failures: 1, pause: 10m}}}\n"), self.slow_receiver()

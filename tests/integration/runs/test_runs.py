@@ -310,9 +310,9 @@ class ShellTest(RunCase):
         os.kill(pid, signal.SIGKILL)
 
     def test_a_guardian_that_is_killed(self):
-        """The guardian loses its runs, their processes end, and the core runs them again."""
+        """The guardian loses its runs, their processes end, and the core retries them."""
         path = self.node.work / "guarded"
-        self.shell("guarded", f"echo $PPID >> {path}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 600")
+        self.shell("guarded", f"echo $PPID >> {path}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 600", {"retry_policy": {"max_attempts": 2}})
         run = self.node.trigger("guarded")
         guardian = self.pids(path, 1)[0]
         os.kill(guardian, signal.SIGKILL)

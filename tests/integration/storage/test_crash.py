@@ -94,7 +94,7 @@ class CrashTest(TestCase):
         self.addCleanup(node.close)
         for i in range(4):
             node.create(name=f"tick-{i}", schedule="* * * * * *", command="true", missed_run_policy="execute_all",
-                        concurrency="allow")
+                        concurrency="allow", on_node_loss="retry" if i % 2 else None)
         node.create(name="slow", schedule="*/2 * * * * *", command="sleep 0.3", missed_run_policy="execute_all",
                     concurrency="allow")
         created = {j["name"]: j for j in node.get("/api/v1/jobs?limit=1000").json["jobs"]}
@@ -124,9 +124,10 @@ class CrashTest(TestCase):
                 self.assertEqual(answer.json["version"], version, name)
 
     @staticmethod
-    def taken_over_too_often(run):
-        """True if four crashes in a row have hit the run: then it is lost with this reason, after at most three takeovers."""
-        return run["status"] == "lost" and run["reason"] == "node_restart" and len(run["attempts"]) == 4
+    def is_lost_in_crash(job, run):
+        """One crash ends a run. With `on_node_loss: retry`, it takes four crashes in a row."""
+        attempts = 4 if job["on_node_loss"] == "retry" else 1
+        return (run["status"], run["reason"], len(run["attempts"])) == ("lost", "node_restart", attempts)
 
     def check_slots(self, node, created):
         for name in created:
@@ -145,7 +146,7 @@ class CrashTest(TestCase):
             self.assertTrue(all(abs(g - period) < 0.001 for g in gaps), f"{name}: a slot is missing: {gaps}")
             first = instant(job["created_at"])
             self.assertLessEqual(slots[0] - first, period, f"{name}: the first slot is missing")
-            bad = [r for r in runs if r["status"] != "success" and not self.taken_over_too_often(r)]
+            bad = [r for r in runs if r["status"] != "success" and not self.is_lost_in_crash(job, r)]
             self.assertEqual([(r["id"], r["status"], r["reason"], r["error"]) for r in bad], [], name)
 
 

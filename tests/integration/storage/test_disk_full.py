@@ -273,7 +273,7 @@ class NoSpaceTest(DiskCase):
         gates = {name: node.work / f"gate-{name}" for name in ("ends", "hangs")}
         runs = {}
         for name, gate in gates.items():
-            node.create(name=name, schedule="@manually", command=f"while [ ! -e {gate} ]; do sleep 0.05; done; echo ended")
+            node.create(name=name, schedule="@manually", command=f"while [ ! -e {gate} ]; do sleep 0.05; done; echo ended", retry_policy={"max_attempts": 2})
             runs[name] = node.trigger(name)
             wait_for(lambda run=runs[name]: node.execution(run["id"])["status"] == "running", f"{name} to run")
         ballast = self.fill(node, 6 << 20)

@@ -58,7 +58,7 @@ sleep 300
 
     def test_a_run_is_taken_over(self):
         node = node_of(self, "scheduler: {grace: 1s}\n")
-        pids, left = self.tree(node, "taken", 1)
+        pids, left = self.tree(node, "taken", 1, retry_policy={"max_attempts": 2})
         run = node.trigger("taken")
         self.crash_in_run(node, "taken", pids, run)
         done = node.ended(run["id"])
@@ -86,7 +86,7 @@ sleep 300
     def test_takeovers_end(self):
         """A run that stops its node must not do so without end: after three takeovers it is lost."""
         node = node_of(self)
-        pids, left = self.tree(node, "poison", 99)
+        pids, left = self.tree(node, "poison", 99, on_node_loss="retry")
         run = node.trigger("poison")
         for crash in range(1, 5):
             self.crash_in_run(node, "poison", pids, run, 3 * crash)
@@ -96,7 +96,7 @@ sleep 300
 
     def test_takeovers_do_not_use_up_attempts(self):
         node = node_of(self)
-        pids, _ = self.tree(node, "patient", 1, retry_policy={"max_attempts": 2, "initial_interval": "100ms", "jitter": 0})
+        pids, _ = self.tree(node, "patient", 1, on_node_loss="retry", retry_policy={"max_attempts": 2, "initial_interval": "100ms", "jitter": 0})
         script = node.work / "patient.sh"
         script.write_text(f"echo $$ >> {pids}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 300; [ $CHRONOS_ATTEMPT -gt 2 ]\n")
         run = node.trigger("patient")
@@ -117,13 +117,13 @@ sleep 300
         gate.touch()
         for i, run in enumerate(runs):
             done = node.ended(run["id"])
-            self.assertEqual((done["status"], len(done["attempts"])), ("success", 2 if i == 0 else 1))
+            self.assertEqual((done["status"], len(done["attempts"])), ("lost" if i == 0 else "success", 1))
 
     def test_reports_that_the_crash_cut_off(self):
         """A run that ended just before the crash does not run again if its end was reported, and never ends twice."""
         node = node_of(self)
         log = node.work / "ran"
-        node.create(name="short", schedule="@manually", command=f"echo $CHRONOS_EXECUTION_ID >> {log}", concurrency="allow")
+        node.create(name="short", schedule="@manually", command=f"echo $CHRONOS_EXECUTION_ID >> {log}", concurrency="allow", on_node_loss="retry")
         said = {}
         for _ in range(5):
             runs = [node.trigger("short")["id"] for _ in range(20)]
@@ -396,7 +396,7 @@ class StopTest(SteppedCase):
     def test_a_second_signal_does_not_wait_for_runs(self):
         node = node_of(self, PATIENT)
         path = node.work / "pids"
-        node.create(name="endless", schedule="@manually", command=f"echo $$ >> {path}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 300")
+        node.create(name="endless", schedule="@manually", command=f"echo $$ >> {path}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 300", on_node_loss="retry")
         run = running(node, node.trigger("endless"))
         node.terminate()
         wait_for(lambda: "stopping" in node.log(), "the first signal to be taken")
@@ -410,7 +410,7 @@ class StopTest(SteppedCase):
         clock = self.enterContext(Clock())
         node = node_of(self, "server: {shutdown_timeout: 20m}\nscheduler: {grace: 500ms}\n", clock=clock)
         path = node.work / "pids"
-        node.create(name="long", schedule="@manually",
+        node.create(name="long", schedule="@manually", retry_policy={"max_attempts": 2},
                     command=f"trap '' TERM; echo $$ >> {path}; [ $CHRONOS_ATTEMPT -gt 1 ] || sleep 300")
         run = running(node, node.trigger("long"))
         pid = int(wait_for(lambda: path.exists() and path.read_text(), "its process"))

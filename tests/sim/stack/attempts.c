@@ -7,6 +7,8 @@
 
 #include <chronos/executor.h>
 
+enum { CLAIM_EVERY = 200 };
+
 static struct attempt *find(struct stack *stack, const struct id *execution)
 {
     for (uint32_t i = 0; i < stack->attempt_count; i++)
@@ -94,6 +96,8 @@ static void look_at(struct sim *sim, struct node *node, const struct open_run *r
         return;
     if (attempt == NULL && run->phase == PHASE_ASSIGNED && stack->stop.is_asked)
         give_back(stack, run);
+    else if (attempt == NULL && open_run_is_unclaimed(run))
+        stack->claim_at = stack->claim_at != 0 ? stack->claim_at : sim->now;
     else if (attempt == NULL && run->phase == PHASE_ASSIGNED)
         start(sim, node, run);
     attempt = find(stack, &run->execution);
@@ -186,6 +190,47 @@ static bool report(struct sim *sim, struct node *node, struct attempt *attempt, 
     return taken;
 }
 
+struct claiming {
+    struct sim *sim;
+    struct node *node;
+    struct run_report items[RUNNING_MAX];
+    uint32_t count;
+};
+
+static bool claim_open(void *arg, struct bytes key, struct bytes row)
+{
+    struct claiming *claiming = arg;
+    struct open_run run;
+    struct id execution;
+    memcpy(execution.bytes, key.data, sizeof execution.bytes);
+    STACK_OK(claiming->sim, open_run_decode(&execution, row, &run, &stack_error));
+    if (is_mine(claiming->sim, claiming->node, &run) && open_run_is_unclaimed(&run))
+        claiming->items[claiming->count++] = (struct run_report){
+            .execution = execution, .attempt = run.attempt, .session = run.session, .kind = REPORT_CLAIM};
+    return claiming->count < RUNNING_MAX;
+}
+
+static void claim_all(struct sim *sim, struct node *node)
+{
+    struct stack *stack = node->stack;
+    struct claiming claiming = {.sim = sim, .node = node};
+    struct state_view view;
+    STACK_OK(sim, state_view_begin(stack->state, &view, &stack_error));
+    STACK_OK(sim,
+             state_walk_table(&view, STATE_OPEN, (struct bytes){NULL, 0}, false, claim_open, &claiming, &stack_error));
+    state_view_end(&view);
+
+    stack->claim_at = claiming.count > 0 ? sim->now + CLAIM_EVERY : 0;
+    if (claiming.count == 0)
+        return;
+
+    struct buffer command;
+    buffer_init(&command, COMMAND_BYTES_MAX);
+    report_encode(claiming.items, claiming.count, &command);
+    (void)leader_forward(sim, node, &command, NULL); /* it is repeated anyway */
+    buffer_deinit(&command);
+}
+
 bool attempts_announce(struct sim *sim, struct node *node, uint32_t capacity, const char *version,
                        struct raft_log_id *ret_at)
 {
@@ -250,6 +295,8 @@ void attempts_run(struct sim *sim, struct node *node)
     }
     leases_run(sim, node);
     announce_session(sim, node);
+    if (stack->claim_at != 0 && stack->claim_at <= sim->now)
+        claim_all(sim, node);
     for (uint32_t i = 0; i < stack->attempt_count; i++) {
         struct attempt *attempt = &stack->attempts[i];
         bool over = attempt->finish_at <= sim->now && !attempt->is_given_back;

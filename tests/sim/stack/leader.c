@@ -157,6 +157,11 @@ static bool propose_command(struct sim *sim, struct node *node, const struct sch
     bool taken = false;
     buffer_init(&buffer, COMMAND_BYTES_MAX);
     buffer_append(&buffer, command->command.data, command->command.size);
+    /* The nodes here are too small for a burst, in which the scheduler would ask for claims by itself. */
+    const bool has_claims = state_feature_level(stack->state) >= LEVEL_CLAIMS;
+    const enum command_type type = command_type_of(command->command);
+    if (has_claims && (type == COMMAND_DECIDE || type == COMMAND_ASSIGN) && sim->now / 1000 % 2 == 0)
+        command_set_needs_claims(buffer.data);
     stamp(sim, node, &buffer);
     failover_check(sim, node, buffer_bytes(&buffer));
     if (stack->pending_count < PENDING_MAX && node->disk.full_until <= sim->now)

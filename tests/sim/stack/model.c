@@ -193,6 +193,8 @@ static void job_changes(struct sim *sim, const struct state_change *change)
     job->version = spec.version;
     job->enabled = spec.enabled;
     job->forbids_overlap = spec.concurrency == CONCURRENCY_FORBID;
+    const uint32_t starts_max = spec.on_node_loss == NODE_LOSS_RETRY ? UINT32_MAX : spec.retry.max_attempts;
+    job->starts_max = starts_max > job->starts_max ? starts_max : job->starts_max;
     job->on_all = spec.placement == PLACEMENT_ALL;
     schedule_free(job->schedule);
     job->schedule = NULL;
@@ -420,6 +422,11 @@ void model_start(struct sim *sim, const struct node *node, const struct id *exec
         sim_fail(sim, "starts: %s starts attempt %u of a run a second time", node_name(sim, node->id), attempt);
     run->started[attempt / 64] |= UINT64_C(1) << attempt % 64;
     sim->model->starts++;
+
+    const struct model_job *job = model_job_of(sim, run->serial);
+    const int starts = __builtin_popcountll(run->started[0]) + __builtin_popcountll(run->started[1]);
+    sim_require(sim, job == NULL || (uint32_t)starts <= job->starts_max, "starts: no more than the job has attempts",
+                node);
 }
 
 void model_free(struct sim *sim)

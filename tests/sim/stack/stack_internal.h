@@ -6,6 +6,7 @@
 #include "stack.h"
 #include "state/level.h"
 #include "state/rows/members.h"
+#include "state/runs/claims.h"
 #include "state/scheduler/scheduler.h"
 #include "state_check.h"
 
@@ -87,6 +88,7 @@ struct stack {
     uint64_t lease_until, beat_at;
     uint64_t confirmed_at, regain_index; /* as in core/replication/lease/beats.h */
     bool has_tag, holds_starts;
+    uint64_t claim_at; /* when the node next claims its unclaimed attempts; 0: it has none */
     struct stop stop;
     struct attempt attempts[RUNNING_MAX];
     uint32_t attempt_count;
@@ -122,8 +124,9 @@ struct model_job {
     bool enabled, deleted, on_all; /* on_all: placement `all` */
     int64_t max_runs, counted, jitter_ms;
     bool forbids_overlap, needs_lock;
-    bool lets_one_wait; /* `queue`: further due times are skipped */
-    int64_t *due_times; /* due times that became runs since the mark last moved */
+    uint32_t starts_max; /* of a run, by the most generous version of the job */
+    bool lets_one_wait;  /* `queue`: further due times are skipped */
+    int64_t *due_times;  /* due times that became runs since the mark last moved */
     uint32_t due_time_count, due_time_capacity;
     struct model_range ranges[140];
     uint32_t range_count;

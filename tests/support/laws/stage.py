@@ -123,7 +123,7 @@ class Stage:
             return run["id"] in self.commands.waiting()
         if run["reason"] == "no_node":  # a new leader waits for the first beat of each node
             return run.get("node_id") not in {node.name for node in self.cluster.running()}
-        return run["reason"] in ("paused", "ping") or (run["reason"] in ("waiting", "lock", "team_limit") and bool(self.commands.waiting()))
+        return run["reason"] in ("paused", "ping") or (run["reason"] in ("waiting", "lock", "team_limit", "late_order") and bool(self.commands.waiting()))
 
     def activity(self):
         """What still goes on, and the state of all runs."""

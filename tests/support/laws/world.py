@@ -225,6 +225,8 @@ class World(Stage):
             fields |= {"on_excluded": MOVED[fields["schedule"]][0], "exclude": [*fields["exclude"], NEIGHBOURS]}
         job.fields = fields = {name: value for name, value in fields.items() if value or (name, value) == ("strict", False)}
         document = {"name": job.name, **fields}
+        if self.pipeline:  # Law 9 expects that a restart changes no result.
+            document["on_node_loss"] = "retry"
         if fields.get("placement") == LAST_NODE:
             document["placement"] = {"node": self.cluster.nodes[-1].name}
         if job.parents:

@@ -320,12 +320,19 @@ class Ledger:
         return self.met("absent", attempt.machine, span) or (attempt.machine.startswith("node") and self.met("outage", None, span))
 
     def doubled(self):
-        """The work that succeeded more often than it was asked for. A lost machine explains that, too."""
+        """The work that succeeded more often than it was asked for. A lost machine explains that only if somebody has asked for a repetition."""
         for work in self.work:
             successes = [one for one in self.attempts(work) if one.result == "success"]
             if len(successes) < 2:
                 continue
             asked = sum((other.line, other.time) == (work.line, work.time) for other in self.work)
             lost = sum(self.may_be_lost(one) for one in successes)
-            if len(successes) > asked + lost:
+            if len(successes) > asked + min(lost, self.repetitions_allowed(work, successes)):
                 yield work
+
+    def repetitions_allowed(self, work, successes):
+        """Of lost attempts: by the settings of the job, and by each retry of a person."""
+        if work.job.fields.get("on_node_loss") == "retry":
+            return math.inf
+        since = min(one.started.begin for one in successes)
+        return (1 + sum(at >= since for at in self.retries)) * work.job.attempts - 1

@@ -27,7 +27,7 @@ FEATURES = {  # name: (chance, values)
     "missed_run_policy": (0.5, ["ignore", "execute_all"]),
     "catchup_window": (0.1, ["10s"]),
     "timeout": (0.1, ["10s"]),
-    "on_node_loss": (0.2, ["fail"]),
+    "on_node_loss": (0.2, ["fail", "retry"]),
 }
 ROLLOUTS = ({"at_once": 1}, {"first": 1}, {"at_once": 1, "stop_after": 1}, {"wait_for_absent": "0s"})
 SETS = ("eu", "us")

@@ -580,7 +580,7 @@ static void test_a_thousand_copies_in_one_second(void **state)
     for (uint32_t job = 0; job < HOST_COPIES_MAX; job++)
         assert_true(starts_of(job, AT(1)) == 1 && heard_of(job, AT(1))->outcome == RUN_SUCCESS);
     assert_int_equal(machine.most_running, 100);
-    assert_in_range(machine.syncs, 1, 30);
+    assert_in_range(machine.syncs, 1, 80); /* a sync covers 16 starts, which a power cut can lose before they begin */
 }
 
 /* --- the backlog --- */

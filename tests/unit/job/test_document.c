@@ -101,7 +101,7 @@ static void test_minimal(void **state)
         "\"dst_gap\":\"fire\",\"dst_overlap\":\"first\",\"day_match\":\"any\",\"executor\":\"shell\","
         "\"config\":{\"command\":\"true\",\"strict\":true},\"timeout\":\"never\",\"concurrency\":\"forbid\","
         "\"max_concurrent\":1000,\"missed_run_policy\":\"execute_one\",\"catchup_window\":\"unlimited\","
-        "\"catchup_limit\":100,\"on_node_loss\":\"retry\",\"on_lease_loss\":\"cancel\",\"retry_policy\":{\"max_attempts\":1,"
+        "\"catchup_limit\":100,\"on_node_loss\":\"retry_policy\",\"on_lease_loss\":\"cancel\",\"retry_policy\":{\"max_attempts\":1,"
         "\"initial_interval\":\"1s\",\"max_interval\":\"1m\",\"multiplier\":2,\"jitter\":0.1},\"tags\":{},"
         "\"placement\":\"any\"}");
     assert_int_equal(job.spec.node_tag_count, 0);
@@ -513,7 +513,7 @@ static void test_policies(void **state)
         /* Up to CATCHUP_LIMIT_MAX, which test_everything uses. */
         {"\"catchup_limit\":0", "/catchup_limit", "from 1 to 10000"},
         {"\"catchup_limit\":10001", "/catchup_limit", "from 1 to 10000"},
-        {"\"on_node_loss\":\"x\"", "/on_node_loss", "\"retry\" or \"fail\""},
+        {"\"on_node_loss\":\"x\"", "/on_node_loss", "\"retry\", \"fail\" or \"retry_policy\""},
         {"\"on_lease_loss\":\"x\"", "/on_lease_loss", "\"cancel\" or \"continue\""},
         {"\"retry_policy\":7", "/retry_policy", "must be an object"},
         {"\"retry_policy\":{\"max_attempt\":3}", "/retry_policy/max_attempt", "did you mean \"max_attempts\"?"},

@@ -80,7 +80,7 @@ static void test_execute_all_takes_the_newest_in_order(void **state)
     struct sim *sim = *state;
     struct sim_job *job = job_of(sim, "* * * * *", MISSED_POLICY_EXECUTE_ALL, 100, 0);
     sim_sleep(sim, 3 * HOUR);
-    sim_run_for(sim, SECOND);
+    sim_run_for(sim, 20 * SECOND);                                           /* late commands run one after the other */
     assert_int_equal(sim_count(sim, job, TRIGGER_SCHEDULE, RUN_SUCCESS), 1); /* the due time of 11:00 is on time */
     assert_int_equal(sim_count(sim, job, TRIGGER_CATCHUP, RUN_SUCCESS), 100);
     for (uint32_t i = 0; i < 100; i++)
@@ -94,7 +94,7 @@ static void test_window_and_limit_give_two_ranges(void **state)
     struct sim *sim = *state;
     struct sim_job *job = job_of(sim, "* * * * *", MISSED_POLICY_EXECUTE_ALL, 10, HOUR);
     sim_sleep(sim, 5 * HOUR + 30 * SECOND);
-    sim_run_for(sim, SECOND);
+    sim_run_for(sim, 2 * SECOND);
     assert_int_equal(sim_count(sim, job, TRIGGER_CATCHUP, RUN_SUCCESS), 10);
     assert_int_equal(job->dropped[REASON_CATCHUP_WINDOW],
                      240); /* the due time of 12:00 is an hour and half a minute old */

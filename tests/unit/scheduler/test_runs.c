@@ -140,8 +140,8 @@ static void test_the_excess_waits_in_order(void **state)
 static void test_catch_up_takes_half(void **state)
 {
     struct sim *sim = *state;
-    sim_node_up(sim, "n1", 10, NULL);
-    struct sim_job *job = parallel(sim, "a", "* * * * *", "shell");
+    sim_node_up(sim, "n1", 10, "http");
+    struct sim_job *job = parallel(sim, "a", "* * * * *", "http");
     sim->duration_ms = 10 * SECOND;
     sim_sleep(sim, HOUR);
     for (uint32_t i = 0; i < 40; i++) {

@@ -22,7 +22,8 @@ struct supervised_run {
     int64_t recent_ms;        /* when more of that may be sent */
     struct buffer result;     /* a report_record; empty: it has not ended */
     struct saved_run *saved;  /* NULL: it has no files */
-    struct run_list *list;    /* NULL: it is forgotten */
+    bool is_spawn_untold, is_spawn_noted;
+    struct run_list *list; /* NULL: it is forgotten */
     struct supervised_run *previous, *next;
 };
 
@@ -134,6 +135,8 @@ static void take_news(struct runs *runs, struct attempt *attempt)
         attempt->in_dispatcher = false;
         start_order_deinit(&run->order);
     }
+    if (times.is_spawned && attempt->phase < ATTEMPT_FINISHED && !run->is_spawn_noted)
+        runs->has_spawns = run->is_spawn_untold = run->is_spawn_noted = true;
     if (times.completed && attempt->phase < ATTEMPT_FINISHED) {
         watch_end(&run->watch, RUN_LOST, REASON_EXECUTOR_FAILED, ""); /* the executor's result counts */
         conclude_if_ended(runs, run);
@@ -303,8 +306,24 @@ static bool tell_result(struct runs *runs, struct supervised_run *run, struct bu
     return true;
 }
 
+static void tell_spawns(struct runs *runs, struct buffer *out)
+{
+    runs->has_spawns = false;
+    for (struct supervised_run *run = runs->running.first; run != NULL; run = run->next) {
+        if (!run->is_spawn_untold)
+            continue;
+
+        run->is_spawn_untold = false;
+        const size_t message = message_begin(out, NEWS_SPAWNED);
+        key_put(out, run->watch.attempt);
+        message_end(out, message);
+    }
+}
+
 bool runs_tell(struct runs *runs, struct buffer *out)
 {
+    if (runs->has_spawns)
+        tell_spawns(runs, out);
     while (runs->ended.first != NULL)
         if (!tell_result(runs, runs->ended.first, out))
             return true;

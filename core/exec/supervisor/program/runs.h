@@ -25,6 +25,7 @@ struct runs {
     struct run_list told;
     int64_t check_ms; /* when a running one needs attention next */
     bool is_output_due;
+    bool has_spawns; /* the node has yet to hear of a spawn */
     struct recent_pace pace;
 };
 

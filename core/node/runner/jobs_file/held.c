@@ -6,11 +6,12 @@
 #include "state/runs/recall.h"
 #include "state/sources/jobs_file.h"
 
-static void on_reported(void *arg, uint64_t token, const struct outcome *outcome)
+/* After a failure the report may still be applied at any time, so the node claims all further attempts itself. */
+static void on_reported(void *arg, uint64_t yields, const struct outcome *outcome)
 {
-    (void)arg;
-    (void)token;
-    (void)outcome; /* see held_review */
+    struct runner *runner = arg;
+    if (outcome->status == STATUS_OK)
+        runner->unsure_yields -= (uint32_t)yields;
 }
 
 void held_report(struct runner *runner, const struct open_run *run, enum reason reason)
@@ -18,10 +19,11 @@ void held_report(struct runner *runner, const struct open_run *run, enum reason 
     if (run->phase != PHASE_ASSIGNED || open_run_is_deferred(run))
         return;
 
+    const bool yields = claims_are_in_force(runner);
     const struct run_report report = {.execution = run->execution,
                                       .attempt = run->attempt,
                                       .session = run->session,
-                                      .kind = REPORT_WAITS,
+                                      .kind = yields ? REPORT_YIELD : REPORT_WAITS,
                                       .reason = reason,
                                       .outcome = RUN_FAILED,
                                       .exit_code = -1};
@@ -31,8 +33,10 @@ void held_report(struct runner *runner, const struct open_run *run, enum reason 
         return;
 
     struct error err;
-    const struct waiter waiter = {on_reported, NULL, 0};
-    if (cluster_propose(runner->cluster, PROPOSE_REPORT, buffer_bytes(&command), waiter, &err) != STATUS_OK)
+    const struct waiter waiter = {on_reported, runner, yields};
+    if (cluster_propose(runner->cluster, PROPOSE_REPORT, buffer_bytes(&command), waiter, &err) == STATUS_OK)
+        runner->unsure_yields += yields;
+    else
         LOG_DEBUG("the report of a held run waits", LOG_ERROR_FIELD(&err));
 }
 

@@ -26,8 +26,7 @@ void supervised_start(struct runner *runner, struct attempt *attempt)
     else if (is_wanted)
         attempt_give_back(runner, attempt, REASON_EXECUTOR_FAILED);
     else
-        attempt_never_ran(runner, attempt, RUN_CANCELLED,
-                          attempt->cancel != REASON_NONE ? attempt->cancel : REASON_NODE_LOSS, "");
+        attempt_cancel_unstarted(runner, attempt, attempt->cancel != REASON_NONE ? attempt->cancel : REASON_NODE_LOSS);
 }
 
 void supervised_cancel(const struct attempt *attempt, int64_t grace_ms)
@@ -226,6 +225,12 @@ bool supervised_take_news(struct supervisor_link *link, struct wire_frame *frame
             return false;
         adopted->supervisor = link;
         link->attempts++;
+        return true;
+    }
+    if (kind == NEWS_SPAWNED) {
+        const struct attempt *spawned = key_take(&frame->body, &runner->attempts);
+        if (spawned != NULL)
+            attempts_note_spawn(&runner->attempts, spawned->dispatcher, spawned->token);
         return true;
     }
     if (kind != NEWS_OUTPUT && kind != NEWS_RECENT && kind != NEWS_ENDED)

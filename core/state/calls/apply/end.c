@@ -12,9 +12,18 @@ enum { SKIPPED_WAIT_MS = 10000 };
 
 enum fate { FATE_DONE, FATE_WAITS, FATE_FAILED };
 
-/* A call runs at least once, unless a person cancels it, or it is withdrawn. */
-static enum fate fate_of(const struct job_spec *spec, const struct open_run *run, const struct run_end *end)
+static bool has_final_loss(const struct apply *a, const struct open_run *run)
 {
+    const char *cause = run->history_count > 0 ? run->history[run->history_count - 1].cause : "";
+    return has_rule(a, RULE_FINAL_LOSS_OF_CALLS) && policy_loss_is_final(cause);
+}
+
+/* A call runs at least once, unless a person cancels it, or it is withdrawn. */
+static enum fate fate_of(const struct apply *a, const struct job_spec *spec, const struct open_run *run,
+                         const struct run_end *end)
+{
+    if (end->status == RUN_LOST && has_final_loss(a, run) && !run->extras.is_call_withdrawn)
+        return FATE_FAILED;
     if (end->status == RUN_SUCCESS || run->extras.is_call_withdrawn ||
         (end->status == RUN_CANCELLED && end->reason == REASON_USER))
         return FATE_DONE;
@@ -46,7 +55,7 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
     call_of_run(run, &call);
     call.error = texts_one(result.error);
     call.losses += end->status == RUN_LOST && end->reason != REASON_RESTORED;
-    const enum fate fate = fate_of(spec, run, end);
+    const enum fate fate = fate_of(q->a, spec, run, end);
     const int64_t unfinished = queue_count_unfinished(q);
     enum status status = leave_group(q, call.group);
     if (end->status == RUN_SKIPPED && fate == FATE_WAITS) {
@@ -141,7 +150,7 @@ static enum status end_call(struct apply *a, const struct open_run *run, struct 
     enum status status = marks->deleted ? STATUS_NOT_FOUND : need_spec(a, run->serial, &spec);
     if (status)
         return or_absent(status);
-    *ret_waits_again = fate_of(&spec, run, end) == FATE_WAITS;
+    *ret_waits_again = fate_of(a, &spec, run, end) == FATE_WAITS;
     status = queue_open(a, &spec, &q);
     status = queue_close(&q, status ? status : settle_call(&q, &spec, run, marks, end));
     return status ? status : count_for_job(a, &spec, run, marks, end, q.counts.of[CALL_FAILED] > 0);

@@ -1,7 +1,8 @@
 /* Due times that wait for a node that is down or drained. They follow `missed_run_policy` as if the cluster had been
  * down, except that the newest one always stays. The leader starts those that stay in turn (scheduler/nodes/waits.c).
  *
- * The same holds for the due times of a job with `forbid` that wait behind a run which its host does not start. */
+ * The same holds for the due times of a job with `forbid` that wait behind a run which its host does not start, and for
+ * those that wait for earlier late commands (scheduler/nodes/late_order.h). */
 #include <string.h>
 
 #include "state/homes/apply/homes_internal.h"
@@ -42,7 +43,7 @@ static uint32_t kept_times(const struct job_spec *spec)
 struct backlog {
     uint32_t listed; /* in state->open_runs */
     uint32_t older;  /* due times that the new run may supersede */
-    bool awaits_node;
+    bool awaits_node, awaits_late_commands;
 };
 
 static enum status read_backlog(struct apply *a, uint64_t job, const struct open_run *run, struct backlog *ret)
@@ -52,6 +53,7 @@ static enum status read_backlog(struct apply *a, uint64_t job, const struct open
         struct open_run other;
         TRY(need_open(a, &a->state->open_runs[i].execution, &other));
         ret->awaits_node |= other.extras.wait.node.size > 0 && shares_lane(run, &other);
+        ret->awaits_late_commands |= other.reason == REASON_LATE_ORDER && shares_lane(run, &other);
         ret->older += may_supersede(run, &other);
     }
     return STATUS_OK;
@@ -70,7 +72,7 @@ static enum status uncount_run(struct apply *a, const struct job_spec *spec)
 }
 
 static enum status miss(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
-                        const struct open_run *run)
+                        const struct open_run *run, struct backlog backlog)
 {
     /* Under `placement: all`, other nodes have run its due time. */
     const bool has_siblings = run->pinned && run->node[0] != '\0';
@@ -81,6 +83,10 @@ static enum status miss(struct apply *a, const struct job_spec *spec, struct job
     if (has_siblings)
         end.reason = REASON_NODE_ABSENT; /* as for a node that is left out */
     end.error = "a newer due time came while the run waited for its node";
+    if (!backlog.awaits_node) {
+        end.reason = REASON_SUPERSEDED;
+        end.error = "a newer due time came while the run waited for earlier late commands";
+    }
     begin_runs_of_job(a); /* the lanes are counted again */
     return finish_run(a, run, true, marks, &end);
 }
@@ -92,19 +98,30 @@ static enum status supersede_oldest(struct apply *a, const struct job_spec *spec
         const struct id execution = a->state->open_runs[i].execution;
         struct open_run other;
         TRY(need_open(a, &execution, &other));
-        if (!may_supersede(run, &other) || a->wall_ms - other.scheduled_ms <= BACKLOG_LATE_MS)
+        const bool is_late = other.reason == REASON_LATE_ORDER || a->wall_ms - other.scheduled_ms > BACKLOG_LATE_MS;
+        if (!may_supersede(run, &other) || !is_late)
             continue;
 
-        TRY(miss(a, spec, marks, &other));
+        TRY(miss(a, spec, marks, &other, backlog));
         backlog.older--;
     }
     return STATUS_OK;
 }
 
-static bool is_concerned(const struct job_spec *spec, const struct open_run *run)
+/* The late run gives way to a newer due time. Any other run is queued behind it, and the leader then lets it start. */
+static enum status pass_late_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                 struct open_run *run, struct backlog backlog)
 {
-    if (spec->rules.hosts.size > 0 || spec->rules.set_count > 0)
-        return false;
+    if (is_due_time(run) && kept_times(spec) == 1)
+        return supersede_oldest(a, spec, marks, run, backlog);
+
+    if (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_MANUAL)
+        run->extras.round_flags |= RUN_HAS_OTHER_WORK;
+    return STATUS_OK;
+}
+
+static bool follows_absent_node(const struct job_spec *spec, const struct open_run *run)
+{
     if (run->trigger == TRIGGER_MANUAL)
         return spec->concurrency == CONCURRENCY_REPLACE; /* it would take the work to another machine */
     if (run->trigger == TRIGGER_CATCHUP)
@@ -115,13 +132,15 @@ static bool is_concerned(const struct job_spec *spec, const struct open_run *run
 enum status backlog_admit(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run)
 {
     const bool may_have_backlog = marks->active > 0 && has_rule(a, RULE_FAILOVER);
-    if (!may_have_backlog || !is_concerned(spec, run))
+    const bool has_one_lane_per_node = spec->rules.hosts.size == 0 && spec->rules.set_count == 0;
+    const bool may_meet_late_run = run->trigger == TRIGGER_MANUAL && spec->concurrency != CONCURRENCY_ALLOW;
+    if (!may_have_backlog || !has_one_lane_per_node || !(follows_absent_node(spec, run) || may_meet_late_run))
         return STATUS_OK;
 
     struct backlog backlog = {.listed = 0};
     TRY(read_backlog(a, spec->serial, run, &backlog));
-    if (!backlog.awaits_node)
-        return STATUS_OK;
+    if (!backlog.awaits_node || !follows_absent_node(spec, run))
+        return backlog.awaits_late_commands ? pass_late_run(a, spec, marks, run, backlog) : STATUS_OK;
 
     if (!is_due_time(run) || kept_times(spec) > 1)
         run->extras.round_flags |= RUN_HAS_OTHER_WORK;

@@ -90,10 +90,19 @@ void host_run_write_off(const struct rollout *r, struct host_run *run, enum reas
 
 /* --- an attempt that the agent may have --- */
 
-enum status host_run_lose(struct rollout *r, struct host_run *run, enum reason reason)
+enum status host_run_lose(struct rollout *r, struct host_run *run, enum reason reason, bool may_repeat)
 {
-    const bool moves = run->is_movable && run->cancel == REASON_NONE && r->row.cancel == REASON_NONE &&
-                       policy_repeats_lost(r->plan.on_node_loss, TAKEOVERS_MAX - r->row.takeovers);
+    const bool is_wanted = may_repeat && run->cancel == REASON_NONE && r->row.cancel == REASON_NONE;
+    if (is_wanted && policy_retries_lost(&r->plan, run->failures + 1)) {
+        run->failures++;
+        r->row.takeovers += run->is_movable; /* a late success then ends the repetition */
+        run->outcome = RUN_LOST;
+        host_run_back_off(r, run, &(struct run_report){.retry_after_ms = 0});
+        return rollout_keep_attempt(r, run);
+    }
+
+    const bool moves =
+        is_wanted && run->is_movable && policy_repeats_lost(r->plan.on_node_loss, TAKEOVERS_MAX - r->row.takeovers);
     const bool is_cancelled = run->cancel != REASON_NONE;
     host_run_end(r, run, is_cancelled ? RUN_CANCELLED : RUN_LOST, is_cancelled ? run->cancel : reason);
     if (!moves)
@@ -125,7 +134,7 @@ static enum status follow_movable(struct rollout *r, struct host_run *run, const
         return STATUS_OK;
     name_silent_host(run);
     run->is_unanswered |= has_rule(r->a, RULE_LATE_SUCCESS);
-    return host_run_lose(r, run, host == NULL ? REASON_HOST_REMOVED : REASON_HOST_LOST);
+    return host_run_lose(r, run, host == NULL ? REASON_HOST_REMOVED : REASON_HOST_LOST, true);
 }
 
 static bool has_missed_link(const struct host_run *run, const struct host_row *host)

@@ -307,7 +307,8 @@ static enum status presence_one(struct apply *a)
     uint8_t clone_boots[CLONE_BOOTS_SIZE];
     take_presence(a, &item, &host);
     add_clone_boot(&host, item.clone_boot, clone_boots);
-    return write_host(a, &before, &host);
+    TRY(write_host(a, &before, &host));
+    return host_release_unsent(a, (uint32_t)item.host, item.unsent);
 }
 
 enum status apply_host_presence(struct apply *a)

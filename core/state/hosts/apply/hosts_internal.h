@@ -109,8 +109,12 @@ void host_run_give_up(const struct rollout *r, struct host_run *run, enum reason
 void host_run_cancel(const struct rollout *r, struct host_run *run, enum reason reason);    /* likewise */
 void host_run_write_off(const struct rollout *r, struct host_run *run, enum reason reason); /* one that is sent */
 void host_run_release(struct rollout *r, struct host_run *run); /* its attempt has not started and never will */
-/* The attempt has ended as lost: a movable run gets another one if the job allows it. */
-must_use enum status host_run_lose(struct rollout *r, struct host_run *run, enum reason reason);
+/* The attempt has ended as lost. If `may_repeat`, the job's on_node_loss decides whether the run gets another one. */
+must_use enum status host_run_lose(struct rollout *r, struct host_run *run, enum reason reason, bool may_repeat);
+/* Lets the host run wait for its next attempt; `report` is that of the failed one. */
+void host_run_back_off(const struct rollout *r, struct host_run *run, const struct run_report *report);
+/* Releases the attempts of host_presence.unsent. */
+must_use enum status host_release_unsent(struct apply *a, uint32_t host, struct bytes unsent);
 bool rollout_frees_locks_early(const struct rollout *r); /* as soon as the timeout must have ended the command */
 /* Of the attempt that is sent. It becomes earlier only if that function says so. */
 int64_t host_run_deadline(const struct rollout *r, const struct host_run *run, const struct host_row *host);

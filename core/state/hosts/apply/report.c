@@ -30,14 +30,19 @@ static void delay(struct host_run *run, enum reason reason, int64_t until_ms)
 }
 
 /* It keeps its place in `at_once` meanwhile, so that a failing job does not reach further hosts. */
+void host_run_back_off(const struct rollout *r, struct host_run *run, const struct run_report *report)
+{
+    struct id seed = r->id; /* each host has its own jitter */
+    store_le32(seed.bytes, run->host);
+    delay(run, REASON_RETRY, r->a->now_ms + policy_retry_delay_ms(&r->plan.retry, run->failures, &seed, report));
+}
+
 static bool is_retried(const struct rollout *r, struct host_run *run, const struct run_report *report)
 {
     run->failures++;
     if (run->phase >= HOST_UNKNOWN || !policy_retries(&r->plan.retry, run->failures, run->cancel, report))
         return false;
-    struct id seed = r->id; /* each host has its own jitter */
-    store_le32(seed.bytes, run->host);
-    delay(run, REASON_RETRY, r->a->now_ms + policy_retry_delay_ms(&r->plan.retry, run->failures, &seed, report));
+    host_run_back_off(r, run, report);
     return true;
 }
 
@@ -110,8 +115,9 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
     }
     if (report->outcome == RUN_LOST || report->outcome == RUN_CANCELLED) {
         const bool is_late = run->phase >= HOST_UNKNOWN;
-        run->is_movable &= !is_late && (report->outcome == RUN_CANCELLED || report->retry != CHRONOS_RETRY_NO);
-        return host_run_lose(r, run, reason != REASON_NONE ? reason : REASON_HOST_LOST);
+        const bool may_repeat = !is_late && (report->outcome == RUN_CANCELLED || report->retry != CHRONOS_RETRY_NO);
+        run->is_movable &= may_repeat;
+        return host_run_lose(r, run, reason != REASON_NONE ? reason : REASON_HOST_LOST, may_repeat);
     }
     if (report->outcome != RUN_SUCCESS && is_retried(r, run, report))
         return rollout_keep_attempt(r, run);
@@ -225,6 +231,30 @@ static enum status report_one(struct rollout *r, const struct host_report *item,
         r->row.retry_ms = r->row.cursor = 0;
     }
     return status ? status : write_host_run(r, &before, &run);
+}
+
+enum status host_release_unsent(struct apply *a, uint32_t host, struct bytes unsent)
+{
+    struct reader list = reader_of(unsent.data, unsent.size - unsent.size % HOST_UNSENT_SIZE);
+    while (list.at < list.end) {
+        const struct id execution = take_id(&list);
+        const uint32_t attempt = take_u32(&list);
+
+        struct rollout r;
+        struct host_run before;
+        enum status status = rollout_open(a, &execution, &r);
+        if (status == STATUS_OK)
+            status = state_get_host_run(&a->view, &execution, host, &before, a->err);
+        TRY(or_absent(status));
+        if (status != STATUS_OK || before.phase != HOST_ASSIGNED || before.attempt != attempt)
+            continue;
+
+        struct host_run run = before;
+        host_run_release(&r, &run);
+        TRY(write_host_run(&r, &before, &run));
+        TRY(rollout_close(&r));
+    }
+    return STATUS_OK;
 }
 
 /* Reports about the same run are applied together, in their order, so that its head is written once. */

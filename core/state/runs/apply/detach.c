@@ -78,6 +78,7 @@ enum status attach_attempt(struct apply *a, struct open_run *run, const struct p
     memcpy(run->node, node->name, sizeof run->node);
     run->session = node->session;
     run->extras.attachment.number++;
+    run->extras.claim = CLAIM_INCLUDED; /* the commit of its handle has the effect of a claim */
     if (!run_has_handle(run)) {
         run->extras.attachment = (struct run_attachment){.number = run->extras.attachment.number};
         run_move(run, PHASE_ASSIGNED, REASON_NONE);

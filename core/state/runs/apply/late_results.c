@@ -39,7 +39,7 @@ enum status run_await_result(struct apply *a, struct open_run *run)
 bool run_awaits_result(const struct open_run *run, uint32_t attempt)
 {
     const bool is_written_off = run->extras.lease.standing == LEASE_WRITTEN_OFF && run->attempt == attempt;
-    return is_written_off && run->phase == PHASE_READY;
+    return is_written_off && (run->phase == PHASE_READY || run->phase == PHASE_BACKOFF);
 }
 
 void run_reinstate(struct open_run *run)
@@ -47,6 +47,10 @@ void run_reinstate(struct open_run *run)
     invariant(run->history_count > 0 && run->takeovers > 0);
     run->history_count--;
     run->takeovers--;
+    if (run->phase == PHASE_BACKOFF) { /* the loss has counted as a failure */
+        run->failures--;
+        run->next_attempt_ms = 0;
+    }
 
     run_move(run, run->attempt_started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED, REASON_NONE);
     run->extras.lease = (struct run_lease){.standing = LEASE_REINSTATED};

@@ -329,6 +329,7 @@ static enum status begin_started(struct apply *a, const struct job_spec *spec, s
         run->attempt = 1;
         memcpy(run->node, node->name, sizeof run->node);
         run->session = node->session;
+        run->extras.claim = a->claim;
         if (run->pinned || spec->node_tag_count > 0) /* spares most runs the reads */
             TRY(run_bind(a, run));
         TRY(run_grant_lease(a, run, is_away));

@@ -236,8 +236,7 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
     return apply_malformed(a); /* take_report refuses these values */
 }
 
-/* The node never started the attempt. */
-static enum status release_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason)
+enum status release_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason)
 {
     bool is_quarantined = (marks->flags & MARKS_IS_QUARANTINED) != 0;
     enum reason cancel = run->cancel != REASON_NONE      ? run->cancel
@@ -287,11 +286,26 @@ void report_note_start(const struct apply *a, struct open_run *run, const struct
         run->started_ms = run->attempt_started_ms;
 }
 
-static enum status note_wait(struct apply *a, struct open_run *run, enum reason reason)
+static enum status note_wait(struct apply *a, struct open_run *run, const struct run_report *report)
 {
-    if (run->phase == PHASE_ASSIGNED && reason_is_recall(run->reason))
-        return STATUS_OK; /* a repeated report does not undo a recall */
-    run->reason = reason;
+    const bool yields = report->kind == REPORT_YIELD && run->extras.claim == CLAIM_INCLUDED;
+    const bool is_recalled = run->phase == PHASE_ASSIGNED && reason_is_recall(run->reason);
+    if (is_recalled && !yields)
+        return STATUS_OK;
+
+    if (yields)
+        run->extras.claim = CLAIM_NEEDED;
+    if (!is_recalled) /* a repeated report does not undo a recall */
+        run->reason = report->reason;
+    return save_open(a, run);
+}
+
+static enum status grant_claim(struct apply *a, struct open_run *run)
+{
+    if (run->extras.claim == CLAIM_GRANTED)
+        return STATUS_OK;
+
+    run->extras.claim = CLAIM_GRANTED;
     return save_open(a, run);
 }
 
@@ -325,6 +339,8 @@ static bool report_fits(const struct open_run *run, const struct run_report *rep
         return true;
     if (report->attachment != run->extras.attachment.number)
         return false;
+    if (report->kind == REPORT_CLAIM || report->kind == REPORT_YIELD)
+        return run->phase == PHASE_ASSIGNED;
     if (report->kind == REPORT_HANDLE)
         return report->handle.size > 0 && report->handle.size <= RUN_HANDLE_MAX;
     const bool attaches = run->extras.attachment.detached_ms != 0 && report->kind != REPORT_WAITS;
@@ -355,8 +371,10 @@ static enum status report_one(struct apply *a, struct run_report *report)
         return note_attached(a, &run, report);
     if (report->kind == REPORT_OVERDUE)
         return note_overdue(a, &run, report);
-    if (report->kind == REPORT_WAITS)
-        return note_wait(a, &run, report->reason);
+    if (report->kind == REPORT_WAITS || report->kind == REPORT_YIELD)
+        return note_wait(a, &run, report);
+    if (report->kind == REPORT_CLAIM)
+        return grant_claim(a, &run);
     if ((status = round_take_report(a, &run.execution, report)) || (status = need_marks(a, run.serial, &marks)))
         return status;
     if (report->kind == REPORT_DETACHED || (report->kind == REPORT_RELEASED && run_has_handle(&run)))

@@ -459,6 +459,7 @@ static enum status assign(struct apply *a, struct open_run *run, struct job_mark
         TRY(left_out_note_assignment(a, run, node->name));
         memcpy(run->node, node->name, sizeof run->node);
         run->session = node->session;
+        run->extras.claim = a->claim;
         TRY(run_bind(a, run));
         TRY(run_grant_lease(a, run, is_away));
         TRY(notice_assignment(a, run));
@@ -600,16 +601,29 @@ bool attempt_fits(const struct open_run *run, uint32_t attempt, uint64_t session
            !run_is_detached(run);
 }
 
-/* Whether a run with a lost attempt continues on another node. Not for a deleted job. */
-static enum status may_take_over(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
+/* Makes a run with a lost attempt wait for the next one, if its job asks for that. A deleted job does not. */
+static enum status await_next_attempt(struct apply *a, struct open_run *run, const struct job_marks *marks,
+                                      enum reason reason, bool *ret)
 {
-    struct job_spec spec;
     *ret = false;
     if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0 || run->extras.is_call_withdrawn)
         return STATUS_OK;
-    enum status status = need_spec(a, run->serial, &spec);
-    *ret = !status && policy_repeats_lost(spec.on_node_loss, TAKEOVERS_MAX - (int64_t)run->takeovers);
-    return status;
+
+    struct job_spec spec;
+    TRY(need_spec(a, run->serial, &spec));
+    if (policy_repeats_lost(spec.on_node_loss, TAKEOVERS_MAX - (int64_t)run->takeovers)) {
+        run_move(run, PHASE_READY, reason);
+    } else if (policy_retries_lost(&spec, run->failures + 1)) {
+        run->failures++;
+        run_move(run, PHASE_BACKOFF, reason);
+        run->next_attempt_ms = a->now_ms + job_retry_delay_ms(&spec.retry, run->failures, &run->execution);
+    } else {
+        return STATUS_OK;
+    }
+
+    run->takeovers++;
+    *ret = true;
+    return STATUS_OK;
 }
 
 enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason, bool gone,
@@ -620,12 +634,10 @@ enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks
         run->cancel = run->reason; /* no other node starts it; not skipped, because it may have begun */
     bool cancelled = run->cancel != REASON_NONE;
     bool nowhere = run->pinned && gone; /* the other nodes have their own runs */
-    enum status status = cancelled || nowhere ? STATUS_OK : may_take_over(a, run, marks, &again);
+    enum status status = cancelled || nowhere ? STATUS_OK : await_next_attempt(a, run, marks, reason, &again);
     if (status)
         return status;
     if (again) {
-        run_move(run, PHASE_READY, reason);
-        run->takeovers++;
         TRY(free_locks(a, run));
         TRY(save_open(a, run));
         if (run_awaits_result(run, run->attempt))
@@ -646,6 +658,13 @@ enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks
 static enum status close_under_way(struct apply *a, const struct close_attempt *item, struct open_run *run,
                                    struct job_marks *marks)
 {
+    if (open_run_is_unclaimed(run))
+        return release_attempt(a, run, marks, REASON_NODE_ABSENT);
+    if (item->reason == REASON_NODE_ABSENT) { /* the node's claim came first */
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+
     struct attempt_record record = {.attempt = run->attempt,
                                     .started_ms = run->attempt_started_ms,
                                     .completed_ms = later(a->wall_ms, run->attempt_started_ms),

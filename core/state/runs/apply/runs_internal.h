@@ -54,7 +54,7 @@ struct run_end plain_end(const struct apply *a, enum run_status status, enum rea
 /* The end of a run that is cancelled while no attempt is under way. */
 struct run_end cancelled_end(const struct apply *a, const struct open_run *run, enum reason reason);
 /* The node has lost the attempt, whose record is already added. The job's on_node_loss decides whether the run
- * becomes READY again or ends; a run that is pinned to a node that is `gone` ends. Saves all rows. `report` may be
+ * gets another attempt or ends; a run that is pinned to a node that is `gone` ends. Saves all rows. `report` may be
  * NULL. */
 must_use enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason,
                                   bool gone, const struct run_report *report);
@@ -120,6 +120,9 @@ must_use enum status count_backfill_failure(struct apply *a, uint64_t serial,
 
 /* --- report.c --- */
 
+/* The node never began the attempt. The run waits for a node again, or ends if it was cancelled. Saves all rows. */
+must_use enum status release_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,
+                                     enum reason reason);
 int64_t report_started_at(const struct apply *a, const struct run_report *report);
 /* Sets times, outcome, codes and error. `started_ms` of *record is that of an earlier report, or 0. */
 void describe_attempt(const struct apply *a, const struct run_report *report, struct attempt_record *record);

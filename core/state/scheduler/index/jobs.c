@@ -198,7 +198,7 @@ enum status index_put_job(struct scheduler *s, uint64_t serial, struct bytes row
     job->enabled = spec.enabled;
     job->is_trial = job_name_is_trial(spec.name);
     job->is_unlimited = spec.timeout_ms == 0;
-    job->fails_with_node = spec.on_node_loss == NODE_LOSS_FAIL;
+    job->repeats_lost = spec.on_node_loss == NODE_LOSS_RETRY;
     job->concurrency = spec.concurrency;
     job->places = policy_places(job_runs_sets(&spec.rules) ? CONCURRENCY_ALLOW : spec.concurrency, spec.max_concurrent);
     job->missed_policy = (uint8_t)spec.missed_policy;

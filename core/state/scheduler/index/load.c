@@ -60,6 +60,7 @@ void index_deinit(struct scheduler *s)
     heap_deinit(&s->warnings);
     heap_deinit(&s->silences);
     heap_deinit(&s->hour_reviews);
+    free(s->late.runs);
     ruled_clear(s);
     watched_clear(s);
     for (cursor = 0; (run = map_next(&s->runs, &cursor)) != NULL;)
@@ -118,6 +119,7 @@ void index_init(struct scheduler *s)
     s->events_ms = INT64_MAX;
     s->orphans = s->recalls = s->gated = s->paused = (struct run_list){.count = 0};
     s->exempt_runs = NULL;
+    s->late = (struct late_order){.runs = NULL};
 }
 
 static void clear(struct scheduler *s)

@@ -121,7 +121,7 @@ void scheduler_stats_get(const struct scheduler *s, struct scheduler_stats *ret)
     }
     ret->open_runs = s->runs.count;
     ret->backoff = count_backoff(s);
-    ret->ready = s->waiting_runs + s->gated.count + s->paused.count;
+    ret->ready = s->waiting_runs + s->gated.count + s->paused.count + s->late.held.count;
     for (uint32_t i = 0; i < s->node_count; i++)
         ret->running += s->nodes[i].active;
     for (uint32_t i = 0; i < FLIGHTS_MAX; i++)

@@ -8,7 +8,9 @@
 #include "state/runs/excluded_hours.h"
 #include "state/scheduler/index/index_internal.h"
 #include "state/scheduler/messages/senders.h"
+#include "state/scheduler/nodes/claims.h"
 #include "state/scheduler/nodes/connection_waits.h"
+#include "state/scheduler/nodes/late_order.h"
 
 struct run *scheduler_find_run(const struct scheduler *s, const struct id *execution)
 {
@@ -100,6 +102,7 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
         watched_look_at(s, watched_find(s, run->serial), INT64_MIN);
     wait_follow_row(run, &open);
     run->is_bound = open.extras.is_bound != 0;
+    run->claim = open.extras.claim & 3;
     run->lease = open.extras.lease;
     run->node = (int8_t)(open.node[0] == '\0' ? -1 : node_find(s, open.node));
     run->last_node = run->node;
@@ -113,6 +116,7 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     if (ruled_follow(s, run, &open) != STATUS_OK)
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
     node_occupy(s, run);
+    late_order_follow_run(s, run);
     run_classify(s, run);
     if (run->is_queued_step)
         hold_follow_step(s, run);
@@ -131,9 +135,11 @@ void index_remove_run(struct scheduler *s, const struct id *execution)
     if (run == NULL)
         return;
     connection_wait_follow(s, run);
+    claims_count_end(s, run);
     run_unlink(s, run);
     run_count(s, run, -1);
     pause_pass_remove(s, run);
+    late_order_remove_run(s, run);
     run_pass_turn(s, run);
     if (s->waits.has_absent_node) /* its wait may have been a problem */
         watched_look_at(s, watched_find(s, run->serial), INT64_MIN);

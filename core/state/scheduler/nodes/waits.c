@@ -275,6 +275,8 @@ static enum reason reason_after_wait(const struct scheduler *s, const struct run
         return obstacle;
     if (run->list == &s->paused)
         return REASON_PAUSED;
+    if (run->list == &s->late.held)
+        return REASON_LATE_ORDER;
     return job_needs_locks(run->job) ? REASON_LOCK : REASON_WAITING;
 }
 

@@ -2,7 +2,10 @@
  *
  * A deferred run is pending. It takes no place of the node's executors.max_concurrent, and the job's timeout does not
  * run, so the plugin must limit the wait itself. cancel() and complete() work as for any run, and cancel() has one
- * more reason, CHRONOS_CANCEL_RECALL. */
+ * more reason, CHRONOS_CANCEL_RECALL.
+ *
+ * After a crash of the node, a deferred run counts as lost. To limit that, it keeps its place unless its job has
+ * `on_node_loss: retry`, or the plugin has draft/claim.h. */
 #ifndef CHRONOS_EXT_DEFER_H
 #define CHRONOS_EXT_DEFER_H
 

@@ -46,7 +46,7 @@ function headline(nodes, leader) {
 function endOfRuns({running, reachable}) {
   if (running === 0) return reachable ? "It has no active run and leaves at once." : "It cannot be reached and has no run, so it leaves at once.";
   const runs = count(running, "run");
-  if (reachable) return `It has ${runs} in progress. ${running === 1 ? "This one" : "They"} may end within 30 s; what is not done then starts again on another node.`;
+  if (reachable) return `It has ${runs} in progress. ${running === 1 ? "This one" : "They"} may end within 30 s. After that, a run counts as lost, and starts again on another node if its job allows it.`;
   return `It cannot be reached, and had ${runs} in progress. ${running === 1 ? "This one counts" : "They count"} as lost within 30 s. Lost runs start again on another node, if their job allows it.`;
 }
 
