@@ -2,6 +2,7 @@
 #include "state/copies/apply/copies_internal.h"
 #include "state/copies/read.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/results/apply/results_internal.h"
 
 static enum status load_job(struct job_of_copies *j)
 {
@@ -152,6 +153,9 @@ enum status write_copy(struct job_of_copies *j, const struct copy_row *before, c
     status = keep_indexes(j, host, before, after);
     if (!status && after == NULL && j->exists)
         status = apply_drop(a, KEY(&ledgers_table, j->spec.serial, host));
+    const bool has_ended = before != NULL && copy_is_live(before) && after != NULL && after->stage == COPY_DROPPED;
+    if (!status && has_ended && j->exists && !after->is_adopted && !after->is_line)
+        status = rounds_follow_end_of_copy(a, j->spec.serial, host, after->last_due_ms);
     const bool is_same =
         before == NULL || (after != NULL && before->stage == after->stage && before->epoch == after->epoch &&
                            strcmp(before->zone, after->zone) == 0 && before->is_forced == after->is_forced);

@@ -1,4 +1,6 @@
-/* Rounds that exist take their results from the ledger of a host that has reported a range. */
+/* Rounds that exist take their results from the ledger of a host that has reported a range, or learn that its copy has
+ * ended before their due time. */
+#include "state/copies/read.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/results/apply/results_internal.h"
 
@@ -31,12 +33,57 @@ static enum status take_left_round(struct apply *a, struct recheck *c, const str
     return rollout_close(&r);
 }
 
+/* Whether the round has given up its wait for a report, and the agent has since confirmed that it never had that time.
+ */
+static enum status find_if_never_decided(struct apply *a, const struct recheck *c, const struct host_run *run,
+                                         bool *ret)
+{
+    const bool is_in_doubt = run->phase == HOST_ENDED && run->reason == REASON_NOT_REPORTED && run->attempt == 0;
+    if (!is_in_doubt || !host_run_takes_report(a, run))
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(load_spec(a, c->job, &spec));
+    struct copy_row copy;
+    TRY(state_get_copy(&a->view, &spec.id, c->host, &copy, a->err));
+    *ret = !copy.is_adopted && !copy.is_line && !copy_covers(&copy, id_time_ms(&run->execution));
+    return STATUS_OK;
+}
+
+/* The run stays unanswered, so the next decider of a job on one host can still make up for it. NOT_FOUND: the round,
+ * the job or the copy is gone. */
+static enum status miss_if_never_decided(struct apply *a, struct recheck *c, const struct id *id)
+{
+    struct host_run before;
+    TRY(state_get_host_run(&a->view, id, c->host, &before, a->err));
+    bool is_missed = false;
+    TRY(find_if_never_decided(a, c, &before, &is_missed));
+    if (!is_missed)
+        return STATUS_OK;
+
+    c->budget -= COST_ROUND;
+    struct rollout r;
+    TRY(rollout_open(a, id, &r));
+    if (r.row.is_deleted)
+        return STATUS_OK;
+
+    struct host_run run = before;
+    TRY(host_run_name_again(&r, &run));
+    rollout_note_report(&r, c->is_late, r.row.scheduled_ms);
+    host_run_end(&r, &run, RUN_SKIPPED, REASON_MISSED);
+    TRY(write_reported_run(&r, &before, &run));
+    return rollout_close(&r);
+}
+
 static enum status follow_round(struct apply *a, struct recheck *c, const struct id *id)
 {
     const struct result_range *range = ledger_find(&c->ledger, id_time_ms(id));
     struct host_run before;
     struct rollout r;
     c->budget -= COST_CHANGE / 2;
+    if (range == NULL && has_rule(a, RULE_UNDECIDED_TIMES))
+        return or_absent(miss_if_never_decided(a, c, id));
+
     enum status status = range != NULL ? state_get_host_run(&a->view, id, c->host, &before, a->err) : STATUS_NOT_FOUND;
     if (status == STATUS_NOT_FOUND && range != NULL)
         return take_left_round(a, c, id, range);
@@ -81,6 +128,34 @@ static enum status store_recheck(struct apply *a, const struct recheck *c)
     return apply_put(a, key, &(struct recheck_row){c->from_ms, c->last_ms});
 }
 
+/* Adds the due times to those that steps have yet to look at. */
+static enum status recheck_later(struct apply *a, struct recheck *c)
+{
+    struct recheck_row pending;
+    const enum status status = apply_get(a, KEY(&rechecks_table, c->job, c->host), &pending);
+    TRY(or_absent(status));
+    if (status == STATUS_OK) {
+        c->from_ms = pending.from_ms < c->from_ms ? pending.from_ms : c->from_ms;
+        c->last_ms = pending.last_ms > c->last_ms ? pending.last_ms : c->last_ms;
+    }
+
+    TRY(store_recheck(a, c));
+    return ask_for_census_step(a);
+}
+
+enum status rounds_follow_end_of_copy(struct apply *a, uint64_t job, uint32_t host, int64_t last_due_ms)
+{
+    if (!has_rule(a, RULE_UNDECIDED_TIMES))
+        return STATUS_OK;
+
+    struct id first;
+    const enum status status = due_run_next(a, job, last_due_ms + 1, &first);
+    if (status || id_time_ms(&first) > a->wall_ms)
+        return or_absent(status);
+    return recheck_later(
+        a, &(struct recheck){.job = job, .host = host, .from_ms = last_due_ms + 1, .last_ms = a->wall_ms});
+}
+
 enum status rounds_follow_range(struct apply *a, uint64_t job, const struct due_report *item, bool is_late,
                                 bool *ret_is_live)
 {
@@ -91,19 +166,9 @@ enum status rounds_follow_range(struct apply *a, uint64_t job, const struct due_
                         .last_ms = item->last_ms,
                         .budget = ROUNDS_AT_ONCE * COST_ROUND,
                         .is_late = is_late};
-    struct recheck_row pending;
-    enum status status = follow_rounds(a, &c);
+    const enum status status = follow_rounds(a, &c);
     *ret_is_live = c.is_live;
-    if (status || c.from_ms > c.last_ms)
-        return status;
-    status = apply_get(a, KEY(&rechecks_table, job, item->host), &pending);
-    if (!status) {
-        c.from_ms = pending.from_ms < c.from_ms ? pending.from_ms : c.from_ms;
-        c.last_ms = pending.last_ms > c.last_ms ? pending.last_ms : c.last_ms;
-    }
-    if (!or_absent(status))
-        status = store_recheck(a, &c);
-    return status ? status : ask_for_census_step(a);
+    return status || c.from_ms > c.last_ms ? status : recheck_later(a, &c);
 }
 
 enum status recheck_rounds(struct apply *a, int64_t budget, bool *ret_is_done)

@@ -62,6 +62,9 @@ must_use enum status due_run_find(struct apply *a, const struct job_spec *spec, 
  * open and not late has taken it. */
 must_use enum status rounds_follow_range(struct apply *a, uint64_t job, const struct due_report *item, bool is_late,
                                          bool *ret_is_live);
+/* The host's copy has ended at that due time. In steps, the later rounds that gave up their wait for it count as
+ * missed. */
+must_use enum status rounds_follow_end_of_copy(struct apply *a, uint64_t job, uint32_t host, int64_t last_due_ms);
 /* A deleted job has no ledger, so only the open runs of the host take the range. No rollout may be open. */
 must_use enum status open_runs_take_range(struct apply *a, const struct due_report *item, bool *ret_is_taken);
 must_use enum status recheck_rounds(struct apply *a, int64_t budget, bool *ret_is_done);
