@@ -1,6 +1,6 @@
-"""Compares midnight on one node, and a step of a chain, with another build.
+"""Compares midnight on one node, a burst of commands on three, and a step of a chain, with another build.
 
-    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [chain] [https] [--rounds 5] [--jobs 100000] [--steps 100]
+    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [burst] [chain] [https] [--rounds 5] [--jobs 100000] [--steps 100]
 
 Prints one line of JSON for each figure. README.md explains the figures."""
 import argparse
@@ -11,18 +11,20 @@ from pathlib import Path
 from statistics import median
 
 import machine
+from fires import rfc3339
 from load import say, wrk
 from measured_build import require_optimised
-from midnight import rush
-from pipelines import chain_step_s, shell_loop_s
-from runs import SUCCEEDED, WEBHOOKS_OF_JOB, fill_up
+from midnight import count_of, rush
+from pipelines import chain_step_s, create, shell_loop_s
+from runs import SUCCEEDED, WEBHOOKS_OF_JOB, fill_up, threads_us
 from secure import Secure
-from servers import PROGRAM, Chronos, Nginx
+from servers import PROGRAM, BenchError, Chronos, ChronosMember, Nginx, Trio
 
 CHAINS = 5  # in one run, because a chain takes only a fraction of a second
 WRK_S = 3
 HTTPS_BURST = 5000  # below the limit from which connections are reused
 HTTPS_DEADLINE_S = 300
+BURST_COMMANDS, BURST_DEADLINE_S = 1000, 120
 
 Figures = dict[str, float]
 
@@ -36,6 +38,25 @@ def midnight(options: argparse.Namespace, program: Path) -> Figures:
         wrk_rate = wrk(nginx.ports[0], "get.lua", WRK_S, str(paths))["rate"]
     return {"ms": 1000 * seen["seconds"], "cpu_us": sum(seen["us_by_thread"].values()), "other_ms": seen["other_ms"],
             "of_wrk": options.jobs / seen["seconds"] / wrk_rate}
+
+
+def burst(options: argparse.Namespace, program: Path) -> Figures:
+    members = [ChronosMember(options.work, options.backend, number) for number in (1, 2, 3)]
+    for member in members:
+        member.program = program
+
+    with Trio(*members) as trio:
+        due = int(time.time()) + 5
+        create(trio.leader(), [{"name": f"job-{n}", "schedule": f"@at {rfc3339(1000 * due)}", "command": "true"} for n in range(BURST_COMMANDS)])
+        time.sleep(due - 0.2 - time.time())
+        before_us = sum(sum(threads_us(member.process.pid).values()) for member in members)
+        while count_of(members, SUCCEEDED) < BURST_COMMANDS:
+            if time.time() > due + BURST_DEADLINE_S:
+                raise BenchError("not each command has succeeded")
+            time.sleep(0.02)
+        seconds = time.time() - due
+        used_us = sum(sum(threads_us(member.process.pid).values()) for member in members) - before_us
+    return {"ms": 1000 * seconds, "cpu_us": used_us / BURST_COMMANDS}
 
 
 def chain(options: argparse.Namespace, program: Path) -> Figures:
@@ -56,7 +77,7 @@ def https(options: argparse.Namespace, program: Path) -> Figures:
         return {"ms": 1000 * (time.monotonic() - begin) / count}
 
 
-FIGURES = {"midnight": midnight, "chain": chain, "https": https}
+FIGURES = {"midnight": midnight, "burst": burst, "chain": chain, "https": https}
 
 
 def compare(options: argparse.Namespace, name: str) -> dict[str, object]:
