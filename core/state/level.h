@@ -18,6 +18,8 @@ enum { LEVEL_STRICT_COMMANDS = 10 };
 /* Only for the results of old entries. */
 enum { LEVEL_ROUNDS = 3, LEVEL_POLICY = 4, LEVEL_EVERYDAY = 5, LEVEL_REPAIRS = 6, LEVEL_MACHINES = 7 };
 enum { LEVEL_OWNERS = 8, LEVEL_ALERTS = 9 };
+/* The level of the new fields and rules of state/policy/owed_work.h. */
+enum { LEVEL_OWED_WORK = 10 };
 
 /* The newest level that this node supports: FEATURE_LEVEL, or the value of CHRONOS_TEST_FEATURE_LEVEL (LEVEL_FLOOR to
  * 99). Any thread. */

@@ -147,7 +147,7 @@ class Repair(RetryCase):
         self.until(130)
         self.fail_for()
         self.until(400)
-        for days, minutes, code in (0, ["37"], "work_left_out"), (8, ["36", "37", "38", "39"], "may_repeat_work"):
+        for days, minutes, code in (0, ["37"], "work_left_out"), (8, ["37"], "result_forgotten"):
             self.node.clock.set(START + 400 + days * 86400)
             plan = self.node.post("/api/v1/jobs/job/backfill?dry_run=true", {"from": rfc3339(START + 60), "to": rfc3339(START + 400)}).json
             self.assertEqual([time[14:16] for time in plan["slots"]], minutes)

@@ -350,7 +350,7 @@ const struct flag backfill_flags[] = {
     {"since", 0, FLAG_TEXT, "TIME", "first due time to run, such as \"monday 00:00\", in the job's time zone"},
     {"until", 0, FLAG_TEXT, "TIME", "last due time to run (default: now)"},
     {"parallel", 0, FLAG_NUMBER, "N", "concurrent runs, 1 to 100 (default 1)"},
-    {"include-done", 0, FLAG_SWITCH, NULL, "include due times that have a successful run"},
+    {"include-done", 0, FLAG_SWITCH, NULL, "include due times that have succeeded, or whose result is forgotten"},
     PARAM_FLAG,
     NO_DEPENDENTS_FLAG,
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what would run, start nothing"},

@@ -14,6 +14,8 @@ must_use enum status history_count_run(struct apply *a, const struct open_run *r
  * see struct history_row; NULL: unchanged. */
 must_use enum status history_note_deletion(struct apply *a, const struct id *id, const struct execution_row *run,
                                            const struct id *newest, const struct id *floor);
+/* Level 10. `newest`: of the job's chain. */
+must_use enum status history_count_backfill(struct apply *a, uint64_t serial, struct id newest);
 must_use enum status history_forget_job(struct apply *a, uint64_t serial);
 
 /* --- for the entry SWEEP --- */

@@ -34,6 +34,14 @@ enum status history_count_run(struct apply *a, const struct open_run *run, enum 
     return apply_put(a, KEY(&histories_table, run->serial), &row);
 }
 
+enum status history_count_backfill(struct apply *a, uint64_t serial, struct id newest)
+{
+    struct history_row row;
+    TRY(load_or_count(a, serial, newest, &row));
+    row.backfills++;
+    return apply_put(a, KEY(&histories_table, serial), &row);
+}
+
 /* Returns whether the row has changed. */
 static bool note_time(struct history_row *row, int64_t due_ms, bool is_failure)
 {

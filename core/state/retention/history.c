@@ -105,6 +105,14 @@ enum status history_complete_since(struct state_view *view, uint64_t serial, boo
     return status;
 }
 
+enum status history_next_backfill(struct state_view *view, uint64_t serial, int64_t *ret, struct error *err)
+{
+    struct history_row row;
+    TRY(row_get_or_zeros(view, KEY(&histories_table, serial), &row, err));
+    *ret = row.backfills + 1;
+    return STATUS_OK;
+}
+
 /* --- output --- */
 
 enum status history_keeps_output(struct state_view *view, const struct id *execution, bool *ret, struct error *err)

@@ -6,8 +6,8 @@
 
 #include "state/state.h"
 
-/* histories_table (level 4), key = serial: of a job that has had a failure or a skipped run, or whose chain has a gap.
- * The job 0 stands for all, and has only the two times. */
+/* histories_table (level 4), key = serial: of a job that has had a failure, a skipped run or a backfill, or whose chain
+ * has a gap. The job 0 stands for all, and has only the two times. */
 struct history_row {
     int64_t failures; /* among the job's ended runs */
     int64_t deleted_ms,
@@ -16,6 +16,7 @@ struct history_row {
     /* Level 5, the same for the class SKIP: */
     int64_t skips;
     struct id skips_floor;
+    int64_t backfills; /* level 10: how many have begun */
 };
 
 /* The limit of a job counts for each class by itself, so that no class pushes another out of the history. A run that
@@ -35,6 +36,9 @@ bool sweep_has_table(const struct row_table *table); /* whether SWEEP enforces i
  * any job. *ret_ms 0: it has deleted none, as far as the state knows. */
 must_use enum status history_complete_since(struct state_view *view, uint64_t serial, bool only_failures,
                                             int64_t *ret_ms, struct error *err);
+
+/* Finds the `number` for a new backfill of the job (struct backfill_row). */
+must_use enum status history_next_backfill(struct state_view *view, uint64_t serial, int64_t *ret, struct error *err);
 
 /* One run of a job's chain. An open run has the status PENDING, and only `trigger`, `previous` and `scheduled_ms`.
  * NOT_FOUND: retention has deleted it. */

@@ -4,12 +4,14 @@
 
 static const struct member_field history_fields[] = {
     INT(1, history_row, failures), INT(2, history_row, deleted_ms), INT(3, history_row, deleted_failure_ms),
-    ID(4, history_row, floor),     INT(5, history_row, skips),      ID(6, history_row, skips_floor)};
+    ID(4, history_row, floor),     INT(5, history_row, skips),      ID(6, history_row, skips_floor),
+    INT(7, history_row, backfills)};
 
 static bool is_possible(const void *decoded)
 {
     const struct history_row *row = decoded;
-    return row->failures >= 0 && row->skips >= 0 && row->deleted_ms < INT64_MAX && row->deleted_failure_ms < INT64_MAX;
+    return row->failures >= 0 && row->skips >= 0 && row->backfills < INT64_MAX && row->deleted_ms < INT64_MAX &&
+           row->deleted_failure_ms < INT64_MAX;
 }
 
 const struct row_table histories_table = {

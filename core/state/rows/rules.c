@@ -240,6 +240,7 @@ static const struct member_field backfill_fields[] = {
     INT(16, backfill_row, resume_ms),     INT(17, backfill_row, with_done),   BYTES(18, backfill_row, params),
     TEXTS(30, backfill_row, asked_by),    BYTES(50, backfill_row, joined),    INT(90, backfill_row, set_runs),
     BYTES(91, backfill_row, done_sets),   BYTES(100, backfill_row, schedule), BYTES(180, backfill_row, times),
+    INT(220, backfill_row, number),
 };
 static const struct member_field strike_fields[] = {
     INT(1, strike_row, at_ms),      INT(2, strike_row, stamp_ms),  INT(3, strike_row, ends_node),

@@ -402,6 +402,9 @@ struct backfill_row {
     /* Level 9, of a job with `on_excluded`: its `total` due times (state/runs/backfill_times.h), so that no edit of a
      * calendar moves them. */
     struct bytes times;
+    /* Level 10: it is the job's backfill with this number. It does not begin if another one has taken the number since
+     * its due times were chosen. 0: unknown. */
+    int64_t number;
 };
 
 /* job_strikes_table and plugin_strikes_table: crashes of executors, and the quarantined jobs and plugins. */

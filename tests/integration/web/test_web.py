@@ -444,7 +444,7 @@ class Page(PageCase):
             page.write("Since", "yesterday 2:00")
             page.write("Until", "yesterday 2:00")
             page.sees("Nothing is left to run")
-            page.press("Also times whose run has succeeded")
+            page.press("Also times that have succeeded, or whose result is forgotten")
             page.press("Start 1 run")
             page.sees("1 run of report begins")
 

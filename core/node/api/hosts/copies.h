@@ -40,9 +40,14 @@ void copies_warn_of_job(const struct api *api, const struct scope *scope, const 
 void copies_warn_of_pause(const struct api *api, struct state_view *view, const struct scope *scope,
                           struct bytes document, struct warnings *warnings);
 
-/* Sets out[i] if hosts have done the work of due times[i], which ascend: one has reported a success, or is absent and
- * has not reported yet, and none has failed or skipped it. Any thread. */
+enum reported_work {
+    REPORTED_NOTHING,
+    REPORTED_DONE,   /* a host has reported a success, or is absent and has not reported yet */
+    REPORTED_UNDONE, /* a host has failed or skipped it, whatever the others have done */
+};
+/* Sets out[i] to what the hosts say about due_times[i], which ascend. Any thread. */
 must_use enum status copies_find_done(struct state_view *view, const struct id *job, uint64_t serial,
-                                      const int64_t *due_times, uint32_t count, bool *out, struct error *err);
+                                      const int64_t *due_times, uint32_t count, enum reported_work *out,
+                                      struct error *err);
 
 #endif

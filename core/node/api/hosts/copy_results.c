@@ -53,7 +53,7 @@ static enum status add_host(const struct search *search, struct state_view *view
 }
 
 enum status copies_find_done(struct state_view *view, const struct id *job, uint64_t serial, const int64_t *due_times,
-                             uint32_t count, bool *out, struct error *err)
+                             uint32_t count, enum reported_work *out, struct error *err)
 {
     const struct search search = {due_times, count, calloc(count + 1, sizeof *search.edges)};
     struct copy_row copy = {.host = 0};
@@ -66,7 +66,9 @@ enum status copies_find_done(struct state_view *view, const struct id *job, uint
     for (uint32_t i = 0; i < count; i++) {
         open.done += search.edges[i].done;
         open.undone += search.edges[i].undone;
-        out[i] = open.done > 0 && open.undone == 0;
+        out[i] = open.done > 0 ? REPORTED_DONE : REPORTED_NOTHING;
+        if (open.undone > 0)
+            out[i] = REPORTED_UNDONE;
     }
     free(search.edges);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;

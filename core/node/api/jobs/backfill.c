@@ -1,5 +1,6 @@
 /* Backfills: runs for times of the past. This file finds the due times and begins a backfill; the leader then starts
  * the runs (state/scheduler/backfills.c). */
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,6 +25,9 @@
 #include "node/views/dropped_work.h"
 #include "node/views/private_params.h"
 #include "node/views/retry/warnings.h"
+#include "state/level.h"
+#include "state/policy/owed_work.h"
+#include "state/retention/history.h"
 #include "state/rounds/joined.h"
 #include "state/tables.h"
 #include "node/views/retry/forgotten.h"
@@ -52,9 +56,11 @@ struct filling {
     int64_t from_ms, to_ms, parallel, most_active;
     bool with_done, no_dependents, is_on_hosts;
     int64_t recorded_since_ms; /* retention has deleted nothing newer for its age */
+    int64_t arrived_ms;
     cJSON *body;
-    /* written on the thread pool: */
+    /* written on the thread pool; begin_search clears all from here on: */
     bool has_looked;
+    int64_t number;                  /* as in struct backfill_row */
     const struct schedule *schedule; /* of the job, during the search */
     struct given_values given;
     struct backfill_sets sets;
@@ -66,7 +72,8 @@ struct filling {
         int64_t due_time_ms;
     } failed[FAILED_ROUNDS_SHOWN]; /* of due times that are left out; the newest first */
     uint32_t failed_count;
-    int64_t planned_reads; /* due times and sets of active backfills; beyond COUNTED_MAX none is left out */
+    int64_t planned_reads;   /* due times and sets of active backfills */
+    int64_t forgotten_reads; /* of sets whose runs may be deleted */
     bool has_planned;
     struct forgotten_times forgotten;   /* zeros with `with_done` */
     struct done_due_times unsuccessful; /* work_hash of the scheduled runs that have not succeeded */
@@ -80,10 +87,9 @@ struct filling {
     struct warnings warnings;
 };
 
-static void filling_deinit(struct change *change)
+static void end_search(struct filling *filling)
 {
-    struct filling *filling = (struct filling *)change;
-    cJSON_Delete(filling->body);
+    forgotten_times_deinit(&filling->forgotten);
     free(filling->unsuccessful.times);
     given_deinit(&filling->given);
     backfill_sets_deinit(&filling->sets);
@@ -94,6 +100,24 @@ static void filling_deinit(struct change *change)
     buffer_deinit(&filling->joined);
     buffer_deinit(&filling->times);
     warnings_deinit(&filling->warnings);
+}
+
+static void begin_search(struct filling *filling)
+{
+    const size_t start = offsetof(struct filling, has_looked);
+    memset((char *)filling + start, 0, sizeof *filling - start);
+    buffer_init(&filling->left_out, BACKFILL_ROW_MAX);
+    buffer_init(&filling->text, API_ANSWER_MAX);
+    buffer_init(&filling->joined, JOINED_BYTES_MAX);
+    buffer_init(&filling->times, (size_t)(BACKFILL_MOVED_TIMES_MAX + 1) * BACKFILL_TIME_SIZE);
+    warnings_init(&filling->warnings);
+}
+
+static void filling_deinit(struct change *change)
+{
+    struct filling *filling = (struct filling *)change;
+    cJSON_Delete(filling->body);
+    end_search(filling);
 }
 
 /* --- the request --- */
@@ -128,11 +152,7 @@ static enum status read_range(struct change *change, const struct http_request *
     const struct fields fields = change->body;
     (void)request;
     (void)err;
-    buffer_init(&filling->left_out, BACKFILL_ROW_MAX);
-    buffer_init(&filling->text, API_ANSWER_MAX);
-    buffer_init(&filling->joined, JOINED_BYTES_MAX);
-    buffer_init(&filling->times, (size_t)(BACKFILL_MOVED_TIMES_MAX + 1) * BACKFILL_TIME_SIZE);
-    warnings_init(&filling->warnings);
+    begin_search(filling);
     filling->zones = scheduler_zone_loader(change->api->config.scheduler);
     filling->body = change_take_body(change);
     filling->from_ms = read_time(&fields, "from");
@@ -143,6 +163,7 @@ static enum status read_range(struct change *change, const struct http_request *
     if (fields.errors->count > 0)
         return STATUS_INVALID;
     const int64_t now_ms = cluster_wall_ms(change->api->config.cluster);
+    filling->arrived_ms = now_ms;
     filling->recorded_since_ms = now_ms - config_in_force(change->api->config.config)->storage.execution_retention_ms;
     if (filling->to_ms > now_ms && filling->to_ms <= now_ms + CLIENT_AHEAD_MAX_MS)
         filling->to_ms = now_ms;
@@ -195,17 +216,18 @@ static enum status find_wanted(struct filling *filling, const struct timetable *
                                                                                         : error_no_memory(err);
 }
 
-/* A run from before a parameter was declared counts as having its default. */
+static struct backfill_values values_of(const struct filling *filling)
+{
+    return (struct backfill_values){buffer_bytes(&filling->wanted), buffer_bytes(&filling->defaults),
+                                    filling->sets.count > 0};
+}
+
 static bool has_wanted(const struct filling *filling, struct bytes params)
 {
-    struct value had;
-    if (filling->sets.count > 0)
+    const struct backfill_values values = values_of(filling);
+    if (values.has_sets)
         return backfill_sets_have(&filling->sets, values_key(params));
-    for (struct value at = {.name = NULL}; values_next(buffer_bytes(&filling->wanted), &at);)
-        if (!(values_find(params, at.name, &had) || values_find(buffer_bytes(&filling->defaults), at.name, &had)) ||
-            strcmp(had.text, at.text) != 0)
-            return false;
-    return true;
+    return backfill_values_match(&values, params);
 }
 
 /* Keeps the due time in `failed` instead of `done` if a later step of its round did not succeed. */
@@ -334,36 +356,49 @@ static enum status find_done(struct filling *filling, const struct timetable *ti
     return status == STATUS_OK || status == STATUS_NOT_FOUND ? settle_failed(filling, done, err) : status;
 }
 
-/* Adds the due times that autonomous hosts have done. Most of them have no run. */
-static enum status find_reported(const struct filling *filling, const struct timetable *timetable,
-                                 const struct era *era, struct done_due_times *done, struct error *err)
+/* Adds the due times that autonomous hosts have reported. Most of them have no run. */
+static enum status find_reported(struct filling *filling, const struct timetable *timetable, const struct era *era,
+                                 struct done_due_times *done, struct error *err)
 {
     struct done_due_times all = {.times = NULL};
     enum status status = STATUS_OK;
     for (int64_t at_ms = filling->from_ms - 1; status == STATUS_OK && all.count < BACKFILL_DUE_TIMES_MAX &&
                                                era_next(era, at_ms, &at_ms) && at_ms <= filling->to_ms;)
         status = add_done(&all, at_ms, err);
-    bool *is_done = status == STATUS_OK ? calloc(all.count + 1, sizeof *is_done) : NULL;
-    status = is_done != NULL ? copies_find_done(timetable->view, &filling->job_id, timetable->spec.serial, all.times,
-                                                all.count, is_done, err)
+    enum reported_work *reports = status == STATUS_OK ? calloc(all.count + 1, sizeof *reports) : NULL;
+    status = reports != NULL ? copies_find_done(timetable->view, &filling->job_id, timetable->spec.serial, all.times,
+                                                all.count, reports, err)
                              : error_no_memory(err);
-    for (uint32_t i = 0; is_done != NULL && i < all.count && status == STATUS_OK; i++)
-        if (is_done[i])
+    for (uint32_t i = 0; reports != NULL && i < all.count && status == STATUS_OK; i++) {
+        if (reports[i] == REPORTED_DONE)
             status = add_done(done, all.times[i], err);
-    free(is_done);
+        else if (reports[i] == REPORTED_UNDONE)
+            status = add_done(&filling->unsuccessful, work_hash((struct done_set){all.times[i], 0}), err);
+    }
+    free(reports);
     free(all.times);
     return status;
 }
 
-/* Adds the due times that this active backfill will still run with the wanted parameters. `of_row`: its sets. */
-static enum status add_planned(struct filling *filling, const struct backfill_row *row,
+static enum status refuse_comparison(const char *with, struct error *err)
+{
+    return error_set_field(err, STATUS_INVALID, "/to",
+                           "more than %d runs in this range must be compared with %s; choose a shorter one",
+                           COUNTED_MAX, with);
+}
+
+/* Adds the due times that this active backfill runs with the wanted parameters, from position `first` on. `of_row`: its
+ * sets. */
+static enum status add_planned(struct filling *filling, const struct backfill_row *row, int64_t first,
                                const struct backfill_sets *of_row, const struct era *era, struct done_due_times *done,
                                struct error *err)
 {
     const uint8_t *bits = row->left_out.data;
     enum status status = STATUS_OK;
-    int64_t at_ms = row->cursor_ms;
-    for (size_t at = (size_t)row->position; !status && filling->planned_reads++ < COUNTED_MAX; at++) {
+    int64_t at_ms = first == 0 ? row->from_ms - 1 : row->cursor_ms;
+    for (size_t at = (size_t)first; !status; at++) {
+        if (filling->planned_reads++ >= COUNTED_MAX)
+            return refuse_comparison("active backfills", err);
         if (!moved_times_next_planned(row, era, filling->schedule, (int64_t)at, &at_ms) || at_ms > filling->to_ms)
             break;
         if (at_ms < filling->from_ms || (at / 8 < row->left_out.size && (bits[at / 8] >> at % 8 & 1) != 0))
@@ -390,7 +425,8 @@ static enum status find_planned(struct filling *filling, struct timetable *timet
     struct rows rows = rows_of(timetable->view, KEY(&backfills_table, timetable->spec.serial), err);
     while (!status && rows_next(&rows, &row)) {
         struct backfill_sets of_row = {.count = 0};
-        if (row.stopped_ms != 0 || row.joined.size > 0 || row.to_ms < filling->from_ms)
+        const int64_t first = policy_backfill_owns_from(&row, filling->arrived_ms, filling->with_done);
+        if (first >= row.total || row.joined.size > 0 || row.to_ms < filling->from_ms)
             continue;
         struct era *era = timetable_era_of_backfill(timetable, &row);
         status = era_compile(timetable, era, err);
@@ -398,12 +434,11 @@ static enum status find_planned(struct filling *filling, struct timetable *timet
             status = backfill_sets_pick(&timetable->spec.rules, row.params, &of_row, err);
         if (!status &&
             (filling->sets.count > 0 ? of_row.count > 0 : of_row.count == 0 && has_wanted(filling, row.params)))
-            status = add_planned(filling, &row, &of_row, era, done, err);
+            status = add_planned(filling, &row, first, &of_row, era, done, err);
         backfill_sets_deinit(&of_row);
     }
     if (filling->has_planned)
-        warnings_add(&filling->warnings, "work_left_out", "",
-                     "due times that an active backfill will still run are left out");
+        warn_of_active_backfill(&filling->warnings);
     return rows_end(&rows, status);
 }
 
@@ -416,35 +451,34 @@ static enum status set_too_many_due_times(const struct filling *filling, struct 
                            BACKFILL_DUE_TIMES_MAX);
 }
 
-static enum status judge_forgotten(struct filling *filling, struct done_set set, bool *ret_is_done, struct error *err)
+static enum status judge_forgotten(struct filling *filling, struct done_set set, bool *ret_is_left_out,
+                                   struct error *err)
 {
     const struct forgotten_work work = {.key = {filling->forgotten.timetable->spec.serial, set.key, set.due_ms},
-                                        .params = buffer_bytes(&filling->wanted),
                                         .has_failed = done_due_times_have(&filling->unsuccessful, work_hash(set))};
-    return forgotten_times_judge(&filling->forgotten, &work, ret_is_done, err);
+    return forgotten_times_judge(&filling->forgotten, &work, ret_is_left_out, err);
 }
 
-static enum status add_forgotten_sets(struct filling *filling, int64_t due_ms, struct error *err)
+/* Plans the runs of this time. *ret_is_left_out: it gets none, because its work is done or may be. */
+static enum status plan_due_time(struct filling *filling, const struct done_due_times *done, int64_t due_ms,
+                                 bool *ret_is_left_out, struct error *err)
 {
-    for (uint32_t i = 0; i < filling->sets.count; i++) {
-        const struct done_set set = {due_ms, filling->sets.keys[i]};
-        bool is_done = false;
-        TRY(judge_forgotten(filling, set, &is_done, err));
-        if (is_done)
-            TRY(add_done_set(filling, set, err));
+    const bool may_be_forgotten = !filling->with_done && due_ms < filling->forgotten.forgotten_until_ms;
+    if (filling->sets.count == 0) {
+        const struct done_set work = {due_ms, values_key(buffer_bytes(&filling->given.params))};
+        *ret_is_left_out = done_due_times_have(done, due_ms);
+        return !*ret_is_left_out && may_be_forgotten ? judge_forgotten(filling, work, ret_is_left_out, err) : STATUS_OK;
     }
-    return STATUS_OK;
-}
 
-/* Adds the successes of sets that retention has deleted. Beyond COUNTED_MAX runs, no further one is left out. */
-static enum status find_forgotten_sets(struct filling *filling, const struct era *era, struct error *err)
-{
-    int64_t at_ms = filling->from_ms - 1;
-    for (int64_t runs = 0; runs < COUNTED_MAX; runs += filling->sets.count) {
-        if (!era_next(era, at_ms, &at_ms) || at_ms > filling->to_ms)
-            break;
-        TRY(add_forgotten_sets(filling, at_ms, err));
+    bool is_done[JOB_SETS_MAX];
+    backfill_sets_find_done(&filling->sets, due_ms, is_done);
+    for (uint32_t i = 0; may_be_forgotten && i < filling->sets.count; i++) {
+        if (filling->forgotten_reads++ >= COUNTED_MAX)
+            return refuse_comparison("deleted runs", err);
+        if (!is_done[i])
+            TRY(judge_forgotten(filling, (struct done_set){due_ms, filling->sets.keys[i]}, &is_done[i], err));
     }
+    *ret_is_left_out = !backfill_sets_take_time(&filling->sets, due_ms, is_done);
     return STATUS_OK;
 }
 
@@ -471,13 +505,9 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
         if (position >= BACKFILL_DUE_TIMES_MAX)
             continue;
         TRY(moved_times_add(&filling->times, era->schedule, at_ms, err));
-        bool is_left_out = era_calendars_refuse(calendars, at_ms) != NULL ||
-                           (filling->sets.count > 0 ? !backfill_sets_take_time(&filling->sets, at_ms)
-                                                    : !filling->with_done && done_due_times_have(done, at_ms));
-        const bool may_be_forgotten = !is_left_out && !filling->with_done && filling->sets.count == 0;
-        if (may_be_forgotten)
-            TRY(judge_forgotten(filling, (struct done_set){at_ms, values_key(buffer_bytes(&filling->given.params))},
-                                &is_left_out, err));
+        bool is_left_out = era_calendars_refuse(calendars, at_ms) != NULL;
+        if (!is_left_out)
+            TRY(plan_due_time(filling, done, at_ms, &is_left_out, err));
         if (is_left_out) {
             bits[position / 8] |= (uint8_t)(1U << position % 8);
             continue;
@@ -508,31 +538,32 @@ static enum status find_own_times(struct filling *filling, struct timetable *tim
     enum status status = find_wanted(filling, timetable, err);
     if (status == STATUS_OK && !filling->with_done)
         status = find_done(filling, timetable, &done, err);
-    if (status == STATUS_OK && !filling->with_done)
+    if (status == STATUS_OK)
         status = find_planned(filling, timetable, &done, err);
     if (status == STATUS_OK && !filling->with_done && !filling->has_other_params)
         status = find_reported(filling, timetable, era, &done, err);
     if (status == STATUS_OK && !filling->with_done)
         status =
-            forgotten_times_init(&filling->forgotten, timetable, !filling->has_other_params || filling->sets.count > 0,
-                                 filling->recorded_since_ms, err);
+            forgotten_times_init(&filling->forgotten, timetable, values_of(filling), filling->recorded_since_ms, err);
     sort_done(&done);
     sort_done(&filling->unsuccessful);
-    if (status == STATUS_OK && !filling->with_done && filling->sets.count > 0)
-        status = find_forgotten_sets(filling, era, err);
     if (status == STATUS_OK)
         status = walk_due_times(filling, era, calendars, &done, list, err);
-    forgotten_times_warn(&filling->forgotten, &filling->warnings);
     free(done.times);
     return status;
 }
 
-static enum status find_joined_times(struct filling *filling, const struct timetable *timetable,
+static enum status find_joined_times(struct filling *filling, struct timetable *timetable,
                                      const struct era_calendars *calendars, struct json_writer *list, struct error *err)
 {
+    if (!filling->with_done)
+        TRY(forgotten_times_init(&filling->forgotten, timetable, values_of(filling), filling->recorded_since_ms, err));
+
     struct join_backfill plan = {.from_ms = filling->from_ms,
                                  .to_ms = filling->to_ms,
                                  .with_done = filling->with_done,
+                                 .arrived_ms = filling->arrived_ms,
+                                 .forgotten = &filling->forgotten,
                                  .params = buffer_bytes(&filling->given.params),
                                  .scope = &filling->change.caller->scope,
                                  .zones = filling->zones,
@@ -590,6 +621,9 @@ static enum status find_due_times(struct filling *filling, struct state_view *vi
     if (status == STATUS_OK)
         status = filling->is_join ? find_joined_times(filling, &timetable, &calendars, list, err)
                                   : find_own_times(filling, &timetable, newest, &calendars, list, err);
+    forgotten_times_warn(&filling->forgotten, &filling->warnings);
+    if (status == STATUS_OK)
+        status = history_next_backfill(view, timetable.spec.serial, &filling->number, err);
     if (status == STATUS_OK && filling->left > 0 && timetable.spec.rules.set_count > 0 && filling->sets.count == 0)
         warnings_add(&filling->warnings, "no_set_matches", "/params",
                      "no set in \"each\" has these values, so each due time runs once with them");
@@ -766,8 +800,10 @@ static enum status build_begin(struct change *change, struct state_view *view, s
     }
     change_use(change, SHARE_BACKFILLS, 1);
     filling->id = scheduler_new_id(change->api->config.scheduler, change->now_ms);
-    const struct backfill command = {
+    struct backfill command = {
         .step = BACKFILL_BEGIN, .job = filling->job_id, .id = filling->id, .row = row_of(filling)};
+    if (cluster_feature_level(change->api->config.cluster) >= LEVEL_OWED_WORK)
+        command.row.number = filling->number;
     backfill_encode(&command, change->command);
     describe(change, view, &command, &command.row);
     return STATUS_OK;
@@ -777,6 +813,12 @@ static enum status judge_begin(struct change *change, struct state_view *view, s
 {
     const enum status status = change->result.status;
     (void)view;
+    if (status == STATUS_STALE) { /* another backfill of the job has begun since the search */
+        struct filling *filling = (struct filling *)change;
+        end_search(filling);
+        begin_search(filling);
+        return change_retry(change, err);
+    }
     if (status == STATUS_TOO_MANY)
         return error_set(err, status, "%d backfills are already running; wait until one has ended, or end one",
                          BACKFILLS_MAX);

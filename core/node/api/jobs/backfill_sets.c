@@ -1,6 +1,7 @@
 #include "node/api/jobs/backfill_sets.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "lib/base/array.h"
 
@@ -64,32 +65,37 @@ static bool skip_to(struct backfill_sets *sets, struct done_set wanted)
     return sets->done_taken < sets->done_count;
 }
 
-/* The row lists the sets that are done or those that are missing, whichever are fewer. */
-static uint32_t count_missing(struct backfill_sets *sets, int64_t due_ms)
-{
-    uint64_t done[JOB_SETS_MAX], missing[JOB_SETS_MAX];
-    uint32_t done_count = 0, missing_count = 0;
-    for (uint32_t i = 0; i < sets->count; i++) {
-        const struct done_set wanted = {due_ms, sets->keys[i]};
-        if (skip_to(sets, wanted) && by_time_and_key(&sets->done[sets->done_taken], &wanted) == 0)
-            done[done_count++] = wanted.key;
-        else
-            missing[missing_count++] = wanted.key;
-    }
-    const bool lists_missing = missing_count < done_count;
-    if (done_count > 0 && missing_count > 0)
-        sets_done_add(&sets->partial, due_ms, lists_missing, lists_missing ? missing : done,
-                      lists_missing ? missing_count : done_count);
-    return missing_count;
-}
-
-bool backfill_sets_take_time(struct backfill_sets *sets, int64_t due_ms)
+void backfill_sets_find_done(struct backfill_sets *sets, int64_t due_ms, bool is_done[JOB_SETS_MAX])
 {
     if (sets->done_count > 0 && !sets->is_sorted)
         qsort(sets->done, sets->done_count, sizeof *sets->done, by_time_and_key);
     sets->is_sorted = true;
-    const bool has_runs = skip_to(sets, (struct done_set){due_ms, 0}) && sets->done[sets->done_taken].due_ms == due_ms;
-    const uint32_t missing = has_runs ? count_missing(sets, due_ms) : sets->count;
-    sets->runs += missing;
-    return missing > 0;
+
+    memset(is_done, 0, sets->count * sizeof *is_done);
+    if (!skip_to(sets, (struct done_set){due_ms, 0}) || sets->done[sets->done_taken].due_ms != due_ms)
+        return;
+    for (uint32_t i = 0; i < sets->count; i++) {
+        const struct done_set wanted = {due_ms, sets->keys[i]};
+        is_done[i] = skip_to(sets, wanted) && by_time_and_key(&sets->done[sets->done_taken], &wanted) == 0;
+    }
+}
+
+/* The row lists the sets that are done or those that are missing, whichever are fewer. */
+bool backfill_sets_take_time(struct backfill_sets *sets, int64_t due_ms, const bool is_done[JOB_SETS_MAX])
+{
+    uint64_t done[JOB_SETS_MAX], missing[JOB_SETS_MAX];
+    uint32_t done_count = 0, missing_count = 0;
+    for (uint32_t i = 0; i < sets->count; i++) {
+        if (is_done[i])
+            done[done_count++] = sets->keys[i];
+        else
+            missing[missing_count++] = sets->keys[i];
+    }
+
+    const bool lists_missing = missing_count < done_count;
+    if (done_count > 0 && missing_count > 0)
+        sets_done_add(&sets->partial, due_ms, lists_missing, lists_missing ? missing : done,
+                      lists_missing ? missing_count : done_count);
+    sets->runs += missing_count;
+    return missing_count > 0;
 }

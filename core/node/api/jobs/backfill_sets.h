@@ -23,7 +23,9 @@ void backfill_sets_deinit(struct backfill_sets *sets); /* accepts a zeroed one *
 bool backfill_sets_have(const struct backfill_sets *sets, uint64_t key);
 /* A run of one of the sets has succeeded, or is open. */
 must_use enum status backfill_sets_add_done(struct backfill_sets *sets, struct done_set done, struct error *err);
-/* After the last of those, for the due times in ascending order. False: all sets have done this one. */
-bool backfill_sets_take_time(struct backfill_sets *sets, int64_t due_ms);
+/* After the last of those, for the due times in ascending order. Sets is_done[i] for keys[i]. */
+void backfill_sets_find_done(struct backfill_sets *sets, int64_t due_ms, bool is_done[JOB_SETS_MAX]);
+/* Plans the runs of the other sets. False: there is none. */
+bool backfill_sets_take_time(struct backfill_sets *sets, int64_t due_ms, const bool is_done[JOB_SETS_MAX]);
 
 #endif

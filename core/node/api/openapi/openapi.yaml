@@ -1901,7 +1901,7 @@ types:
     from: time
     to: time - the range includes both ends
     parallel?: integer 1..BACKFILL_PARALLEL_MAX - runs at the same time; default 1
-    include_done?: boolean - true also repeats due times that have a successful or running run
+    include_done?: boolean - true also repeats due times that have a successful or running run, or whose result retention has deleted
     dependents?: boolean - false starts no dependent jobs after these runs
   Backfill:
     id: BackfillId or null - null if there is no due time to run

@@ -7,9 +7,11 @@
 #include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
+#include "lib/base/time_order.h"
 #include "node/views/backfill/parents.h"
 #include "node/views/private_params.h"
 #include "state/jobs/selection.h"
+#include "state/policy/owed_work.h"
 #include "state/retention/history.h"
 #include "state/rounds/inheritance.h"
 #include "state/rounds/joined.h"
@@ -79,6 +81,37 @@ static int compare_work(const void *a, const void *b)
     return (x->values > y->values) - (x->values < y->values);
 }
 
+static enum status add_done(struct planning *p, int64_t due_ms, struct bytes params)
+{
+    if (!ARRAY_RESERVE(&p->done, &p->done_capacity, p->done_count + 1))
+        return error_no_memory(p->err);
+    p->done[p->done_count++] = (struct done_work){due_ms, values_key(params)};
+    return STATUS_OK;
+}
+
+void warn_of_active_backfill(struct warnings *warnings)
+{
+    warnings_add(warnings, "work_left_out", "", "due times that an active backfill runs are left out");
+}
+
+/* The runs that active backfills of the join have planned. */
+static enum status read_planned(struct planning *p)
+{
+    struct rows rows = rows_of(p->view, KEY(&backfills_table, p->serial), p->err);
+    struct backfill_row row;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &row)) {
+        struct joined_run run;
+        int64_t at = policy_backfill_owns_from(&row, p->plan->arrived_ms, p->plan->with_done);
+        for (; !status && joined_run_at(row.joined, at, &run); at++)
+            if (run.due_ms >= p->plan->from_ms && run.due_ms <= p->plan->to_ms)
+                status = add_done(p, run.due_ms, run.params);
+    }
+    if (p->done_count > 0)
+        warn_of_active_backfill(p->plan->warnings);
+    return rows_end(&rows, status);
+}
+
 /* The runs that have succeeded, or have not ended. */
 static enum status read_done(struct planning *p, uint64_t serial)
 {
@@ -92,12 +125,8 @@ static enum status read_done(struct planning *p, uint64_t serial)
             run.params = open.extras.params;
         if (status || (run.status != RUN_SUCCESS && run.status != RUN_PENDING))
             continue;
-        if (!ARRAY_RESERVE(&p->done, &p->done_capacity, p->done_count + 1))
-            return error_no_memory(p->err);
-        p->done[p->done_count++] = (struct done_work){run.scheduled_ms, values_key(run.params)};
+        TRY(add_done(p, run.scheduled_ms, run.params));
     }
-    if (p->done_count > 0)
-        qsort(p->done, p->done_count, sizeof *p->done, compare_work);
     return or_absent(status); /* retention has deleted the rest */
 }
 
@@ -116,6 +145,19 @@ static bool is_done(const struct planning *p, const struct pair *pair, int64_t d
         if (has_run(p, ((const struct past_result *)pair->items[i]->data)->due_ms, values))
             return true;
     return has_run(p, due_ms, values);
+}
+
+/* Finds out whether the work is done, or may have succeeded in a run that retention has deleted. */
+static enum status may_be_done(const struct planning *p, const struct pair *pair, const struct work_key *key, bool *ret)
+{
+    *ret = is_done(p, pair, key->due_ms, key->values);
+    if (*ret || p->plan->with_done)
+        return STATUS_OK;
+
+    struct forgotten_work work = {.key = *key, .joined_ms = key->due_ms};
+    for (uint32_t i = 0; i < p->parent_count; i++)
+        work.joined_ms = earlier(work.joined_ms, ((const struct past_result *)pair->items[i]->data)->due_ms);
+    return forgotten_times_judge(p->plan->forgotten, &work, ret, p->err);
 }
 
 struct run_values {
@@ -192,10 +234,12 @@ static enum status plan_pair(struct planning *p, const struct pair *pair, int64_
     values_merge(buffer_bytes(&pair->params), p->plan->params, &values.params);
     for (uint32_t i = 0; i < p->parent_count; i++)
         ((struct past_result *)pair->items[i]->data)->is_paired = true;
-    if (is_done(p, pair, due_ms, values_key(buffer_bytes(&values.params))) ||
-        era_calendars_refuse(p->plan->calendars, due_ms) != NULL)
-        p->plan->left_out++;
-    else
+    const struct work_key work = {p->serial, values_key(buffer_bytes(&values.params)), due_ms};
+    bool is_left_out = era_calendars_refuse(p->plan->calendars, due_ms) != NULL;
+    if (!is_left_out)
+        status = may_be_done(p, pair, &work, &is_left_out);
+    p->plan->left_out += is_left_out;
+    if (!status && !is_left_out)
         status = add_run(p, pair, due_ms, &values);
     buffer_deinit(&values.params);
     buffer_deinit(&values.sources);
@@ -363,8 +407,12 @@ enum status join_backfill_plan(struct join_backfill *plan, struct state_view *vi
     struct planning p = {
         .plan = plan, .serial = serial, .view = view, .err = err, .parents = calloc(PARENTS_MAX, sizeof *p.parents)};
     enum status status = p.parents != NULL ? read_parents(&p, serial) : error_no_memory(err);
+    if (!status)
+        status = read_planned(&p);
     if (!status && !plan->with_done)
         status = read_done(&p, serial);
+    if (p.done_count > 0)
+        qsort(p.done, p.done_count, sizeof *p.done, compare_work);
     if (!status && p.slowest != NULL)
         status = plan_times(&p);
     else if (!status)

@@ -5,12 +5,15 @@
 
 #include "lib/auth/caller.h"
 #include "lib/base/messages/warnings.h"
+#include "node/views/retry/forgotten.h"
 #include "node/views/timetable.h"
 
 struct join_backfill {
     int64_t from_ms, to_ms;
     bool with_done;
-    struct bytes params; /* only results that agree with these count */
+    int64_t arrived_ms;                /* the time of the request */
+    struct forgotten_times *forgotten; /* of the join; unused with `with_done` */
+    struct bytes params;               /* only results that agree with these count */
     const struct scope *scope;
     struct zone_loader zones;
     const struct era_calendars *calendars; /* of the join */
@@ -24,6 +27,9 @@ bool spec_is_backfilled_as_join(const struct job_spec *spec);
 /* INVALID: the range is too long; CONFLICT: the join has too many parents. */
 must_use enum status join_backfill_plan(struct join_backfill *plan, struct state_view *view, uint64_t serial,
                                         struct error *err);
+
+/* Says that a backfill, of a join or any other job, leaves out due times for another one. */
+void warn_of_active_backfill(struct warnings *warnings);
 
 /* Names the joins below the job that the rounds of its backfill do not reach. */
 must_use enum status warn_of_left_out_joins(struct warnings *warnings, struct state_view *view, uint64_t serial,

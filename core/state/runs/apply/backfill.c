@@ -6,6 +6,7 @@
 #include "state/homes/apply/homes_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
+#include "state/retention/apply_internal.h"
 #include "state/rounds/apply/owing_nodes.h"
 #include "state/rounds/apply/pairs.h"
 #include "state/rounds/apply/rounds_internal.h"
@@ -168,12 +169,19 @@ static enum status begin(struct apply *a, const struct backfill *command, uint64
     enum status status = need_marks(a, serial, &marks);
     if (!status && (marks.flags & MARKS_IS_QUARANTINED) != 0)
         return apply_refuse(a, STATUS_CONFLICT);
+    int64_t number = 0;
+    if (!status && command->row.number != 0)
+        status = history_next_backfill(&a->view, serial, &number, a->err);
+    if (!status && command->row.number != number)
+        return apply_refuse(a, STATUS_STALE);
     if (!status)
         status = drop_continued(a, serial, &command->row); /* if it drops one, the new one fits */
     if (!status)
         status = has_room(a, &fits);
     if (status || !fits)
         return status ? status : apply_refuse(a, STATUS_TOO_MANY);
+    if (number != 0)
+        TRY(history_count_backfill(a, serial, marks.newest));
     struct backfill_row row = command->row;
     row.job = (struct bytes){command->job.bytes, sizeof command->job.bytes};
     row.created_ms = a->wall_ms;

@@ -56,6 +56,7 @@ export function Backfill({name, query, now}) {
   const values = useValues(name, null, {isWhole: false});
   const question = hasRange && values.isReady ? JSON.stringify({from: from.data, to: to.data, parallel: Number(draft.parallel), include_done: draft.again, dependents: draft.dependents, ...values.body}) : "";
   const plan = usePlan(name, question);
+  const [isSending, setSending] = useState(false);
   if (!job) return h(Waiting, {what: `job ${name}`, error});
   const set = (one) => (value) => setDraft({...draft, [one]: value});
   const typed = (one) => (event) => set(one)(event.target.value);
@@ -63,10 +64,11 @@ export function Backfill({name, query, now}) {
   const total = plan.asked === question ? plan.data?.total || 0 : 0;
   const start = (event) => {
     event.preventDefault();
+    setSending(true);
     act("POST", `jobs/${name}/backfill`, JSON.parse(question), () => {
       location.hash = `#/jobs/${name}`;
       say(`${count(total, "run")} of ${name} ${total === 1 ? "begins" : "begin"}.`);
-    });
+    }).then((answer) => setSending(Boolean(answer)));
   };
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href: `#/jobs/${name}`}, name)),
@@ -78,10 +80,10 @@ export function Backfill({name, query, now}) {
         h(Field, {label: `Until, ${zoneName()}`, required: true, value: draft.to, error: errorOf("to", to), onChange: typed("to")}),
         job.concurrency === "allow" && h(Field, {label: "Runs at the same time", type: "number", min: 1, max: 100, required: true, value: draft.parallel, error: errorAt(plan.error, "parallel"), onChange: typed("parallel")}),
         values.fields,
-        h(Check, {text: "Also times whose run has succeeded", checked: draft.again, onChange: set("again")}),
+        h(Check, {text: "Also times that have succeeded, or whose result is forgotten", checked: draft.again, onChange: set("again")}),
         h(Check, {text: "Start the jobs that depend on it, too", checked: draft.dependents, onChange: set("dependents")}),
         h("div", {className: "actions"},
-          h(Action, {primary: true, type: "submit", disabled: total === 0}, total ? `Start ${count(total, "run")}` : "Start"),
+          h(Action, {primary: true, type: "submit", disabled: total === 0 || isSending}, total ? `Start ${count(total, "run")}` : "Start"),
           h("a", {className: "button", href: `#/jobs/${name}`}, "Cancel"),
         ),
       ),

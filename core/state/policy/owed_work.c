@@ -1,0 +1,23 @@
+#include "state/policy/owed_work.h"
+
+enum past_result_kind policy_classify_past_time(const struct past_time *time)
+{
+    if (time->has_own_problem)
+        return PAST_UNDONE;
+    if (time->was_repeated)
+        return PAST_DONE;
+
+    const bool may_have_succeeded = time->was_scheduled && !time->is_within_problem;
+    if (may_have_succeeded && time->knows_failures)
+        return PAST_DONE;
+    return may_have_succeeded || time->may_be_repeated ? PAST_UNKNOWN : PAST_UNDONE;
+}
+
+int64_t policy_backfill_owns_from(const struct backfill_row *active, int64_t asked_ms, bool repeats_work)
+{
+    if (active->stopped_ms != 0)
+        return active->total;
+    if (active->created_ms >= asked_ms - BACKFILL_SAME_MOMENT_MS)
+        return 0;
+    return repeats_work ? active->total : active->position;
+}

@@ -1,0 +1,29 @@
+/* The rules for work that has no success: when Chronos may do it again, and when it must stay visible as a problem.
+ * The callers only find the facts. No I/O; any thread. */
+#ifndef CHRONOS_STATE_POLICY_OWED_WORK_H
+#define CHRONOS_STATE_POLICY_OWED_WORK_H
+
+#include "state/rows/rules.h"
+
+/* --- backfills --- */
+
+/* What remains known about a due time for which the history has no success. */
+struct past_time {
+    bool has_own_problem;   /* an open problem names this very time */
+    bool is_within_problem; /* it lies among the times of an open problem, which a backfill of it would not close */
+    bool was_repeated;      /* retention has noted the success of a backfill or retry */
+    bool may_be_repeated;   /* it may have deleted such a success without a note */
+    bool was_scheduled;     /* the schedule may have run it, and no failure of that run is known */
+    bool knows_failures;    /* such a failure would be known */
+};
+enum past_result_kind { PAST_UNDONE, PAST_DONE, PAST_UNKNOWN };
+/* Classifies the time. A backfill runs it only if it is UNDONE. */
+enum past_result_kind policy_classify_past_time(const struct past_time *time);
+
+enum { BACKFILL_SAME_MOMENT_MS = 2000 };
+/* Returns the position from which on a new backfill leaves out the runs of this active one; its `total`: none. Those
+ * that have not begun are left out, unless the new one repeats work. If both were asked for at the same moment, as by a
+ * double click, all are left out. */
+int64_t policy_backfill_owns_from(const struct backfill_row *active, int64_t asked_ms, bool repeats_work);
+
+#endif
