@@ -64,7 +64,7 @@
     X(CALLS_TAKE,      49, apply_calls_take,      3,  0, LEADER,   INTERNAL) \
     X(APPROVE,         50, apply_approve,         3,  0, ANY_NODE, INTERNAL) \
     X(ROUND_CANCEL,    51, apply_round_cancel,    3,  0, ANY_NODE, INTERNAL) \
-    X(ROUND_RESUME,    52, apply_round_resume,    3,  1, ANY_NODE, INTERNAL) \
+    X(ROUND_RESUME,    52, apply_round_resume,    3,  2, ANY_NODE, INTERNAL) \
     X(DEADLINE,        53, apply_deadline,        3,  0, LEADER,   INTERNAL) \
     X(DISMISS,         54, apply_dismiss,         4,  0, ANY_NODE, SETTINGS) \
     X(HOST_DIFFERENCES, 55, apply_host_differences, 4, 0, ANY_NODE, INTERNAL) \

@@ -1,12 +1,13 @@
 # ctest: tier=ci
 """`each` on a step, and `gather`: each item's work happens once, and no gathering step takes a part of its list for the whole."""
 import json
+import subprocess
 import unittest
 from pathlib import Path
 
 from support.world import Fleet, Node, listens
 
-from support.harness import Receiver, wait_for
+from support.harness import BUILD, Receiver, wait_for
 from support.world_cases.problems import Case
 
 # A run notes "JOB" or "JOB-ITEM". Files of that name make it wait (slow-), have nothing to do (idle-) or fail (bad-).
@@ -90,6 +91,64 @@ class ItemsCase(Case):
 
     def edit(self, job, **fields):
         self.api("PATCH", f"/jobs/{job}", fields)
+
+
+class LeftOut(ItemsCase):
+    """A decision about one item is none about the step that gathers."""
+
+    def follow_advice(self):
+        [problem] = self.problems()
+        self.did()
+        subprocess.run([BUILD / "bin" / "chronosctl", "--server", f"http://{self.node.address()}", *problem["command"].split()[1:]], check=True, capture_output=True)
+        self.node.clock.step(70)
+
+    def test_after_a_dismissal_it_runs_without_the_item(self):
+        self.pipeline()
+        self.step("mail", depends_on=["report"], every_run_counts=True)
+        self.play("bad-extract-b")
+        self.dismiss(self.problems()[0])
+        self.assertEqual((self.subjects(), self.alerts()[-1]), ([("report", "")], ("missed", "report")))
+        self.assertIn("dismissed", self.api("POST", "/jobs/report/retry", {}, 409)["detail"])
+        self.follow_advice()
+        self.assertEqual((self.did(), self.problems()), (["mail", "report"], []))
+        self.assertEqual(self.gathered(), [("a", "success", "na"), ("b", "failed", None), ("c", "success", "nc")])
+
+    def test_it_does_not_run_without_an_item_that_still_has_a_problem(self):
+        self.pipeline()
+        self.play("bad-extract-b", "bad-load-c")
+        self.dismiss(self.problems()[0])
+        self.assertEqual(len(self.problems()), 1)
+        self.resume(status=409, **{"from": ["report"]})
+        self.dismiss(self.problems()[0])
+        self.assertEqual(self.subjects(), [("report", "")])
+        self.dismiss(self.problems()[0])
+        self.assertEqual(self.problems(), [])
+
+    def test_a_cancel_of_an_item_leaves_a_problem_but_that_of_the_round_does_not(self):
+        self.pipeline()
+        for target, subjects in ("round", []), ("item", [("report", "")]), ("run", [("report", "")]):
+            self.files("slow-extract-b")
+            self.start()
+            run = next(run for run in self.node.executions("extract") if run["status"] == "running")
+            path = {"round": f"/rounds/{self.round}", "item": f"/rounds/{run['round']}", "run": f"/executions/{run['id']}"}[target]
+            self.api("POST", f"{path}/cancel")
+            self.end()
+            self.assertEqual(self.subjects(), subjects, target)
+            if subjects:
+                self.files()
+                self.follow_advice()
+                self.assertEqual((self.did(), self.problems()), (["extract-b", "load-b", "report"], []))
+
+    def test_in_a_backfill(self):
+        self.pipeline(source={"schedule": "0 2 1 6 *"})
+        self.files("bad-load-b")
+        self.api("POST", "/jobs/list/backfill", {"from": "2034-01-01T00:00:00Z", "to": "2034-12-01T00:00:00Z"})
+        self.node.clock.step(5)
+        self.assertEqual(self.subjects(), [("load", "b")])
+        self.dismiss(self.problems()[0])
+        self.assertEqual(self.subjects(), [("report", "")])
+        self.follow_advice()
+        self.assertEqual((self.did(), self.problems()), (["report"], []))
 
 
 class Saving(ItemsCase):
@@ -371,14 +430,14 @@ class Failures(ItemsCase):
         self.assertEqual((self.play("slow-load-c")[0], self.problems()), ("success", []))
         self.assertEqual(self.alerts(), [("failed", "load"), ("recovered", "load")])
 
-    def test_the_dismissal_of_the_last_item_gives_up_the_gather(self):
+    def test_the_dismissal_of_the_last_item_uncovers_the_problem_of_the_gather(self):
         self.pipeline()
         self.play("bad-extract-a", "bad-load-b")
         self.dismiss(self.problems()[0])
         self.assertEqual((len(self.problems()), self.health("report")), (1, "blocked"))
-        self.dismiss(self.problems()[0])
-        self.assertEqual(self.problems(), [])
         self.assertNotIn("report", [job for _, job in self.alerts()])
+        self.dismiss(self.problems()[0])
+        self.assertEqual((self.subjects(), self.alerts()[-1]), ([("report", "")], ("missed", "report")))
 
     def test_a_gather_that_no_problem_explains_any_more_is_reported(self):
         self.pipeline()

@@ -230,6 +230,7 @@ enum rule {
     RULE_HANGING_RUNS = 10,        /* a note about a run always means that it is past warn_after */
     RULE_FINAL_LOSS_OF_CALLS = 10, /* a call is repeated although the work of its lost attempt may still be running */
     RULE_UNDECIDED_TIMES = 10,     /* a due time that the agent has never handled stays `not_reported` */
+    RULE_GATHER_STAYS_OWED = 10,   /* a step that gathers has no problem once an item is dismissed or cancelled */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

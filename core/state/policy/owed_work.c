@@ -1,5 +1,7 @@
 #include "state/policy/owed_work.h"
 
+#include "state/problems/classes.h"
+
 enum past_result_kind policy_classify_past_time(const struct past_time *time)
 {
     if (time->has_own_problem)
@@ -20,4 +22,11 @@ int64_t policy_backfill_owns_from(const struct backfill_row *active, int64_t ask
     if (active->created_ms >= asked_ms - BACKFILL_SAME_MOMENT_MS)
         return 0;
     return repeats_work ? active->total : active->position;
+}
+
+bool policy_gather_stays_owed(enum reason cause, bool is_round_cancelled)
+{
+    if (cause == REASON_USER || cause == REASON_ROUND_CANCELLED || cause == REASON_REFUSED)
+        return !is_round_cancelled;
+    return reason_class(cause) != CLASS_NOT_WANTED;
 }

@@ -26,4 +26,10 @@ enum { BACKFILL_SAME_MOMENT_MS = 2000 };
  * double click, all are left out. */
 int64_t policy_backfill_owns_from(const struct backfill_row *active, int64_t asked_ms, bool repeats_work);
 
+/* --- steps that gather --- */
+
+/* Whether a step that gathers still owes its work after the items have blocked it for this reason. A decision about
+ * single items is none about that step, unlike a cancel of the whole round or a setting of a job. */
+bool policy_gather_stays_owed(enum reason cause, bool is_round_cancelled);
+
 #endif

@@ -59,6 +59,8 @@ void round_resume_encode(const struct round *round, const struct resume_request 
     }
     buffer_append(out, plan->items.data, plan->items.size);
     fields_end(out, fields_begin(out));
+    if (plan->item_outputs.size > 0)
+        command_add_field(out, COMMAND_FIELD_ITEM_OUTPUTS, buffer_bytes(&plan->item_outputs));
 }
 
 const char *resume_action_name(enum resume_action action)

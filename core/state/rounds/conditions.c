@@ -98,6 +98,12 @@ enum status state_hides_outputs(struct state_view *view, const struct id *round,
     *ret = !status && outputs.is_of_failure;
     if (!*ret)
         return status;
+
+    /* Each entry of a gathered output has the status of its item. A reader runs only if it has asked for failures, or
+     * if a person has started it without some items. */
+    struct step_row step;
+    TRY(row_get_or_zeros(view, KEY(&steps_table, &owner, source), &step, err));
+    *ret = step.summary != SUMMARY_OF_ITEMS;
     link_walk_init(&walk, view, &parents_table, reader, err);
     while (*ret && link_walk_next(&walk))
         *ret = walk.on == LINK_ON_SUCCESS;

@@ -33,15 +33,15 @@ struct planner {
     struct map by_serial;
     struct node *nodes; /* RESUME_STEPS_MAX */
     uint32_t count, links_read;
-    struct node *first, *last;  /* the queue: all whose action is not KEEP */
-    bool has_left_out;          /* lost work */
-    uint64_t unpaired;          /* serial of a join whose parents have different values; 0: none */
-    uint64_t settled;           /* serial of a step without a success whose hosts lack nothing; 0: none */
-    uint64_t deleted;           /* serial of a step without a success whose job is deleted; 0: none */
-    bool is_partial;            /* state_round_is_partial */
-    struct item_jobs item_jobs; /* if the round is an item */
-    struct buffer items;        /* as in resume_plan */
-    struct error of_item;       /* why an item without a success is left out; OK: none is */
+    struct node *first, *last;         /* the queue: all whose action is not KEEP */
+    bool has_left_out;                 /* lost work */
+    uint64_t unpaired;                 /* serial of a join whose parents have different values; 0: none */
+    uint64_t settled;                  /* serial of a step without a success whose hosts lack nothing; 0: none */
+    uint64_t deleted;                  /* serial of a step without a success whose job is deleted; 0: none */
+    bool is_partial;                   /* state_round_is_partial */
+    struct item_jobs item_jobs;        /* if the round is an item */
+    struct buffer items, item_outputs; /* as in resume_plan */
+    struct error of_item;              /* why an item without a success is left out; OK: none is */
 };
 
 static struct node *find(const struct planner *p, uint64_t serial)
@@ -535,7 +535,11 @@ static enum status plan_added_jobs(struct planner *p)
 /* Plans the items of one list, and gives RESUME_ITEMS to the summaries that they change. */
 static enum status plan_list(struct planner *p, const struct resume_request *request, uint64_t fan_out)
 {
-    struct item_plans plans = {.request = request, .parent = &p->round->id, .out = &p->items, .left_out = &p->of_item};
+    struct item_plans plans = {.request = request,
+                               .parent = &p->round->id,
+                               .out = &p->items,
+                               .outputs = &p->item_outputs,
+                               .left_out = &p->of_item};
     TRY(state_list_item_jobs(p->view, fan_out, &plans.jobs, p->err));
     for (uint32_t i = 0; i < plans.jobs.count; i++)
         plans.has_added_job |= !find(p, plans.jobs.serials[i])->has_items;
@@ -605,21 +609,39 @@ static enum status refuse_for_parent(const struct planner *p, uint64_t serial, u
                                      const struct step_end *end)
 {
     const bool can_mark = is_in_round(find(p, parent)) && end->status != RUN_SUCCESS;
+    const char *advice =
+        can_mark ? "repeat the parent too, or mark it as done (--mark-done)" : "repeat the parent, or trigger the job";
+    if (can_mark && find(p, parent)->has_items)
+        advice = "retry the round, or dismiss the problems of its items first";
     struct job_label own, above;
     state_get_label(p->view, serial, &own);
     job_label_deinit(&own);
     state_get_label(p->view, parent, &above);
     job_label_deinit(&above);
-    return error_set(
-        p->err, STATUS_CONFLICT, "the job %s cannot run, because its parent %s %s; %s", own.name, above.name,
-        end->status == RUN_SUCCESS   ? "has left it out"
-        : end->status == RUN_PENDING ? "has no result"
-                                     : step_end_words(end),
-        can_mark ? "repeat the parent too, or mark it as done (--mark-done)" : "repeat the parent, or trigger the job");
+    return error_set(p->err, STATUS_CONFLICT, "the job %s cannot run, because its parent %s %s; %s", own.name,
+                     above.name,
+                     end->status == RUN_SUCCESS   ? "has left it out"
+                     : end->status == RUN_PENDING ? "has no result"
+                                                  : step_end_words(end),
+                     advice);
 }
 
-/* The parents that keep their results must let a step of `from` run. */
-static enum status check_parents(struct planner *p, const struct node *node)
+/* Whether the parent is a summary whose items have ended, and nobody expects their missing work any more. */
+static enum status has_given_up_items(const struct planner *p, const struct node *parent, bool *ret)
+{
+    *ret = false;
+    if (parent == NULL || !parent->has_items || !has_result(parent) || parent->status == STEP_NOT_PLANNED)
+        return STATUS_OK;
+
+    bool has_problem = false;
+    TRY(state_items_have_problem(p->view, &p->round->id, parent->planned.serial, &has_problem, p->err));
+    *ret = !has_problem;
+    return STATUS_OK;
+}
+
+/* The parents that keep their results must let a step of `from` run. A step that gathers can do without the items that
+ * a person has dismissed or cancelled. */
+static enum status check_parents(struct planner *p, struct node *node)
 {
     struct link link = {.other = 0};
     struct job_spec spec;
@@ -631,8 +653,13 @@ static enum status check_parents(struct planner *p, const struct node *node)
         if (!is_in_round(parent) && (node->flags & STEP_IS_OBSTRUCTED) == 0)
             continue;
         const struct step_end *own = is_in_round(parent) ? &parent->end : &link.row.end;
-        if ((parent == NULL || parent->planned.action == RESUME_KEEP) &&
-            step_verdict((enum link_on)link.row.on, own) != VERDICT_RUNS) {
+        const bool is_unmet = (parent == NULL || parent->planned.action == RESUME_KEEP) &&
+                              step_verdict((enum link_on)link.row.on, own) != VERDICT_RUNS;
+        bool is_given_up = false;
+        if (is_unmet && link.row.on == LINK_ON_SUCCESS)
+            TRY(has_given_up_items(p, parent, &is_given_up));
+        node->planned.lacks_items |= is_given_up;
+        if (is_unmet && !is_given_up) {
             unmet = link.other;
             end = *own;
         } else if (spec.rules.depends_any) {
@@ -741,16 +768,20 @@ enum status resume_plan_init_part(struct resume_plan *ret, struct state_view *vi
 
     map_init(&p.by_serial);
     buffer_init(&p.items, ENTRY_SIZE_MAX / 2);
+    buffer_init(&p.item_outputs, ENTRY_SIZE_MAX / 4);
     enum status status = make_plan(&p, request);
     if (!status && seeks_later)
         status = find_later_successes(&p);
     if (!status)
         status = list_steps(&p, ret);
 
-    if (!status)
+    if (!status) {
         ret->items = p.items;
-    else
+        ret->item_outputs = p.item_outputs;
+    } else {
         buffer_deinit(&p.items);
+        buffer_deinit(&p.item_outputs);
+    }
     map_deinit(&p.by_serial);
     free(p.nodes);
     return status;
@@ -779,6 +810,7 @@ void resume_plan_deinit(struct resume_plan *plan)
 {
     free(plan->steps);
     buffer_deinit(&plan->items);
+    buffer_deinit(&plan->item_outputs);
     *plan = (struct resume_plan){.steps = NULL};
 }
 

@@ -45,11 +45,14 @@ struct resume_step {
     bool has_newer_result; /* that success had the values of the step */
     bool is_elsewhere; /* FOLLOW: a join that another round has blocked, and that runs if this repairs its collection */
     uint32_t item_count; /* ITEMS: so many items repeat or mark the step */
+    uint32_t late_count; /* ITEMS: so many of them mark it for a late success */
+    bool lacks_items;    /* RUN: the step gathers, and some items have not done their work */
 };
 struct resume_plan {
     struct resume_step *steps; /* by serial: all steps of the round, and the further jobs that follow */
     uint32_t count;
-    struct buffer items; /* the plans of the items, as in the command */
+    struct buffer items;        /* the plans of the items, as in the command */
+    struct buffer item_outputs; /* the value of COMMAND_FIELD_ITEM_OUTPUTS */
 };
 /* Reads up to some rows for each step, and for each host of a step that it repeats, so a large round belongs on the
  * thread pool. Refusals have a sentence for the user in `err`, which may name any job of the round: CONFLICT (open
@@ -65,6 +68,10 @@ void resume_plan_deinit(struct resume_plan *plan); /* accepts a zeroed one */
 bool round_is_busy(const struct round *round);
 /* NULL: the job is not in the plan. */
 const struct resume_step *resume_plan_find(const struct resume_plan *plan, uint64_t serial);
+
+/* Of ROUND_RESUME, level 10: the outputs of the steps that it marks in items, each as id round, u64 serial, blob
+ * values. */
+enum { COMMAND_FIELD_ITEM_OUTPUTS = COMMAND_FIELD_OWN + 1 };
 
 /* ROUND_RESUME. NOT_FOUND; STALE: the round was resumed, repaired or cancelled, or lost parts, since the plan was made.
  * A large round takes several entries. */

@@ -1,6 +1,10 @@
 #include "state/sets/item_plans.h"
 
 #include "lib/base/cleanup.h"
+#include "lib/base/codec.h"
+#include "state/level.h"
+#include "state/rounds/late_success.h"
+#include "state/rows/record_internal.h"
 
 enum { LATER_SEARCHES_MAX = 10 }; /* Each reads the runs of all items, and all items have one due time. */
 
@@ -61,13 +65,83 @@ static enum status mark_moved_steps(const struct planning *p, const struct id *i
     return rows_end(&rows, status);
 }
 
-/* Makes the request for one item: it marks only the steps that the item lacks. */
-static enum status make_request(const struct planning *p, const struct id *item, struct resume_mark *marks,
-                                struct resume_request *ret)
+/* The steps of one item that have a late success. */
+struct late_steps {
+    bool is_late[ITEM_JOBS_MAX]; /* for each job of the list */
+    uint32_t count;
+    bool has_other_gap;    /* another step lacks its work, and not because of its parents */
+    struct buffer outputs; /* as in struct item_plans */
+};
+
+static enum status read_late_step(const struct planning *p, const struct id *item, uint32_t index,
+                                  struct late_steps *late)
 {
-    *ret = (struct resume_request){
-        .from = p->from, .from_count = p->from_count, .marks = marks, .repeat = p->plans->request->repeat};
-    for (uint32_t i = 0; i < p->marked_count; i++) {
+    const uint64_t serial = p->plans->jobs.serials[index];
+    struct step_row step;
+    TRY(state_get_step(p->view, item, serial, &step, p->err));
+
+    auto_buffer struct buffer outputs = {.limit = RUN_OUTPUTS_BYTES_MAX};
+    const enum status status = state_find_late_success_of_step(p->view, serial, &step, &outputs, p->err);
+    late->has_other_gap |= status == STATUS_NOT_FOUND && step_lacks_work(&step) && step.end.reason != REASON_PARENT;
+    TRY(status);
+
+    late->is_late[index] = true;
+    late->count++;
+    if (outputs.size > 0) {
+        put_id(&late->outputs, item);
+        put_u64(&late->outputs, serial);
+        put_blob(&late->outputs, outputs.data, outputs.size);
+    }
+    return STATUS_OK;
+}
+
+/* Finds the late successes that the retry keeps. `from` repeats them only with the items that have succeeded, or if the
+ * item has failed elsewhere. */
+static enum status find_late_steps(const struct planning *p, const struct id *item, struct late_steps *late)
+{
+    const struct resume_request *request = p->plans->request;
+    if (request->from_count > 0 && (request->all_items || p->from_count == 0))
+        return STATUS_OK;
+    for (uint32_t i = 0; i < p->plans->jobs.count; i++)
+        TRY(or_absent(read_late_step(p, item, i, late)));
+
+    if (p->from_count > 0 && late->has_other_gap) {
+        buffer_deinit(&late->outputs);
+        *late = (struct late_steps){.count = 0};
+    }
+    if (late->outputs.failed)
+        return error_no_memory(p->err);
+
+    uint32_t level = LEVEL_OWED_WORK;
+    if (late->outputs.size > 0)
+        TRY(state_get_feature_level(p->view, &level, p->err));
+    if (level < LEVEL_OWED_WORK)
+        return error_set(p->err, STATUS_CONFLICT,
+                         "a lost item has succeeded after all; until all nodes are upgraded, retry it by its own id");
+    return STATUS_OK;
+}
+
+static bool is_marked(const struct planning *p, uint64_t serial)
+{
+    for (uint32_t i = 0; i < p->marked_count; i++)
+        if (p->marked[i] == serial)
+            return true;
+    return false;
+}
+
+/* Makes the request for one item: it marks only the steps that the item lacks. */
+static enum status make_request(const struct planning *p, const struct id *item, const struct late_steps *late,
+                                struct resume_mark *marks, struct resume_request *ret)
+{
+    *ret = (struct resume_request){.from = p->from,
+                                   .from_count = late->count > 0 ? 0 : p->from_count,
+                                   .marks = marks,
+                                   .repeat = p->plans->request->repeat};
+    for (uint32_t i = 0; i < p->plans->jobs.count; i++)
+        if (late->is_late[i] && !is_marked(p, p->plans->jobs.serials[i]))
+            marks[ret->mark_count++] = (struct resume_mark){.serial = p->plans->jobs.serials[i]};
+
+    for (uint32_t i = 0; i < p->marked_count && ret->mark_count < ITEM_JOBS_MAX; i++) {
         struct step_row step;
         const enum status status = state_get_step(p->view, item, p->marked[i], &step, p->err);
         TRY(or_absent(status));
@@ -77,7 +151,7 @@ static enum status make_request(const struct planning *p, const struct id *item,
     return mark_moved_steps(p, item, marks, &ret->mark_count);
 }
 
-static void add_to_sums(struct item_plans *plans, const struct resume_plan *plan)
+static void add_to_sums(struct item_plans *plans, const struct resume_plan *plan, const struct late_steps *late)
 {
     for (uint32_t i = 0; i < plans->jobs.count; i++) {
         const struct resume_step *step = resume_plan_find(plan, plans->jobs.serials[i]);
@@ -86,6 +160,7 @@ static void add_to_sums(struct item_plans *plans, const struct resume_plan *plan
 
         struct resume_step *sum = &plans->sums[i];
         sum->item_count++;
+        sum->late_count += late->is_late[i];
         sum->is_lost |= step->is_lost;
         sum->is_changed |= step->is_changed;
         sum->is_overtaken |= step->is_overtaken;
@@ -93,11 +168,11 @@ static void add_to_sums(struct item_plans *plans, const struct resume_plan *plan
     }
 }
 
-static enum status plan_item(struct planning *p, const struct id *id)
+static enum status plan_steps(struct planning *p, const struct id *id, const struct late_steps *late)
 {
     struct resume_mark marks[ITEM_JOBS_MAX];
     struct resume_request request;
-    TRY(make_request(p, id, marks, &request));
+    TRY(make_request(p, id, late, marks, &request));
     if (p->plans->request->from_count > 0 && request.from_count + request.mark_count == 0)
         return STATUS_OK;
 
@@ -107,11 +182,22 @@ static enum status plan_item(struct planning *p, const struct id *id)
     TRY(resume_plan_init_part(&plan, p->view, &item, &request, p->planned < LATER_SEARCHES_MAX, p->err));
     p->planned++;
     resume_plan_encode(&item, &plan, p->plans->out);
-    add_to_sums(p->plans, &plan);
+    buffer_append(p->plans->outputs, late->outputs.data, late->outputs.size);
+    add_to_sums(p->plans, &plan, late);
     resume_plan_deinit(&plan);
-    if (p->plans->out->failed)
-        return error_set(p->err, p->plans->out->failed, "the plans of the items do not fit; retry single items");
-    return STATUS_OK;
+
+    const enum status failed = p->plans->out->failed ? p->plans->out->failed : p->plans->outputs->failed;
+    return failed ? error_set(p->err, failed, "the plans of the items do not fit; retry single items") : STATUS_OK;
+}
+
+static enum status plan_item(struct planning *p, const struct id *id)
+{
+    struct late_steps late = {.outputs = {.limit = ENTRY_SIZE_MAX}};
+    enum status status = find_late_steps(p, id, &late);
+    if (!status)
+        status = plan_steps(p, id, &late);
+    buffer_deinit(&late.outputs);
+    return status;
 }
 
 /* Plans the item if the request concerns it. An item that cannot be repeated stops only a request for all items. */

@@ -197,6 +197,24 @@ static enum status item_has_problem(struct state_view *view, const struct id *ro
     return rows_end(&rows, status);
 }
 
+enum status state_step_gathers(struct state_view *view, const struct id *round, uint64_t serial, bool *ret,
+                               struct error *err)
+{
+    struct step_row step;
+    *ret = false;
+    TRY(row_get_or_zeros(view, KEY(&steps_table, round, serial), &step, err));
+    if (step_has_items(&step))
+        return STATUS_OK;
+
+    struct rows rows = rows_of(view, KEY(&parents_table, serial), err);
+    enum status status = STATUS_OK;
+    while (!status && !*ret && rows_next_key(&rows)) {
+        status = row_get_or_zeros(view, KEY(&steps_table, round, key_number(&rows.key, 1)), &step, err);
+        *ret = !status && step_has_items(&step);
+    }
+    return rows_end(&rows, status);
+}
+
 enum status state_items_have_problem(struct state_view *view, const struct id *round, uint64_t serial, bool *ret,
                                      struct error *err)
 {

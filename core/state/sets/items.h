@@ -117,6 +117,10 @@ must_use enum status state_round_admits(struct state_view *view, const struct id
 must_use enum status state_items_have_problem(struct state_view *view, const struct id *round, uint64_t serial,
                                               bool *ret, struct error *err);
 
+/* Whether this step of a parent round follows a summary directly, and is no summary itself. */
+must_use enum status state_step_gathers(struct state_view *view, const struct id *round, uint64_t serial, bool *ret,
+                                        struct error *err);
+
 /* Whether the parent of an item takes no repetition of it now: a step that gathers the item is open, or the parent
  * awaits a new list, is being cancelled or was restored. *ret_gather: that step; 0: there is none. */
 must_use enum status state_parent_is_busy(struct state_view *view, const struct round *item, bool *ret,

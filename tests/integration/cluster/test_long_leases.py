@@ -178,6 +178,28 @@ class Supervised(Outage):
         self.assertEqual(step["scheduled_time"], self.leader.executions("parent", status="lost")[0]["scheduled_time"])
         self.assertEqual((self.problems(), [len(command.starts()) for command in commands.values()]), ({}, [1, 1, 1]))
 
+    def test_a_retry_keeps_the_late_successes_of_items(self):
+        command = Counting(self)
+        config = {**command.config, "command": f"""echo "amount=$CHRONOS_PARAM_WHO" >>$CHRONOS_OUTPUTS; {command.config["command"]}"""}
+        write(self.leader, name="first", schedule="@manually", command="true")
+        write(self.leader, name="charge", executor="shell", config=config, depends_on=["first"], each=[{"who": "ann"}], outputs=["amount"],
+              locks=["charge"], on_node_loss="fail", placement={"node": self.home.name}, timeout="24h")
+        write(self.leader, name="total", executor="shell", depends_on=["charge"], gather=True,
+              config={"command": "echo $AMOUNTS", "env": {"AMOUNTS": "${output:charge.amount}"}})
+        parent = self.leader.trigger("first")["id"]
+        wait_for(lambda: self.leader.executions("charge"), "the item")
+        self.succeed_late({"charge": command})
+
+        item = self.leader.executions("charge")[0]["round"]
+        for path, body in (f"{parent}/resume", {}), (f"{parent}/resume", {"from": ["charge"]}), (f"{parent}/retry", {}), (f"{item}/retry", {"include_lost": True}):
+            plan = self.leader.post(f"/api/v1/rounds/{path}?dry_run=true", body).json
+            self.assertIn("charge is marked as done", " ".join(plan["plan"]), path)
+            self.assertEqual(plan.get("warnings", []), [], path)
+        self.assertEqual(self.leader.post(f"/api/v1/rounds/{parent}/resume", {}).status, 202)
+        total, = wait_for(lambda: self.leader.executions("total", status="success"), "the step that gathers")
+        self.assertIn('{"params":{"who":"ann"},"status":"success","value":"ann"}', self.leader.execution(total["id"])["output"])
+        self.assertEqual((self.problems(), len(command.starts())), ({}, 1))
+
     def test_a_round_goes_on_with_the_outputs_of_late_successes(self):
         write(self.leader, name="first", schedule="@manually", command="true")
         commands = {name: Counting(self) for name in ("left", "right")}

@@ -2,11 +2,9 @@
 
 #include <stdio.h>
 
-#include "lib/base/cleanup.h"
 #include "node/api/rounds/rounds.h"
 #include "model/read_member.h"
-#include "node/views/retry/late_success.h"
-#include "state/jobs/selection.h"
+#include "state/rounds/late_success.h"
 #include "state/values/outputs.h"
 
 static const char *const nothing[] = {NULL};
@@ -129,10 +127,10 @@ void resume_body_read(struct resume_body *body, const cJSON *json, struct round_
 }
 
 /* Outputs of the request replace those of the run. */
-static enum status mark_late_success(struct resume_body *body, uint64_t serial, const struct execution_row *run,
+static enum status mark_late_success(struct resume_body *body, uint64_t serial, const struct step_row *step,
                                      struct round_reader *r)
 {
-    auto_json cJSON *outputs = document_member_parse(run->json, "late_outputs");
+    TRY(state_find_late_success_of_step(r->view, serial, step, NULL, r->err));
 
     uint32_t index = 0;
     while (index < body->request.mark_count && body->marks[index].serial != serial)
@@ -148,15 +146,7 @@ static enum status mark_late_success(struct resume_body *body, uint64_t serial, 
         buffer_init(list, RUN_OUTPUTS_BYTES_MAX);
     }
 
-    struct job_spec spec;
-    struct value given;
-    const cJSON *output;
-    TRY(state_get_spec(r->view, serial, &spec, r->err));
-    cJSON_ArrayForEach(output, outputs) {
-        const char *name = output->string;
-        if (texts_have(spec.rules.outputs, name) && !values_find(buffer_bytes(list), name, &given))
-            TRY(outputs_add(spec.rules.outputs, name, name, output, list, r->err));
-    }
+    TRY(state_find_late_success_of_step(r->view, serial, step, list, r->err));
     body->marks[index] = (struct resume_mark){.serial = serial, .outputs = buffer_bytes(list)};
     return STATUS_OK;
 }
@@ -168,15 +158,11 @@ enum status resume_body_mark_late_successes(struct resume_body *body, struct rou
 
     for (uint64_t serial = 0;;) {
         struct step_row step;
-        enum status status = state_next_step(r->view, &r->round, serial, &serial, &step, r->err);
+        const enum status status = state_next_step(r->view, &r->round, serial, &serial, &step, r->err);
         if (status != STATUS_OK)
             return or_absent(status);
 
-        struct execution_row run;
-        status = late_success_of_step(r->view, serial, &step, &run, r->err);
-        if (status == STATUS_OK)
-            status = mark_late_success(body, serial, &run, r);
-        TRY(or_absent(status));
+        TRY(or_absent(mark_late_success(body, serial, &step, r)));
     }
 }
 

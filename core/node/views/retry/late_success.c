@@ -4,38 +4,12 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
-#include "state/jobs/selection.h"
-#include "state/runs/ended.h"
+#include "state/rounds/late_success.h"
 #include "state/tables.h"
 
 enum { TIMES_READ_MAX = 100 };
 
 #define WORK_IS_DONE "a lost run has succeeded after all, so it must not run again; "
-
-/* `nodes` lack the work, under `placement: all`. NOT_FOUND: the work may be undone. */
-static enum status find_run(struct state_view *view, uint64_t serial, const struct id *execution, const char *nodes,
-                            struct execution_row *ret, struct error *err)
-{
-    struct job_spec spec;
-    TRY(state_get_spec(view, serial, &spec, err));
-    TRY(state_get_execution(view, execution, ret, err));
-    if (!texts_equal(document_member(ret->json, "late_success"), (struct bytes){"true", strlen("true")}))
-        return STATUS_NOT_FOUND;
-
-    char node[NODE_TEXT_SIZE], only_node[NODE_TEXT_SIZE + 1];
-    ended_node(ret, node);
-    (void)snprintf(only_node, sizeof only_node, "%s ", node);
-    const bool others_may_lack_work = spec.placement == PLACEMENT_ALL && strcmp(nodes, only_node) != 0;
-    return others_may_lack_work ? STATUS_NOT_FOUND : STATUS_OK;
-}
-
-enum status late_success_of_step(struct state_view *view, uint64_t serial, const struct step_row *step,
-                                 struct execution_row *ret, struct error *err)
-{
-    if (step->end.status != RUN_LOST || step->open > 0 || step->is_waiting)
-        return STATUS_NOT_FOUND;
-    return find_run(view, serial, &step->execution, step->nodes, ret, err);
-}
 
 static enum status find_in_part(struct state_view *view, const struct problem *problem, const struct problem_part *part,
                                 struct error *err)
@@ -43,8 +17,7 @@ static enum status find_in_part(struct state_view *view, const struct problem *p
     if (part->status != RUN_LOST)
         return STATUS_NOT_FOUND;
 
-    struct execution_row run;
-    return find_run(view, problem->key.serial, &part->execution, problem->nodes, &run, err);
+    return state_find_late_success(view, problem->key.serial, &part->execution, problem->nodes, err);
 }
 
 static enum status find_due_time(struct state_view *view, const struct problem *problem, struct problem_part *ret,
@@ -75,9 +48,8 @@ static enum status advise_resume(struct state_view *view, uint64_t serial, const
         return STATUS_NOT_FOUND;
 
     struct step_row step;
-    struct execution_row run;
     TRY(state_get_step(view, &round.id, serial, &step, err));
-    TRY(late_success_of_step(view, serial, &step, &run, err));
+    TRY(state_find_late_success_of_step(view, serial, &step, NULL, err));
 
     char id[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, &round.id, id);

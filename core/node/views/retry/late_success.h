@@ -4,7 +4,6 @@
 #define CHRONOS_NODE_VIEWS_RETRY_LATE_SUCCESS_H
 
 #include "node/views/problems.h"
-#include "state/rounds/read.h"
 
 struct late_success {
     const char *why_no_retry;          /* NULL: there is no such work */
@@ -12,9 +11,5 @@ struct late_success {
 };
 must_use enum status late_success_find(struct state_view *view, const struct problem *problem, struct late_success *ret,
                                        struct error *err);
-
-/* Finds the lost run that has done all work of the step. NOT_FOUND: there is none. */
-must_use enum status late_success_of_step(struct state_view *view, uint64_t serial, const struct step_row *step,
-                                          struct execution_row *ret, struct error *err);
 
 #endif

@@ -5,7 +5,9 @@
 #include "node/views/retry/items.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
+#include "state/problems/classes.h"
 #include "state/rounds/conditions.h"
+#include "state/rounds/late_success.h"
 #include "state/rows/members.h"
 #include "state/sets/items.h"
 #include "state/tables.h"
@@ -13,7 +15,7 @@
 struct survey {
     struct retry_planner *p;
     struct round_reader *r;
-    /* First the steps whose hosts lack nothing, then those that a later success covers. */
+    /* First the steps whose hosts lack nothing, then the late successes, then those that a later success covers. */
     struct resume_mark marks[RESUME_MARKS_MAX];
     struct buffer outputs[RESUME_MARKS_MAX];
     uint32_t count, settled;
@@ -139,6 +141,35 @@ static enum status survey_steps(struct survey *s)
     return or_absent(status);
 }
 
+/* NOT_FOUND: the step has no late success. */
+static enum status mark_late_success(struct survey *s, uint64_t serial, const struct step_row *step)
+{
+    TRY(state_find_late_success_of_step(s->r->view, serial, step, NULL, s->r->err));
+    if (s->count == RESUME_MARKS_MAX)
+        return error_set(s->r->err, STATUS_TOO_MANY,
+                         "more than %d steps of the round count as done; use round retry --from", RESUME_MARKS_MAX);
+
+    struct resume_mark *mark = &s->marks[s->count];
+    struct buffer *outputs = &s->outputs[s->count++];
+    buffer_init(outputs, RUN_OUTPUTS_BYTES_MAX);
+    TRY(state_find_late_success_of_step(s->r->view, serial, step, outputs, s->r->err));
+    *mark = (struct resume_mark){.serial = serial, .outputs = buffer_bytes(outputs)};
+    return STATUS_OK;
+}
+
+/* A correction asks for other work than the lost run has done. */
+static enum status mark_late_successes(struct survey *s)
+{
+    for (uint64_t serial = 0; s->p->request->params == NULL;) {
+        struct step_row step;
+        const enum status status = state_next_step(s->r->view, &s->r->round, serial, &serial, &step, s->r->err);
+        if (status)
+            return or_absent(status);
+        TRY(or_absent(mark_late_success(s, serial, &step)));
+    }
+    return STATUS_OK;
+}
+
 /* A step that follows its parents counts as done only if another round has done this very time. */
 static enum status mark_if_covered(struct survey *s, const struct resume_step *planned)
 {
@@ -174,7 +205,7 @@ static enum status leave_out_covered(struct survey *s, struct resume_request *re
     for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count && !status; step++)
         if (may_run(step) && !step->is_completing && step->serial != s->p->serial)
             status = or_absent(mark_if_covered(s, step));
-    if (status || s->count == s->settled)
+    if (status || s->count == request->mark_count)
         return status;
     shorter.mark_count = s->count;
     status = retry_plan_resume(s->r, &shorter, false, graph, &other);
@@ -271,6 +302,41 @@ static enum status check_steps(struct survey *s, const struct resume_plan *plan)
     }
     *s->r->err = s->drained;
     return STATUS_CONFLICT;
+}
+
+/* A retry of the problem of a gathering step must not repeat items whose problems a person has dismissed. Such items
+ * lack their work although they have neither a problem nor a newer result. */
+static enum status check_dismissed_items(struct survey *s, const struct resume_plan *plan)
+{
+    if (s->p->request->target == RETRY_OF_ROUND)
+        return STATUS_OK;
+
+    struct round_reader *r = s->r;
+    struct step_row step;
+    const enum status status = state_get_step(r->view, &r->round.id, s->p->serial, &step, r->err);
+    if (status || work_end_of(&step.end, false) != WORK_BLOCKED)
+        return or_absent(status);
+
+    const struct resume_step *items = resume_plan_find(plan, (uint64_t)step.end.culprit);
+    if (items == NULL || items->action != RESUME_ITEMS || items->has_newer_result)
+        return STATUS_OK;
+
+    bool gathers = false;
+    bool has_problem = false;
+    TRY(state_step_gathers(r->view, &r->round.id, s->p->serial, &gathers, r->err));
+    TRY(state_items_have_problem(r->view, &r->round.id, items->serial, &has_problem, r->err));
+    if (!gathers || has_problem)
+        return STATUS_OK;
+
+    char id[ID_TEXT_SIZE];
+    struct job_spec spec;
+    id_format(EXECUTION_ID_PREFIX, &r->round.id, id);
+    TRY(state_get_spec(r->view, s->p->serial, &spec, r->err));
+    plan_suggest(s->p, "round retry %s --from %s", id, spec.name);
+    return error_set(r->err, STATUS_CONFLICT,
+                     "the problems of some items were dismissed; to gather without them: chronosctl round retry %s "
+                     "--from %s. Without --from, it repeats them first",
+                     id, spec.name);
 }
 
 /* --- the action --- */
@@ -404,6 +470,8 @@ static enum status plan_surveyed(struct survey *s, struct graph *graph)
     if (!status && s->p->request->target != RETRY_OF_ROUND && s->p->request->params == NULL)
         status = leave_out_covered(s, &request, graph, &plan);
     if (!status)
+        status = check_dismissed_items(s, &plan);
+    if (!status)
         status = check_steps(s, &plan);
     if (!status)
         status = judge_overwrites(s, &request, &plan);
@@ -428,7 +496,11 @@ enum status plan_round(struct retry_planner *p, struct round_reader *r)
     enum status status = round_survey(r, &graph);
     if (!status)
         status = round_check_scope(r, &graph); /* before the plan, whose refusals name jobs */
-    if (!status && !(status = survey_steps(&s)))
+    if (!status)
+        status = survey_steps(&s);
+    if (!status)
+        status = mark_late_successes(&s);
+    if (!status)
         status = plan_surveyed(&s, &graph);
     for (uint32_t i = 0; i < s.count; i++)
         buffer_deinit(&s.outputs[i]);

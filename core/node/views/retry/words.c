@@ -367,14 +367,27 @@ static enum status add_running_step(struct plan_words *words, struct round_reade
     if (!status)
         status = plan_words_add_run(words, r->view, r->scope, &work, r->err);
     buffer_deinit(&params);
-    return status;
+    if (status || !planned->lacks_items)
+        return status;
+
+    struct job_spec spec;
+    TRY(state_get_spec(r->view, serial, &spec, r->err));
+    warnings_add_about(&words->warnings, "step_ran_without_work", "", SUBJECT("job", spec.name),
+                       "%s runs without the items that were dismissed or cancelled; their entries have no value",
+                       spec.name);
+    return STATUS_OK;
 }
 
 static void add_items(struct plan_words *words, const struct job_spec *spec, const struct resume_step *step)
 {
-    if (words->line_count++ < PLAN_LINES_MAX)
+    const uint32_t resumed = step->item_count - step->late_count;
+    if ((resumed > 0 || step->late_count == 0) && words->line_count++ < PLAN_LINES_MAX)
         warnings_add_about(&words->lines, "step", "", SUBJECT("job", spec->name), "%s resumes for %u item%s",
-                           spec->name, step->item_count, step->item_count == 1 ? "" : "s");
+                           spec->name, resumed, resumed == 1 ? "" : "s");
+    if (step->late_count > 0 && words->line_count++ < PLAN_LINES_MAX)
+        warnings_add_about(&words->lines, "step", "", SUBJECT("job", spec->name),
+                           "%s is marked as done for %u item%s whose lost run has succeeded", spec->name,
+                           step->late_count, step->late_count == 1 ? "" : "s");
     if (step->is_changed && words->line_count <= PLAN_LINES_MAX)
         add_change(words, spec);
     if (step->is_overtaken)

@@ -1,5 +1,6 @@
 /* The problems of a round that has items (state/sets/items.h). The problems of items have the values of their item,
  * and those of the list and of the steps that gather have the values of the parent. So no index links the two. */
+#include "state/policy/owed_work.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/correction.h"
@@ -44,9 +45,35 @@ enum status problems_cover_list(struct apply *a, const struct step *summary)
     return job_problems_close(&p, problems_cover(&p, &work, &done));
 }
 
-/* A person has dismissed the last problem of the items, and so does not want the step that they block either. */
+enum status problems_find_owed_gather(struct apply *a, const struct work *work, const struct step_end *end, bool *ret)
+{
+    *ret = false;
+    if (end->reason != REASON_PARENT || end->is_planned || !has_rule(a, RULE_GATHER_STAYS_OWED))
+        return STATUS_OK;
+
+    struct round_row round;
+    TRY(or_absent(load_round(a, &work->round, &round)));
+    if (!round.has_summaries || end->culprit == 0 ||
+        !policy_gather_stays_owed((enum reason)end->cause, round.is_cancelled))
+        return STATUS_OK;
+
+    struct step culprit;
+    TRY(or_absent(load_step(a, &work->round, (uint64_t)end->culprit, &culprit)));
+    if (!step_has_items(&culprit.row))
+        return STATUS_OK;
+    return state_step_gathers(&a->view, &work->round, work->serial, ret, a->err);
+}
+
+/* A person has dismissed the last problem of the items. The step that gathers them keeps its problem, which stands for
+ * the steps below it. */
 static enum status release_block(struct job_problems *p, const struct step *step, uint64_t values)
 {
+    bool is_owed = false;
+    TRY(problems_find_owed_gather(p->a, &(struct work){.serial = step->serial, .round = step->round}, &step->row.end,
+                                  &is_owed));
+    if (is_owed)
+        return problems_find_stranded(p, values);
+
     bool is_explained = false;
     TRY(state_items_have_problem(&p->a->view, &step->round, (uint64_t)step->row.end.culprit, &is_explained, p->a->err));
     if (is_explained)

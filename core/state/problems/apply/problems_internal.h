@@ -98,6 +98,7 @@ struct work {
     bool has_hosts;      /* each of its hosts has a row that says whether it lacks the work */
     uint64_t only_hosts; /* of a run with STEP_IS_NARROWED: a hash of its patterns; otherwise 0 */
     bool is_of_set;      /* ROUND_OF_SET */
+    bool is_owed_gather; /* problems_find_owed_gather */
     struct id execution; /* zero: the time had no run */
     bool has_params;
     int64_t now_ms; /* 0 below RULE_DUE_ORDER */
@@ -231,6 +232,10 @@ must_use enum status problem_settle_times(struct job_problems *p, struct problem
 must_use enum status problems_follow_round(struct apply *a, const struct id *round);
 
 /* --- items.c (state/sets/items.h) --- */
+
+/* Whether the work is a step that gathers, which its items have blocked, and which needs a problem of its own. */
+must_use enum status problems_find_owed_gather(struct apply *a, const struct work *work, const struct step_end *end,
+                                               bool *ret);
 
 struct id problem_newest_round(const struct problem *problem);
 /* A summary has a list now. That covers what its job lacked for the whole list, as opposed to one item. */

@@ -128,7 +128,8 @@ static enum status count_gap(struct job_problems *p, const struct work *work, co
     bool covered = false;
     /* The problem of the step that blocks it has this time of the backfill, or the call. After an edit, there is no
      * such step. */
-    enum status status = gap->event == EVENT_BLOCKED && work->is_backfill && gap->part.culprit != 0
+    const bool has_time_above = gap->event == EVENT_BLOCKED && work->is_backfill && !work->is_owed_gather;
+    enum status status = has_time_above && gap->part.culprit != 0
                              ? apply_exists(p->a, KEY(&steps_table, &work->round, gap->part.culprit), &covered)
                              : STATUS_OK;
     if (!status && !covered && gap->event == EVENT_BLOCKED)
@@ -362,6 +363,10 @@ static enum status count_end(struct job_problems *p, const struct job_marks *mar
     if (!status && end == WORK_NOT_WANTED && is_dropped(p->a, &result->end))
         status = judge_dropped(p->a, &work, &result->end, &end);
     if (!status)
+        status = problems_find_owed_gather(p->a, &work, &result->end, &work.is_owed_gather);
+    if (work.is_owed_gather)
+        end = WORK_BLOCKED;
+    if (!status)
         status = count_work(p, &work, marks, result, end, ret_is_added);
     if (!status && work.has_hosts)
         status = narrowed_review(p, work.values);
@@ -402,6 +407,7 @@ enum status problems_count_result(struct apply *a, uint64_t serial, struct job_m
         end > WORK_NOT_WANTED || result->end.reason == REASON_REPLACED || result->end.reason == REASON_DISABLED;
     bool is_added = false, has_healed = false;
     looks |= is_dropped(a, &result->end);
+    looks |= result->end.reason == REASON_PARENT && !result->end.is_planned && has_rule(a, RULE_GATHER_STAYS_OWED);
     enum status status = looks ? STATUS_OK : job_has_problems(a, serial, &looks);
     if (!status && looks) {
         struct job_problems p;

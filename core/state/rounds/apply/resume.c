@@ -464,6 +464,28 @@ static enum status check_plans_of_items(struct apply *a, struct reader plans, bo
     return reader_done(&plans) ? STATUS_OK : apply_malformed(a);
 }
 
+/* Stores the outputs of the steps that the command marks in items, or without `stores` only checks them. */
+static enum status take_item_outputs(struct apply *a, bool stores)
+{
+    const struct bytes field = a->own.values[COMMAND_FIELD_ITEM_OUTPUTS - COMMAND_FIELD_OWN];
+    if (field.size == 0)
+        return STATUS_OK;
+
+    for (struct reader list = reader_of(field.data, field.size); list.at < list.end;) {
+        const struct id round = take_id(&list);
+        const uint64_t serial = take_u64(&list);
+        const struct bytes outputs = take_blob(&list);
+        if (list.failed || serial == 0 || !values_are_valid(outputs))
+            return apply_malformed(a);
+
+        bool has_step = false;
+        TRY(apply_exists(a, KEY(&steps_table, &round, serial), &has_step));
+        if (stores && has_step)
+            TRY(put_mark(a, &round, serial, outputs));
+    }
+    return STATUS_OK;
+}
+
 /* `marks` NULL: the round has none. */
 static enum status begin_resume(struct apply *a, const struct resumed *resumed, struct reader *marks, uint32_t *budget)
 {
@@ -507,6 +529,7 @@ enum status apply_round_resume(struct apply *a)
     bool items_fit = false;
     TRY(take_marks(a, &plans, NULL));
     TRY(check_plans_of_items(a, plans, &items_fit));
+    TRY(take_item_outputs(a, false));
 
     struct round round;
     const enum status status = state_find_round(&a->view, &resumed.round, &round, a->err);
@@ -524,6 +547,7 @@ enum status apply_round_resume(struct apply *a)
         return apply_refuse(a, STATUS_STALE);
 
     /* The items come first, so that the summaries wait for them. */
+    TRY(take_item_outputs(a, true));
     uint32_t budget = FOLLOW_LINKS_MAX;
     while (plans.at < plans.end) {
         const struct resumed item = take_resumed(&plans);
