@@ -793,6 +793,8 @@ void restore_encode(const struct restore *command, struct buffer *out)
         return;
     put_i64(out, command->snapshot_ms);
     put_i64(out, command->restored_ms);
+    if (command->holds_calls)
+        put_u8(out, 1);
 }
 
 void feature_level_encode(uint32_t level, struct buffer *out)

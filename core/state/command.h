@@ -409,6 +409,8 @@ struct restore {
     /* Wall-clock times. With them the command first raises the state to feature level 3, which the only member of a
      * new cluster may do. restored_ms 0: without them. */
     int64_t snapshot_ms, restored_ms;
+    /* With the times: calls that are due become failed calls. No log has this command, so it needs no level. */
+    bool holds_calls;
 };
 void restore_encode(const struct restore *command, struct buffer *out);
 

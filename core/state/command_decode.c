@@ -407,6 +407,7 @@ struct restore take_restore(struct reader *r)
     if (r->at < r->end) {
         restore.snapshot_ms = take_i64(r);
         restore.restored_ms = take_i64(r);
+        restore.holds_calls = r->at < r->end && take_bool(r);
     }
     return restore;
 }

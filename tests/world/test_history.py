@@ -89,7 +89,7 @@ class Retention(Later):
         self.node.post("/api/v1/jobs/mail/calls/drop", {})
         self.assertEqual(self.node.get("/api/v1/problems").json["problems"], [])
 
-    def test_a_failed_call_stays_while_it_is_young_or_has_its_run(self):
+    def test_a_failed_call_stays_until_it_is_dismissed_and_its_run_is_deleted(self):
         self.begin("storage: {executions_kept: 1, executions_per_job: 1}\n")
         self.node.create(name="mail", schedule="@manually", params=["to"], command="false")
         for key in "abcde":
@@ -97,7 +97,11 @@ class Retention(Later):
         self.node.clock.step(3700)
         self.assertEqual((self.failed_calls(), len(self.ids("mail")) < 5), (list("abcde"), True))
         self.pass_a_month()
-        self.assertEqual(self.failed_calls(), ["a", "e"])  # the first and the newest run of the problem
+        self.assertEqual(self.failed_calls(), list("abcde"))
+        problem, = self.node.get("/api/v1/problems").json["problems"]
+        self.node.post(f"/api/v1/problems/{problem['id']}/dismiss", {"comment": "sent by hand"})
+        self.pass_a_month()
+        self.assertEqual(self.failed_calls(), ["e"])  # the job keeps its newest run
 
     def test_a_problem_loses_the_values_of_its_deleted_run(self):
         self.begin("storage: {executions_kept: 0}\n")

@@ -181,7 +181,8 @@ static enum status forget_the_past(const struct restore_config *config, struct s
                                    const struct snapshot_info *info, const struct snapshot_summary *summary,
                                    struct error *err)
 {
-    struct restore restore = {.cluster = info->cluster_id, .keep_marks = config->catch_up};
+    struct restore restore = {
+        .cluster = info->cluster_id, .keep_marks = config->catch_up, .holds_calls = !config->catch_up};
     struct apply_result result;
     struct state_changes changes;
     struct buffer command;

@@ -83,6 +83,13 @@ must_use enum status repeat_end(struct call_queue *q, const struct call *call);
 /* The failed calls stay listed, but are no problem any more. */
 must_use enum status calls_dismiss(struct apply *a, uint64_t serial);
 
+/* --- restore.c --- */
+
+/* For RESTORE, after the open runs have ended: the waiting calls that are due become failed ones. */
+must_use enum status calls_restore(struct apply *a);
+/* As queue_add, for a call whose run has ended without a result. One from before a restore becomes a failed call. */
+must_use enum status queue_add_again(struct call_queue *q, const struct job_marks *marks, struct call *call);
+
 /* --- expire.c (level 4) --- */
 
 /* Looks at the failed calls whose runs lie between sweep->from and *to, which is sweep_next of the result. Lowers *to

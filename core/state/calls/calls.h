@@ -1,6 +1,6 @@
 /* Calls (feature level 3): triggers for later, as small rows of the table `calls`. A call waits in the queue of its
  * group, becomes a run, and is gone when that has succeeded. While it runs, only its run has it. A failed call stays
- * until retention deletes it.
+ * until it is repeated or dropped; retention deletes it only after a dismissal.
  *
  * Apply chooses the calls that start. The leader only knows struct call_counts of each job, so that memory and start
  * time do not depend on the number of calls or groups. Times are those of the wall clock. */

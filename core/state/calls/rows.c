@@ -327,7 +327,8 @@ static const struct member_field failed_run_fields[] = {INT(1, failed_call_run, 
                                                         STRING(2, failed_call_run, key), ID(3, failed_call_run, id),
                                                         INT(4, failed_call_run, ended_ms)};
 
-/* Key: the newest run of a call that has failed at level 4. The row outlives a deleted job. */
+/* Key: the newest run of a call that has failed at level 4, or its own id if it has had none. The row outlives a
+ * deleted job. */
 const struct row_table failed_call_runs_table = {
     .name = "failed_call_runs",
     .store = STATE_COPIES,

@@ -231,6 +231,8 @@ enum rule {
     RULE_FINAL_LOSS_OF_CALLS = 10, /* a call is repeated although the work of its lost attempt may still be running */
     RULE_UNDECIDED_TIMES = 10,     /* a due time that the agent has never handled stays `not_reported` */
     RULE_GATHER_STAYS_OWED = 10,   /* a step that gathers has no problem once an item is dismissed or cancelled */
+    RULE_FAILED_CALLS_STAY = 10,   /* retention deletes a failed call that nobody has dismissed */
+    RULE_RESTORE_HOLDS_CALLS = 10, /* a call whose run has outlived a restore runs again by itself */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -30,3 +30,13 @@ bool policy_gather_stays_owed(enum reason cause, bool is_round_cancelled)
         return !is_round_cancelled;
     return reason_class(cause) != CLASS_NOT_WANTED;
 }
+
+bool policy_restore_holds_call(int64_t at_ms, int64_t dropped_ms)
+{
+    return at_ms < dropped_ms;
+}
+
+bool policy_keeps_failed_call(bool is_dismissed, uint32_t runs_kept)
+{
+    return !is_dismissed && runs_kept > 0;
+}

@@ -32,4 +32,12 @@ int64_t policy_backfill_owns_from(const struct backfill_row *active, int64_t ask
  * single items is none about that step, unlike a cancel of the whole round or a setting of a job. */
 bool policy_gather_stays_owed(enum reason cause, bool is_round_cancelled);
 
+/* --- calls --- */
+
+/* Whether a call with this time waits for a retry. `dropped_ms`: of the newest restore without a catch-up; 0: none. */
+bool policy_restore_holds_call(int64_t at_ms, int64_t dropped_ms);
+/* Whether a failed call stays at any age. With `storage.executions_kept: 0`, a person has asked to delete all old work.
+ */
+bool policy_keeps_failed_call(bool is_dismissed, uint32_t runs_kept);
+
 #endif

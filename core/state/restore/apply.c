@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "state/calls/apply_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/idempotency/apply_internal.h"
 #include "state/level.h"
@@ -177,6 +178,8 @@ enum status apply_restore(struct apply *a)
         status = hosts_restore(a);
     if (!status)
         status = apply_each_key(a, &open_table, end_run);
+    if (!status && restore.holds_calls)
+        status = calls_restore(a);
     if (!status && !has_times && !restore.keep_marks)
         status = move_marks(a);
     if (!status)

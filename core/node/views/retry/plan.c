@@ -281,6 +281,8 @@ static enum status plan_calls(struct retry_planner *p, const struct problem *pro
                            "%s has more failed calls; retry again, or use call retry", job);
     if (calls.count > 0)
         status = plan_words_add_calls(&p->plan->words, p->view, calls.serial, texts_of(&p->plan->call_keys), p->err);
+    if (!status && calls.count > 0)
+        status = warn_of_restore(&p->plan->words.warnings, p->view, job, problem->since_ms, p->err);
     if (status || calls.lost == 0)
         return status;
     return plan_leave_out(p, error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%u call%s: %s", calls.lost,

@@ -67,7 +67,7 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
         call.at_ms = id_time_ms(&run->execution);
     }
     if (status || fate == FATE_WAITS)
-        return status ? status : queue_add(q, &call);
+        return status ? status : queue_add_again(q, marks, &call);
     status = repeat_end(q, &call);
     if (!status && fate == FATE_FAILED)
         status = failed_add(q, &call, end->completed_ms);

@@ -1,7 +1,23 @@
-/* SWEEP deletes a failed call that is too old, unless it keeps the call's run. The problem of the job still counts it.
- */
+/* SWEEP deletes a failed call that is too old, unless it keeps the call's run, or policy_keeps_failed_call. If nobody
+ * has dismissed a deleted call, the problem of the job still counts it. */
 #include "state/calls/apply_internal.h"
+#include "state/policy/owed_work.h"
 #include "state/retention/apply_internal.h"
+
+static enum status find_if_kept(struct apply *a, const struct row_key *key, bool *ret)
+{
+    *ret = false;
+    if (!has_rule(a, RULE_FAILED_CALLS_STAY))
+        return STATUS_OK;
+
+    struct call_counts counts;
+    struct call call;
+    TRY(apply_find(a, KEY(&sched_table, key_number(key, 0))));
+    TRY(apply_get(a, KEY(&call_counts_table, key_number(key, 0)), &counts));
+    TRY(apply_get(a, key, &call));
+    *ret = policy_keeps_failed_call(call_is_dismissed(&counts, &call), sweep_kept_per_job(a));
+    return STATUS_OK;
+}
 
 /* NOT_FOUND: the job is deleted. */
 static enum status expire_call(struct apply *a, const struct row_key *key)
@@ -40,8 +56,15 @@ enum status calls_sweep(struct apply *a, const struct sweep *sweep, struct id *t
         if (failed.ended_ms >= sweep->before_ms || (status = sweep_has_deleted(a, sweep, &run, &is_deleted)) ||
             !is_deleted)
             continue;
+        const struct row_key *key = KEY(&failed_calls_table, failed.serial, failed.key, &failed.id);
+        bool is_kept = false;
+        status = find_if_kept(a, key, &is_kept);
+        if (is_kept)
+            continue;
+
         deleted++;
-        status = expire_call(a, KEY(&failed_calls_table, failed.serial, failed.key, &failed.id));
+        if (!status)
+            status = expire_call(a, key);
         if (status == STATUS_NOT_FOUND)
             status = apply_delete(a, &rows.key);
     }
@@ -56,5 +79,10 @@ enum status calls_expire_inherited(struct apply *a, const struct sweep *sweep, s
         return rows->status;
     const enum status status =
         call.failed_ms == 0 ? sweep_has_deleted(a, sweep, &call.execution, &is_deleted) : STATUS_OK;
-    return status || !is_deleted ? status : or_absent(expire_call(a, &rows->key));
+    if (status || !is_deleted)
+        return status;
+
+    bool is_kept = false;
+    TRY(or_absent(find_if_kept(a, &rows->key, &is_kept)));
+    return is_kept ? STATUS_OK : or_absent(expire_call(a, &rows->key));
 }

@@ -6,6 +6,12 @@ int64_t queue_count_unfinished(const struct call_queue *q)
     return q->counts.of[CALL_FAILED] - q->counts.dismissed + q->counts.repeated + q->counts.expired;
 }
 
+/* The key in failed_call_runs_table. A call that a restore has held may have had no run. */
+static const struct id *age_key(const struct call *call)
+{
+    return id_is_zero(&call->execution) ? &call->id : &call->execution;
+}
+
 enum status failed_add(struct call_queue *q, struct call *call, int64_t ended_ms)
 {
     struct apply *a = q->a;
@@ -18,7 +24,7 @@ enum status failed_add(struct call_queue *q, struct call *call, int64_t ended_ms
     if (status || !has_rule(a, RULE_ALL_EXPIRES))
         return status;
     memcpy(run.key, call->key, sizeof run.key);
-    return apply_put(a, KEY(&failed_call_runs_table, &call->execution), &run);
+    return apply_put(a, KEY(&failed_call_runs_table, age_key(call)), &run);
 }
 
 enum status failed_remove(struct call_queue *q, const struct row_key *at, bool repeats, struct call *ret)
@@ -32,7 +38,7 @@ enum status failed_remove(struct call_queue *q, const struct row_key *at, bool r
     queue_count_bytes(q, ret, -1);
     status = apply_delete(q->a, at);
     if (!status && has_rule(q->a, RULE_ALL_EXPIRES))
-        status = apply_drop(q->a, KEY(&failed_call_runs_table, &ret->execution));
+        status = apply_drop(q->a, KEY(&failed_call_runs_table, age_key(ret)));
     if (status || !repeats || is_dismissed || !has_rule(q->a, RULE_PROBLEMS))
         return status;
     q->counts.repeated++;

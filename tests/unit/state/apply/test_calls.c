@@ -337,18 +337,39 @@ static void a_call_leaves_the_failure_of_a_trigger(void **state)
     assert_int_equal(health_of(&w).troubles, TROUBLE_FAILED);
 }
 
-static void a_restore_puts_running_calls_back(void **state)
+/* Two calls are running in the snapshot, and a third one waits. */
+static void restore_with_calls(struct world *w, void **state, bool catches_up)
+{
+    begin(w, state, (struct job_rules){.calls_group_max_concurrent = 2}, 10);
+    put_many(w, "a", 3, "", 0);
+    assert_string_equal(take(w, 8), "a0 a1 ");
+    w->f->now_ms += 1000;
+
+    struct buffer command = command_buffer();
+    const struct restore restore = {.keep_marks = catches_up,
+                                    .holds_calls = !catches_up,
+                                    .snapshot_ms = w->f->now_ms,
+                                    .restored_ms = w->f->now_ms + 1};
+    restore_encode(&restore, &command);
+    w->f->unchecked = true; /* it publishes no changes */
+    assert_int_equal(fixture_apply(w->f, &command).status, STATUS_OK);
+}
+
+static void a_restore_that_catches_up_puts_running_calls_back(void **state)
 {
     struct world w;
-    begin(&w, state, (struct job_rules){.calls_group_max_concurrent = 2}, 10);
-    put_many(&w, "a", 3, "", 0);
-    assert_string_equal(take(&w, 8), "a0 a1 ");
-    struct buffer command = command_buffer();
-    restore_encode(&(struct restore){.snapshot_ms = w.f->now_ms, .restored_ms = w.f->now_ms + 1}, &command);
-    w.f->unchecked = true; /* it publishes no changes */
-    assert_int_equal(fixture_apply(w.f, &command).status, STATUS_OK);
+    restore_with_calls(&w, state, true);
     assert_int_equal(health_of(&w).troubles, 0);
     assert_string_equal(take(&w, 8), "a0 a1 ");
+}
+
+static void a_restore_turns_due_calls_into_failed_ones(void **state)
+{
+    struct world w;
+    restore_with_calls(&w, state, false);
+    assert_int_equal(health_of(&w).troubles, TROUBLE_FAILED);
+    assert_int_equal(counts_of(&w).of[CALL_FAILED], 3);
+    assert_int_equal(counts_of(&w).of[CALL_WAITING], 0);
 }
 
 static void the_calls_of_a_deleted_job_go_in_steps(void **state)
@@ -475,7 +496,8 @@ int main(void)
         TEST(a_lost_call_returns_until_it_has_failed),
         TEST(a_failed_call_names_no_deleted_run),
         TEST(a_call_leaves_the_failure_of_a_trigger),
-        TEST(a_restore_puts_running_calls_back),
+        TEST(a_restore_that_catches_up_puts_running_calls_back),
+        TEST(a_restore_turns_due_calls_into_failed_ones),
         TEST(the_calls_of_a_deleted_job_go_in_steps),
         TEST(a_job_has_a_limit_of_calls),
         TEST(random_histories_keep_the_rules),
