@@ -247,8 +247,8 @@ class Sources(PlanCase):
         for fields in ({}, {"enabled": True}, {"timeout": "5m"}):
             self.assertIn("stays disabled, as it was by ana", str(entry(self.apply(jobs=[job("a", **fields)], source="git"), "a")["standing_warnings"]))
             self.assertFalse(self.job("a")["enabled"])
-        self.assertIn("enables the job, which was disabled by ana", str(entry(self.apply(jobs=[job("a")]), "a")["warnings"]))
-        self.assertTrue(self.job("a")["enabled"])
+        self.assertIn("stays disabled, as it was by ana", str(entry(self.apply(jobs=[job("a")]), "a")["standing_warnings"]))
+        self.assertFalse(self.job("a")["enabled"])
 
     def test_a_file_disables_a_job(self):
         for fields in ({"enabled": False}, {}, {"enabled": False}, {"enabled": True}):
@@ -290,12 +290,13 @@ class Clients(PlanCase):
         self.apply(jobs=[job("a")])
         self.ctl("job", "diff", "-f", self.jobs(job("a", description="x")), "--fail-on", "warning")
         self.call("POST", "jobs/a/disable")
-        path = self.jobs(job("a"))
+        _, said = self.ctl("job", "apply", "-f", self.jobs(job("a", description="y")), "--fail-on", "warning")
+        self.assertIn("stays disabled, as it was by root at 2035", said)
+        path = self.jobs(job("a", on_excluded="next"))  # which has no effect without a calendar
         self.ctl("job", "diff", "-f", path, "--fail-on", "error")
         self.ctl("job", "diff", "-f", path, "--fail-on", "warning", code=REFUSED)
         self.assertIn("nothing was changed", self.err("job", "apply", "-f", path, "--fail-on", "warning", code=REFUSED))
-        self.assertFalse(self.job("a")["enabled"])
-        self.assertRegex(self.out("job", "apply", "-f", path), r'^job "a" updated .*; this enables the job, which was disabled by root at 2035')
+        self.assertEqual((self.job("a")["description"], self.job("a")["enabled"]), ("y", False))
         self.ctl("job", "diff", "-f", path, "--fail-on", "info", code=USAGE)
 
     def test_a_saved_plan(self):

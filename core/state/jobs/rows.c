@@ -253,7 +253,13 @@ enum status job_marks_decode(struct bytes row, struct job_marks *ret, struct err
     return STATUS_OK;
 }
 
-enum { JOB_FIELD_UPDATED_BY = 1, JOB_FIELD_DISABLED = 2, JOB_FIELD_DISABLED_AT = 3, JOB_FIELD_REVISION = 4 };
+enum {
+    JOB_FIELD_UPDATED_BY = 1,
+    JOB_FIELD_DISABLED = 2,
+    JOB_FIELD_DISABLED_AT = 3,
+    JOB_FIELD_REVISION = 4,
+    JOB_FIELD_DISABLED_BY = 5
+};
 
 static void put_job_fields(struct buffer *out, const struct job_row *row)
 {
@@ -268,6 +274,9 @@ static void put_job_fields(struct buffer *out, const struct job_row *row)
         put_field(out, JOB_FIELD_DISABLED_AT, (struct bytes){at, sizeof at});
     if (row->revision.size > 0)
         put_field(out, JOB_FIELD_REVISION, row->revision);
+    const uint8_t by = (uint8_t)row->disabled_by;
+    if (by != DISABLED_BY_UNKNOWN)
+        put_field(out, JOB_FIELD_DISABLED_BY, (struct bytes){&by, sizeof by});
     fields_end(out, begin);
 }
 
@@ -284,15 +293,17 @@ static void take_job_fields(struct reader *fields, struct job_row *ret)
             ret->disabled_ms = (int64_t)load_le64(bytes);
         else if (tag == JOB_FIELD_REVISION && value.size > 0 && bytes[value.size - 1] == '\0')
             ret->revision = value;
+        else if (tag == JOB_FIELD_DISABLED_BY && value.size == 1 && *bytes <= DISABLED_BY_FILE)
+            ret->disabled_by = (enum disabled_by) * bytes;
         else
-            fields->failed |= tag <= JOB_FIELD_REVISION;
+            fields->failed |= tag <= JOB_FIELD_DISABLED_BY;
     }
 }
 
 void job_row_encode(const struct job_row *row, struct buffer *out)
 {
     bool is_tagged = row->updated_by.size > 0 || row->disabled_reason != DISABLED_NONE || row->disabled_ms != 0 ||
-                     row->revision.size > 0;
+                     row->revision.size > 0 || row->disabled_by != DISABLED_BY_UNKNOWN;
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_u64(out, row->serial);
     put_u32(out, row->version);

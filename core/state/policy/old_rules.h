@@ -233,6 +233,8 @@ enum rule {
     RULE_GATHER_STAYS_OWED = 10,   /* a step that gathers has no problem once an item is dismissed or cancelled */
     RULE_FAILED_CALLS_STAY = 10,   /* retention deletes a failed call that nobody has dismissed */
     RULE_RESTORE_HOLDS_CALLS = 10, /* a call whose run has outlived a restore runs again by itself */
+    RULE_DISABLED_BY = 10, /* a job does not record whether a person or a file without a source has disabled it */
+    RULE_LATE_PARTIAL_SUCCESS = 10, /* a late success leaves the failure of its run if a named host is missing */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

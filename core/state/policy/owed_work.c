@@ -40,3 +40,24 @@ bool policy_keeps_failed_call(bool is_dismissed, uint32_t runs_kept)
 {
     return !is_dismissed && runs_kept > 0;
 }
+
+bool policy_pause_owes_time(bool is_by_name, int64_t gap_ms)
+{
+    return !is_by_name && gap_ms > RARE_GAP_MS;
+}
+
+bool policy_moves_keep_mark(enum on_excluded before, enum on_excluded after)
+{
+    /* Under `skip`, a job has given up its excluded times, and `next` would bring them back. */
+    if (before == ON_EXCLUDED_SKIP)
+        return after == ON_EXCLUDED_PREVIOUS;
+
+    /* `skip` has no move marks, so it would repeat a time that has run early. */
+    return before == ON_EXCLUDED_NEXT || after != ON_EXCLUDED_SKIP;
+}
+
+bool policy_apply_keeps_disabled(const struct job_row *job, bool is_disabled_by_file)
+{
+    const bool is_of_person = job->disabled_reason == DISABLED_USER || job->disabled_reason == DISABLED_NONE;
+    return !job->enabled && is_of_person && !is_disabled_by_file;
+}

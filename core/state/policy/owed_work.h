@@ -3,7 +3,7 @@
 #ifndef CHRONOS_STATE_POLICY_OWED_WORK_H
 #define CHRONOS_STATE_POLICY_OWED_WORK_H
 
-#include "state/rows/rules.h"
+#include "state/rows/record.h"
 
 /* --- backfills --- */
 
@@ -39,5 +39,20 @@ bool policy_restore_holds_call(int64_t at_ms, int64_t dropped_ms);
 /* Whether a failed call stays at any age. With `storage.executions_kept: 0`, a person has asked to delete all old work.
  */
 bool policy_keeps_failed_call(bool is_dismissed, uint32_t runs_kept);
+
+/* --- pauses --- */
+
+#define RARE_GAP_MS (INT64_C(4) * 24 * 3600 * 1000)
+/* Whether a due time that a pause has taken becomes a problem. `gap_ms`: until the job's next due time. A pause that
+ * names the job is meant for that job, unlike a pause of all jobs or by tag. */
+bool policy_pause_owes_time(bool is_by_name, int64_t gap_ms);
+
+/* --- edits --- */
+
+/* Whether the job's mark stays at an edit that changes only its calendars or `on_excluded`. It does so at the edit of a
+ * calendar, and a time that moves into the past is then missed instead of dropped. */
+bool policy_moves_keep_mark(enum on_excluded before, enum on_excluded after);
+/* Whether an apply leaves the job disabled because a person has disabled it. */
+bool policy_apply_keeps_disabled(const struct job_row *job, bool is_disabled_by_file);
 
 #endif

@@ -282,6 +282,9 @@ void marks_set_success_due(struct job_marks *marks, int64_t due_ms);
 size_t job_marks_encode(const struct job_marks *marks, uint8_t out[JOB_MARKS_SIZE_MAX]);
 must_use enum status job_marks_decode(struct bytes row, struct job_marks *ret, struct error *err);
 
+/* Who has last asked for a job to be disabled. A source records that itself (state/sources/sources.h). Stored. */
+enum disabled_by { DISABLED_BY_UNKNOWN, DISABLED_BY_PERSON, DISABLED_BY_FILE };
+
 /* Table `jobs`, key = id (16 bytes): a header, and the user's document, normalised, WITHOUT enabled, id, version and
  * times: "{"name":...}". Readers put these fields in front. */
 struct job_row {
@@ -296,6 +299,8 @@ struct job_row {
     int64_t disabled_ms;                  /* when the job disabled itself, which makes no new version; 0: it did not */
     /* Feature level 5 */
     struct bytes revision; /* a text: that of the deployment that made this version; empty: none; borrowed */
+    /* Feature level 10 */
+    enum disabled_by disabled_by;
 };
 void job_row_encode(const struct job_row *row, struct buffer *out);
 must_use enum status job_row_decode(struct bytes row, struct job_row *ret, struct error *err);

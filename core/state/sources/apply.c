@@ -47,6 +47,7 @@ static void take_source(const struct apply *a, struct reader *r, struct source_r
         return;
 
     ret->declares = (flags & SOURCE_DECLARES) != 0;
+    ret->keeps_source = (flags & SOURCE_KEEPS_SOURCE) != 0 && has_rule(a, RULE_DISABLED_BY);
     if ((flags & SOURCE_HAS_FINGERPRINT) != 0)
         ret->fingerprint = take_i64(r);
     if ((flags & SOURCE_HAS_FORMER_NAMES) != 0)
@@ -345,6 +346,17 @@ enum status source_forget(struct apply *a, unsigned kind, const char *name)
     return erase(a, place);
 }
 
+static enum status note_disabled_by_file(struct apply *a, const struct id *id)
+{
+    struct job_row job;
+    const enum status status = apply_get(a, KEY(&jobs_table, id), &job);
+    if (status || job.enabled)
+        return or_absent(status);
+
+    job.disabled_by = DISABLED_BY_FILE;
+    return apply_put(a, KEY(&jobs_table, id), &job);
+}
+
 enum status apply_source(struct apply *a)
 {
     for (uint32_t version; (version = take_u32(&a->body)) != 0;) {
@@ -361,6 +373,10 @@ enum status apply_source(struct apply *a)
         TRY(read_stored(a, place, &stored));
         if (stored.version != version)
             continue;
+        if (source.keeps_source) {
+            TRY(note_disabled_by_file(a, &stored.job));
+            continue;
+        }
         TRY(note_move(a, place, source.source));
         TRY(record(a, place, source));
     }

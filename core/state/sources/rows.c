@@ -39,6 +39,7 @@ static void put_source(struct buffer *out, const struct source_row *source)
     put_string(out, source->revision);
     put_u8(out, (source->disables ? SOURCE_DISABLES : 0) | (source->declares ? SOURCE_DECLARES : 0) |
                     (source->fingerprint != 0 ? SOURCE_HAS_FINGERPRINT : 0) |
+                    (source->keeps_source ? SOURCE_KEEPS_SOURCE : 0) |
                     (source->former_names.size > 0 ? SOURCE_HAS_FORMER_NAMES : 0));
     if (source->fingerprint != 0)
         put_i64(out, source->fingerprint);

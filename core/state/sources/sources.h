@@ -20,9 +20,18 @@ struct source_row {
     int64_t fingerprint;       /* of the document as the file had it; 0: unknown */
     int64_t writer;            /* source_writer of the token that has deployed it */
     struct bytes former_names; /* only in a JOB_PUT: texts that become former names of the job; borrowed */
+    /* Level 10, only in a SOURCE: a file without a source has `enabled: false`. The job's row gets DISABLED_BY_FILE,
+     * and its source stays. */
+    bool keeps_source;
 };
 /* Flags in commands. */
-enum { SOURCE_DISABLES = 1, SOURCE_DECLARES = 2, SOURCE_HAS_FINGERPRINT = 4, SOURCE_HAS_FORMER_NAMES = 8 };
+enum {
+    SOURCE_DISABLES = 1,
+    SOURCE_DECLARES = 2,
+    SOURCE_HAS_FINGERPRINT = 4,
+    SOURCE_HAS_FORMER_NAMES = 8,
+    SOURCE_KEEPS_SOURCE = 16
+};
 struct drift_row {
     char by[PRINCIPAL_TEXT_SIZE]; /* of the newest edit; "": authentication was off */
     int64_t at_ms;

@@ -186,11 +186,12 @@ class Finished(FilesCase):
         self.run_file("apply", {**broken, "command": "true"})
         self.assertTrue(self.job("broken")["enabled"])
 
-    def test_apply_undoes_what_a_person_did(self):
+    def test_apply_keeps_a_job_disabled_that_a_person_has_disabled(self):
         self.run_file("apply", job("a"))
         self.out("job", "disable", "a")
-        self.assertIn("updated", self.run_file("apply", job("a"))[0])
-        self.assertTrue(self.job("a")["enabled"])
+        self.assertIn("unchanged", self.run_file("apply", job("a"))[0])
+        self.assertIn("stays disabled", self.run_file("apply", {**job("a"), "description": "new"})[1])
+        self.assertFalse(self.job("a")["enabled"])
 
 
 class RoundTrip(FilesCase):

@@ -39,22 +39,6 @@ static const char *word_of(const struct plan_entry *entry, bool is_dry_run)
     return is_dry_run ? "would be updated" : "updated";
 }
 
-/* That a stopped job runs again belongs into its result: a deployment's log often has only the standard output. */
-static void move_enabling(cJSON *entry)
-{
-    int index = 0;
-    for (struct warning_reader r = warnings_of(entry); warnings_next(&r); index++) {
-        if (strcmp(r.warning.code, "enables_job") != 0)
-            continue;
-        if (cJSON_AddStringToObject(entry, "remark", r.text) == NULL)
-            return;
-
-        cJSON_DeleteItemFromArray(json_get(entry, "warnings"), index);
-        cJSON_DeleteItemFromArray(json_get(entry, "warning_details"), index);
-        return;
-    }
-}
-
 static int show_entry(const struct plan *plan, const struct plan_entry *entry, bool is_dry_run)
 {
     struct invocation *invocation = plan->invocation;
@@ -137,9 +121,6 @@ static int show_results(const struct plan *plan, bool is_dry_run)
 {
     const bool is_refused = plan_count(plan, "refuse") > 0;
     int code = EXIT_CODE_OK;
-    for (size_t i = 0; i < plan->count && plan->invocation->format == FORMAT_TABLE; i++)
-        if (word_of(&plan->entries[i], is_dry_run) != NULL)
-            move_enabling(plan->entries[i].json);
     report(plan);
     for (size_t i = 0; i < plan->count && code == EXIT_CODE_OK && (is_dry_run || !is_refused); i++)
         code = show_entry(plan, &plan->entries[i], is_dry_run);

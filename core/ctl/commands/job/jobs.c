@@ -119,8 +119,6 @@ static int show_done(struct invocation *invocation, enum kind kind, const cJSON 
             buffer_append_string(&line, json_get(item, "hook_url") != NULL ? ", takes events at " : ", reports to ");
             secret_url_append(invocation, name != NULL ? name : "?", url, shown, &line);
         }
-        if (json_get_string(item, "remark") != NULL)
-            buffer_appendf(&line, "; %s", json_get_string(item, "remark"));
     }
     text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');

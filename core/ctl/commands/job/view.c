@@ -503,7 +503,6 @@ void job_view_change(struct invocation *invocation, const cJSON *job, const char
         secret_url_append(invocation, name, url, shown, &text);
         card_add(invocation, json_get(job, "hook_url") != NULL ? "hook URL" : "ping URL", CELL_PLAIN, text.data);
     }
-    card_add(invocation, "note", CELL_PLAIN, json_get_string(job, "remark"));
     card_end(invocation);
 }
 

@@ -12,6 +12,7 @@
 #include "model/resource_scope.h"
 #include "state/draft.h"
 #include "state/jobs/selection.h"
+#include "state/policy/owed_work.h"
 #include "lib/base/cleanup.h"
 
 static bool begin_view(struct plan *plan, struct state_view *ret)
@@ -26,10 +27,34 @@ static bool begin_view(struct plan *plan, struct state_view *ret)
 
 /* --- what the state has --- */
 
+/* Whether the job was created disabled, and has never been enabled. */
+static bool was_never_enabled(struct state_view *view, uint64_t serial, uint32_t version)
+{
+    struct error ignored; /* in doubt, the job stays disabled */
+    for (struct job_row older; version > 1; version--)
+        if (state_get_version_row(view, serial, version - 1, &older, &ignored) != STATUS_OK || older.enabled)
+            return false;
+    return true;
+}
+
+/* Sets `stays_disabled` for a disabled job. Below level 10 only sources have recorded that their file has disabled it.
+ */
+static enum status read_disabling(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                                  const struct job_row *row, struct error *err)
+{
+    struct managed managed;
+    TRY(managed_read(view, MANAGED_JOB, plan_stored_name(item), &managed, err));
+
+    const bool is_unrecorded = row->disabled_by == DISABLED_BY_UNKNOWN && plan->source.source[0] == '\0';
+    const bool is_by_file = managed.source.disables || row->disabled_by == DISABLED_BY_FILE ||
+                            (is_unrecorded && was_never_enabled(view, row->serial, row->version));
+    item->stays_disabled = policy_apply_keeps_disabled(row, is_by_file);
+    return STATUS_OK;
+}
+
 static enum status read_stored_job(const struct plan *plan, struct plan_item *item, struct state_view *view,
                                    struct error *err)
 {
-    struct managed managed;
     struct job_row row, old_row;
     struct id id, old_id;
     enum status status = plan_find_job(plan, view, item->name, &id, &row, err);
@@ -56,12 +81,7 @@ static enum status read_stored_job(const struct plan *plan, struct plan_item *it
     item->stored.created_ms = row.created_ms;
     item->stored.serial = row.serial;
     item->stored.is_enabled = row.enabled;
-    if (row.enabled || item->disables || plan->source.source[0] == '\0' ||
-        (row.disabled_reason != DISABLED_USER && row.disabled_reason != DISABLED_NONE))
-        return STATUS_OK;
-    status = managed_read(view, MANAGED_JOB, plan_stored_name(item), &managed, err);
-    item->stays_disabled = managed.source.disables == 0;
-    return status;
+    return row.enabled || item->disables ? STATUS_OK : read_disabling(plan, item, view, &row, err);
 }
 
 static bool is_secret(const struct plan_item *item, struct bytes document)
@@ -368,7 +388,7 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
     if (is_put && item->kind == PLAN_JOB)
         plan_keep_looks(plan, item, written);
     if (item->kind == PLAN_JOB && item->stored.version > 0 && item->action != ACTION_DELETE)
-        plan_warn_of_disabled(item, view, is_put && json_has_true(answer, "enabled"));
+        plan_warn_of_disabled(item, view);
     item->gets_ping_url = is_put && document_member(written, "ping").size > 0 && json_get(answer, "ping_url") == NULL;
     item->gets_hook_url = is_put && document_member(written, "hook").size > 0 && json_get(answer, "hook_url") == NULL;
     if (plan->show == SHOW_DOCUMENTS && !plan->applies && (is_put || (plan->rechecks && item->text.size > 0)))

@@ -314,7 +314,7 @@ void plan_keep_shown(struct plan *plan, struct plan_item *item, struct bytes sho
 void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, const cJSON *answer, struct warnings *out);
 void plan_take_warnings(const struct plan *plan, struct plan_item *item, const cJSON *answer,
                         const struct warnings *old);
-void plan_warn_of_disabled(struct plan_item *item, struct state_view *view, bool is_enabled);
+void plan_warn_of_disabled(struct plan_item *item, struct state_view *view);
 /* `shown`: the job as its route shows it. */
 void plan_warn_of_deletion(const struct plan *plan, struct plan_item *item, struct state_view *view,
                            struct bytes shown);

@@ -137,26 +137,18 @@ static const char *name_disabler(struct state_view *view, struct job_row row, ch
     return out;
 }
 
-void plan_warn_of_disabled(struct plan_item *item, struct state_view *view, bool is_enabled)
+void plan_warn_of_disabled(struct plan_item *item, struct state_view *view)
 {
     char who[WHO_TEXT_SIZE];
     struct job_row row;
     struct error ignored; /* the write reports it */
     if (item->stored.is_enabled || item->disables)
         return;
-    struct managed managed;
-    if (is_enabled && managed_read(view, MANAGED_JOB, plan_stored_name(item), &managed, &ignored) == STATUS_OK &&
-        managed.source.disables)
-        return; /* Its own file had disabled it. */
 
     if (state_get_job(view, &item->job, &row, &ignored) != STATUS_OK)
         return;
     const enum disabled_reason reason = row.disabled_reason;
-    const bool is_of_person = reason == DISABLED_USER || reason == DISABLED_NONE;
-    if (is_of_person && is_enabled)
-        warnings_add(&item->warnings, "enables_job", "", "this enables the job, which was disabled %s",
-                     name_disabler(view, row, who));
-    else if (is_of_person)
+    if (item->stays_disabled)
         warnings_add(&item->standing, "stays_disabled", "",
                      "the job stays disabled, as it was %s; enable it to start it again",
                      name_disabler(view, row, who));
@@ -224,7 +216,8 @@ static void warn_of_lost_stop(const struct plan *plan, struct plan_item *item, s
                      "it is paused; a pause that names it will not hold a job that takes its place");
     if (managed_read(view, MANAGED_JOB, item->name, &managed, &ignored) != STATUS_OK || managed.source.disables)
         return;
-    if (state_get_job(view, &item->job, &row, &ignored) != STATUS_OK || row.enabled)
+    if (state_get_job(view, &item->job, &row, &ignored) != STATUS_OK || row.enabled ||
+        row.disabled_by == DISABLED_BY_FILE)
         return;
     if (row.disabled_reason == DISABLED_USER || row.disabled_reason == DISABLED_NONE)
         warnings_add(&item->warnings, "deletes_stopped_job", "",

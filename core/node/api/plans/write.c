@@ -5,6 +5,7 @@
 #include "node/api/plans/plan.h"
 #include "node/job/json_slice.h"
 #include "state/jobs/selection.h"
+#include "state/level.h"
 #include "node/api/request/share_use.h"
 
 enum { SOURCES_AT_ONCE = 512 }; /* documents in one entry of the log */
@@ -87,12 +88,32 @@ static bool is_recorded(const struct source_row *stored, const struct source_row
            stored->fingerprint == wanted->fingerprint && (wanted->writer == 0 || stored->writer == wanted->writer);
 }
 
+/* A file without a source records that it has disabled the job, so that it can enable the job again. */
+static enum status add_disabling(const struct plan *plan, const struct plan_item *item, uint32_t version,
+                                 struct state_view *view, struct buffer *command, struct error *err)
+{
+    const bool can_record = cluster_feature_level(plan->api->config.cluster) >= LEVEL_OWED_WORK;
+    if (item->kind != PLAN_JOB || !item->disables || !can_record)
+        return STATUS_OK;
+
+    struct job_row job = {.disabled_by = DISABLED_BY_UNKNOWN}; /* this node may not have a new job yet */
+    TRY(or_absent(state_get_job(view, &item->job, &job, err)));
+    if (job.version != version || job.disabled_by != DISABLED_BY_FILE)
+        source_command_add(command, MANAGED_JOB, item->name, version, &(struct source_row){.keeps_source = true});
+    return STATUS_OK;
+}
+
 /* Adds nothing if the state has the source already. */
 static enum status add_source(struct plan *plan, const struct plan_item *item, struct state_view *view,
                               struct buffer *command, struct error *err)
 {
     const uint32_t version = item->action == ACTION_UNCHANGED ? (uint32_t)item->stored.version : item->version;
-    if (version == 0 || item->is_read_only || item->stays_unmanaged)
+    if (version == 0 || item->is_read_only)
+        return STATUS_OK;
+
+    if (plan->source.source[0] == '\0' || item->stays_unmanaged)
+        TRY(add_disabling(plan, item, version, view, command, err));
+    if (item->stays_unmanaged || (plan->source.source[0] == '\0' && !plan->disowns))
         return STATUS_OK;
 
     const struct source_row wanted = plan_source_of(plan, item);
@@ -175,6 +196,6 @@ static void record_next(struct operation *operation)
 void plan_record_source(struct plan *plan, void (*done)(struct plan *plan))
 {
     plan->then = done;
-    plan->next = plan->source.source[0] != '\0' || plan->disowns ? 0 : plan->count;
+    plan->next = 0;
     record_next(plan->operation);
 }

@@ -188,6 +188,7 @@ static void sign_row(const struct apply *a, const char *revision, struct job_row
     row->revision = texts_one(revision);
     row->disabled_reason = row->enabled ? DISABLED_NONE : DISABLED_USER;
     row->disabled_ms = has_rule(a, RULE_HEALTH) && !row->enabled ? a->wall_ms : 0;
+    row->disabled_by = has_rule(a, RULE_DISABLED_BY) && !row->enabled ? DISABLED_BY_PERSON : DISABLED_BY_UNKNOWN;
 }
 
 /* An edit that leaves the job disabled keeps the reason; at level 2 only a quarantine. */
@@ -198,6 +199,7 @@ static void keep_disabled(const struct apply *a, const struct job_row *before, s
         return;
     row->disabled_reason = before->disabled_reason;
     row->disabled_ms = before->disabled_ms;
+    row->disabled_by = before->disabled_by;
 }
 
 static enum status settle_strikes(struct apply *a, struct job *job, const struct job_spec *after)
