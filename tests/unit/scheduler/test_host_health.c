@@ -104,7 +104,7 @@ static void a_name_that_is_no_host_misses_the_run(void **state)
     end_on(w, 1, RUN_SUCCESS);
     assert_ended(w->f, &run, RUN_SUCCESS, "no_host");
     assert_member(w, &run, "error", "1 of 2 hosts missed the run: web-7");
-    assert_true((troubles_of(w, job) & TROUBLE_MISSED) != 0);
+    assert_int_equal(troubles_of(w, job), TROUBLE_MISSED);
     (void)world_trigger(w, job, NULL);
     end_on(w, 7, RUN_SUCCESS);
     assert_int_equal(world_edit_host(w, (struct host_edit){.host = 7, .changes = HOST_REMOVES}), STATUS_OK);

@@ -270,6 +270,24 @@ static enum status count_partial_success(struct job_problems *p, const struct wo
     return count_done(p, work, result, false);
 }
 
+/* A late report has turned the run's failure into a success. If no host has another failure, only the miss stays. */
+static enum status drop_corrected_failure(struct job_problems *p, const struct work *work)
+{
+    struct problem problem;
+    TRY(problem_load(p, &(struct problem_key){p->serial, work->values, PROBLEM_WORK, 0}, &problem));
+    const bool is_of_run = problem.failed.count > 0 && id_compare(&problem.failed.execution, &work->execution) == 0;
+    if (!is_of_run || problem.missed.count == 0)
+        return STATUS_OK;
+
+    struct owing_hosts hosts;
+    TRY(owing_hosts_sum(p->a, p->serial, work->values, &hosts));
+    if (hosts.failed > 0)
+        return STATUS_OK;
+
+    problem.failed.count = 0;
+    return problem_settle(p, &problem);
+}
+
 static enum status count_work(struct job_problems *p, const struct work *work, const struct job_marks *marks,
                               const struct job_result *result, enum work_end end, bool *ret_is_added)
 {
@@ -297,7 +315,10 @@ static enum status count_work(struct job_problems *p, const struct work *work, c
         return status;
     if (result->end.status == RUN_SUCCESS && work->has_hosts && result->end.reason != REASON_NO_HOST)
         return count_partial_success(p, work, marks, result, &gap, ret_is_added);
-    return count_gap(p, work, marks, result, &gap, ret_is_added);
+    TRY(count_gap(p, work, marks, result, &gap, ret_is_added));
+
+    const bool is_corrected = result->is_late_success && has_rule(p->a, RULE_LATE_PARTIAL_SUCCESS);
+    return is_corrected ? drop_corrected_failure(p, work) : STATUS_OK;
 }
 
 /* Whether `concurrency` has dropped the run, or whether that or a pause has dropped a step above it. */
