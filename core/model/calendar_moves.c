@@ -32,7 +32,40 @@ static void advise(const struct job_defaults *defaults, const struct calendar_ru
                  day, direction, advice.fix, advice.code);
 }
 
-void calendar_moves_check(const struct fields *document, const struct job_defaults *defaults,
+/* Looks at the job's next year. A stored job gets a warning instead of a refusal, so that it can still be edited. */
+static void check_merges(const struct fields *document, bool is_new, int64_t now_ms,
+                         const struct calendar_rules *calendars, const struct schedule *schedule,
+                         struct job_document *job)
+{
+    const struct job_rules *rules = &job->spec.rules;
+    struct merged_times merged = {.after_ms = later(now_ms, rules->start_ms - 1)};
+    merged.until_ms = earlier(merged.after_ms + YEAR_MS, rules->end_ms != 0 ? rules->end_ms - 1 : INT64_MAX);
+    do {
+        if (!schedule_next_merged(schedule, &merged))
+            return;
+    } while (merged.original_ms <= merged.after_ms);
+
+    /* The times after the end of a calendar move to its last day. Its owner gets a warning before that. */
+    int64_t allowed_ms = 0;
+    if (!schedule_next_allowed(schedule, calendars, merged.original_ms, &allowed_ms))
+        return;
+
+    char day[TIME_TEXT_SIZE];
+    char onto[TIME_TEXT_SIZE];
+    time_format_local(merged.original_ms, zone_offset(schedule_zone(schedule), merged.original_ms / 1000), day);
+    time_format_local(merged.due_time_ms, zone_offset(schedule_zone(schedule), merged.due_time_ms / 1000), onto);
+    if (is_new)
+        field_refuse(
+            document, "on_excluded",
+            "merges the due time of %.10s with another one on %.10s, but every_run_counts needs a run for each; "
+            "remove one of the two fields, or let the job run on those days",
+            day, onto);
+    else
+        warnings_add(&job->warnings, "drops_counted_work", "/on_excluded",
+                     "merges due times, so each of those becomes a problem, because the job has every_run_counts");
+}
+
+void calendar_moves_check(const struct fields *document, bool is_new, const struct job_defaults *defaults,
                           const struct calendar_rules *calendars, struct schedule **schedule, struct job_document *job)
 {
     const struct job_rules *rules = &job->spec.rules;
@@ -52,4 +85,6 @@ void calendar_moves_check(const struct fields *document, const struct job_defaul
                      MOVED_TIMES_PER_DAY_MAX);
     else if (!schedule_set_moves(schedule, (enum on_excluded)rules->on_excluded, calendars))
         field_refuse(document, "on_excluded", "cannot be checked, because the node is out of memory");
+    else if (rules->every_run_counts && rules->ping_grace_ms == 0)
+        check_merges(document, is_new, defaults->now_ms, calendars, *schedule, job);
 }

@@ -317,7 +317,7 @@ void rules_check_due_times(const struct fields *document, const cJSON *stored, c
         found.only_count = find_planned(defaults, rules->only, found.only);
     }
     const struct calendar_rules calendars = calendar_rules_of(&found);
-    calendar_moves_check(document, defaults, &calendars, compiled, job);
+    calendar_moves_check(document, stored == NULL, defaults, &calendars, compiled, job);
 
     struct schedule *schedule = *compiled;
     int64_t from_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms, due_time_ms;

@@ -258,7 +258,7 @@ static void put_range(struct buffer *out, const struct decided_range *range)
     put_i64(out, range->first_ms);
     put_i64(out, range->last_ms);
     put_u64(out, range->count);
-    put_u8(out, range->at_least);
+    put_u8(out, (range->at_least ? RANGE_AT_LEAST : 0) | (range->is_owed ? RANGE_IS_OWED : 0));
     put_u8(out, (uint8_t)range->reason);
 }
 
@@ -269,6 +269,10 @@ static void put_moves(struct buffer *out, const struct decision *decision)
         put_i64(out, decision->moves.bounds_ms[i]);
     for (uint32_t i = 0; i < decision->due_time_count; i++)
         put_i64(out, decision->due_times[i].moved_from_ms);
+    if (decision->merged_count > 0)
+        put_u32(out, decision->merged_count);
+    for (uint32_t i = 0; i < decision->merged_count; i++)
+        put_i64(out, decision->merged[i]);
 }
 
 static void put_decision(struct buffer *out, const struct decision *decision, bool placed)
@@ -277,7 +281,8 @@ static void put_decision(struct buffer *out, const struct decision *decision, bo
     put_u32(out, decision->job_version);
     put_i64(out, decision->from_mark_ms);
     put_i64(out, decision->to_mark_ms);
-    put_u8(out, (decision->disable_after ? DECISION_DISABLES : 0) | (decision->has_moves ? DECISION_HAS_MOVES : 0));
+    put_u8(out, (decision->disable_after ? DECISION_DISABLES : 0) | (decision->has_moves ? DECISION_HAS_MOVES : 0) |
+                    (decision->merged_count > 0 ? DECISION_HAS_MERGED : 0));
     put_u32(out, decision->due_time_count);
     put_u32(out, decision->range_count);
     for (uint32_t i = 0; i < decision->due_time_count; i++)

@@ -71,6 +71,7 @@ enum {
     COMMAND_FIELD_ONLY_HOSTS = COMMAND_FIELD_OWN + 13,
     COMMAND_FIELD_GIVEN_IN = COMMAND_FIELD_OWN + 14,
     COMMAND_FIELD_MASKED = COMMAND_FIELD_OWN + 15, /* level 4: the overrides with masks, for messages */
+    COMMAND_FIELD_OWED = COMMAND_FIELD_OWN + 17,   /* level 10, empty: a step that is paused stays owed */
 };
 /* Adds a field of the command's type; in ascending order. A command of format 1 becomes one of format 2. */
 void command_add_field(struct buffer *command, uint16_t tag, struct bytes value);
@@ -156,8 +157,11 @@ struct decided_range {
     uint64_t count;
     bool at_least;
     enum reason reason;
+    bool is_owed; /* level 10, of PAUSED: see policy_pause_owes_time */
 };
-enum { DECISION_DISABLES = 1, DECISION_HAS_MOVES = 2, DECISION_FLAGS_END = 4 }; /* stored */
+enum { RANGE_AT_LEAST = 1, RANGE_IS_OWED = 2, RANGE_FLAGS_END = 4 };                                     /* stored */
+enum { DECISION_DISABLES = 1, DECISION_HAS_MOVES = 2, DECISION_HAS_MERGED = 4, DECISION_FLAGS_END = 8 }; /* stored */
+enum { DECISION_MERGED_MAX = 1000 };
 struct decision {
     uint64_t serial;
     uint32_t job_version;
@@ -165,6 +169,9 @@ struct decision {
     bool disable_after;      /* the schedule has no further time (@at) */
     bool has_moves;          /* level 9: the job has `on_excluded` */
     struct move_marks moves; /* then: at `to_mark_ms` */
+    /* Level 10, with `has_moves` and `every_run_counts`: the original times that have moved onto other due times. */
+    const int64_t *merged;
+    uint32_t merged_count;
     uint32_t due_time_count, range_count;
     const struct decided_due_time *due_times;
     const struct decided_range *ranges;

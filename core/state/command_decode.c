@@ -134,6 +134,8 @@ void take_decision(struct reader *r, struct decision_reader *ret)
     for (uint32_t i = 0; i < MOVE_BOUNDS_MAX; i++)
         ret->decision.moves.bounds_ms[i] = take_i64(r);
     ret->moved_from = take_span(r, ret->decision.due_time_count, sizeof(int64_t));
+    ret->decision.merged_count = (flags & DECISION_HAS_MERGED) != 0 ? take_u32(r) : 0;
+    ret->merged = take_span(r, ret->decision.merged_count, sizeof(int64_t));
 }
 
 struct decided_due_time take_due_time(struct reader *due_times, uint32_t node_count)
@@ -154,7 +156,9 @@ struct decided_range take_range(struct reader *ranges)
     struct decided_range range = {.first_ms = take_i64(ranges)};
     range.last_ms = take_i64(ranges);
     range.count = take_u64(ranges);
-    range.at_least = take_bool(ranges);
+    const uint8_t flags = take_enum(ranges, RANGE_FLAGS_END);
+    range.at_least = (flags & RANGE_AT_LEAST) != 0;
+    range.is_owed = (flags & RANGE_IS_OWED) != 0;
     range.reason = (enum reason)take_enum(ranges, REASON_COUNT);
     if (range.first_ms < 0 || range.last_ms < range.first_ms)
         ranges->failed = true; /* keys of `ranges` sort by time only from 1970 on */

@@ -13,6 +13,7 @@ struct decision_reader {
     struct decision decision; /* `due_times` and `ranges` are NULL */
     struct reader due_times, ranges;
     struct reader moved_from; /* with `has_moves`: an i64 for each due time */
+    struct reader merged;     /* `merged_count` times i64 */
     uint32_t node_count;      /* for a `due` */
     struct placement_node nodes[COMMAND_NODES_MAX];
 };
@@ -45,7 +46,7 @@ struct restore take_restore(struct reader *r);
 /* Everything after the header: with command_is_idempotent the key first, then the body, then the fields of format 2. */
 struct reader command_body(struct bytes command);
 /* Fields of one type of command, COMMAND_FIELD_OWN and later ones. */
-enum { COMMAND_OWN_MAX = 17 };
+enum { COMMAND_OWN_MAX = 18 };
 struct command_own {
     struct bytes values[COMMAND_OWN_MAX]; /* by tag - COMMAND_FIELD_OWN; data NULL: not given */
 };

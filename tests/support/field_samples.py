@@ -32,7 +32,7 @@ BASES = {
     "reordered": {"schedule": "@manually", "command": {"cwd": "/", "command": "true"}},
 }
 HOMES = {"depends_on": "step", "depends_match": "step", "gather": "step", "placement": "hosts", "rollout": "hosts", "autonomous": "autonomous", "each": "sets",
-         "hook": "hook", "calls": "hook", "ping": "ping"}
+         "hook": "hook", "calls": "hook", "ping": "ping", "every_run_counts": "sets"}
 
 VALUES = {
     "/description": "yes: \"quoted\" # größer\nand a second line",

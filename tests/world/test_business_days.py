@@ -95,6 +95,93 @@ class BusinessDays(CalendarCase):
         self.go_to(at("02-01"))
         self.assert_starts("02-01")
 
+    def test_an_edit_of_the_job_moves_a_time_into_the_past_as_one_of_the_calendar_does(self):
+        self.holidays()
+        self.api("PUT", "/calendars/bank", {"days": ["01-31"]})
+        self.jobs("0 7 L * *", "previous", PLACES)
+        self.job("skips", schedule="0 7 L * *")
+        self.go_to(at("01-30", "12:00"))
+        for name in *PLACES, "skips":
+            self.api("PATCH", f"/jobs/{name}", {"exclude": ["closed", "bank"], "on_excluded": "previous"})
+        self.node.clock.step(10)
+        self.assert_starts("01-30", names=[*PLACES, "skips"])
+
+        edited = {"name": "node", "schedule": "0 7 L * *", "exclude": ["closed"], "on_excluded": "previous", "command": "true"}
+        self.assertNotIn("01-31", json.dumps(self.api("POST", "/plans", {"jobs": [edited]})))
+        for name in PLACES:
+            self.api("PATCH", f"/jobs/{name}", {"exclude": ["closed"]})
+        self.go_to(at("01-31"))
+        self.go_to(at("02-01"))
+        self.assert_starts("01-30", names=[*PLACES, "skips"])
+        self.assertEqual(self.problems(), [])
+
+    def test_a_time_that_waits_for_its_day_survives_the_removal_of_the_calendar(self):
+        self.holidays()
+        self.api("PUT", "/calendars/open", {"days": ["01-08"]})
+        self.jobs("0 7 6 * *", "next")
+        self.job("only", schedule="0 7 6 * *", only=["open"], on_excluded="next")
+        self.go_to(at("01-06"))
+        self.go_to(at("01-06", "12:00"))
+        for name in BOTH:
+            self.api("PATCH", f"/jobs/{name}", {"exclude": None, "on_excluded": None})
+        self.api("PATCH", "/jobs/only", {"only": None})
+        self.node.clock.step(10)
+        self.go_to(at("01-08"))
+        self.assert_starts("01-06", names=[*BOTH, "only"])
+
+    def test_an_edit_brings_back_no_time_that_was_skipped(self):
+        self.holidays()
+        self.jobs("0 7 6 * *", "skip")
+        self.go_to(at("01-06"))
+        self.go_to(at("01-10"))
+        for name in BOTH:
+            self.api("PATCH", f"/jobs/{name}", {"on_excluded": "previous"})
+        self.go_to(at("01-11"))
+        self.go_to(at("02-06"))
+        self.assert_starts("02-06")
+        self.assertEqual(self.problems(), [])
+
+    def test_merged_times_are_problems_on_each_placement(self):
+        self.holidays()
+        self.go_to(at("01-05", "12:00"))
+        names = sorted(set(PLACES) - {"autonomous"})
+        self.jobs("0 7 * * *", "skip", names, every_run_counts=True)
+        for name in names:
+            self.api("PATCH", f"/jobs/{name}", {"on_excluded": "next"})
+        self.go_to(at("01-08"))
+        self.assertEqual(sorted((one["job_name"], one["count"]) for one in self.problems()), [(name, 2) for name in names])
+        for problem in self.problems():
+            self.api("POST", f"/problems/{problem['id']}/retry", {})
+        self.node.clock.step(30)
+        self.assert_starts("01-08", "01-06", "01-07", names=names)
+        self.assertEqual(self.problems(), [])
+
+    def test_each_merged_time_of_a_job_that_counts_is_a_problem(self):
+        self.holidays()
+        fields = {"schedule": "0 7 * * *", "exclude": ["closed"], "every_run_counts": True, "concurrency": "queue_all"}
+        refusal = self.node.post("/api/v1/jobs", {"name": "new", "command": "true", "on_excluded": "next", **fields})
+        self.assertEqual([error["field"] for error in refusal.json["errors"]], ["/on_excluded"])
+        self.assertIn("2035-01-06", refusal.json["errors"][0]["message"])
+        self.job("monthly", on_excluded="next", **{**fields, "schedule": "0 7 6 * *"})
+        self.api("PUT", "/calendars/half-year", {"days": ["2035-01-01/2035-06-30"]})
+        self.job("runs-out", schedule="0 7 L * *", only=["half-year"], on_excluded="previous", every_run_counts=True)
+
+        self.go_to(at("01-04", "12:00"))
+        for name in "next", "previous":
+            self.job(name, **fields)
+            self.assertIn("merges due times", self.api("PATCH", f"/jobs/{name}", {"on_excluded": name})["warnings"][0])
+        for day, name in ("01-05", "previous"), ("01-08", "next"):
+            self.go_to(at(day))
+            [problem] = self.problems()
+            self.assertEqual((problem["job_name"], problem["count"], self.events(name)), (name, 2, ["missed"]))
+            self.assertEqual(problem["command"], f"chronosctl retry {problem['id']}")
+            self.api("POST", f"/problems/{problem['id']}/retry", {})
+            self.node.clock.step(5)
+            self.assertEqual(self.problems(), [])
+        self.assert_starts("01-05", "01-06", "01-07", "01-08", names=["previous"])
+        self.assert_starts("01-05", "01-08", "01-06", "01-07", names=["next"])
+        self.assertEqual(self.api("GET", "/jobs/previous")["last_run"], at("01-08"))
+
     def test_a_schedule_that_was_edited_under_skip_drops_no_time(self):
         """The run for 31 January says nothing about the times of another schedule."""
         self.holidays("01-31")

@@ -7,6 +7,7 @@
 #include "agent/text.h"
 #include "lib/base/array.h"
 #include "lib/base/logging.h"
+#include "state/policy/owed_work.h"
 
 /* No timer follows a step of the wall clock or a suspend, so the keeper looks at the clock this often. */
 enum { CLOCK_LOOK_MS = 1000 };
@@ -194,13 +195,21 @@ static bool counts_from_edit(const struct copy *copy, const struct job_copy *job
     return has_new_times && copy->last_due_ms <= job->start_after_ms;
 }
 
+/* Whether the edit keeps the schedule, and the copy's mark stays. */
+static bool keeps_mark(const struct copy *copy, const struct job_copy *job)
+{
+    const bool has_same_schedule = !copy->kept.is_adopted && copy->moves_key == timetable_key(&job->spec);
+    return has_same_schedule &&
+           policy_moves_keep_mark(copy->on_excluded, (enum on_excluded)job->spec.rules.on_excluded);
+}
+
 /* Any other edit that arrives late counts from its arrival, so that no work is done by both schedules. */
 static void take_edit(struct copies *copies, struct copy *copy)
 {
     const struct job_copy *job = copy->job;
     const int64_t edited_ms = time_max(job->updated_ms, copies->now_ms - job->misfire_threshold_ms);
     const bool is_edited = job->spec.version != copy->version || job->updated_ms != copy->updated_ms;
-    if (is_edited && !counts_from_edit(copy, job))
+    if (is_edited && !counts_from_edit(copy, job) && !keeps_mark(copy, job))
         copy->mark_ms = time_max(copy->mark_ms, time_min(edited_ms, copies->now_ms));
     if (!copy->kept.is_adopted && job->start_after_ms > copy->start_after_ms)
         move_mark_up(copy, job->start_after_ms);

@@ -129,7 +129,8 @@ struct copy {
     uint64_t stamp, refused_stamp; /* `refused_stamp`: of a newer job that could not be stored; 0: none */
     const char *problem;           /* of that, or why the job cannot run */
     struct timetable_of_copy timetable;
-    int64_t next_ms; /* the first due time after the mark; INT64_MAX: none */
+    enum on_excluded on_excluded; /* of the version that was compiled last */
+    int64_t next_ms;              /* the first due time after the mark; INT64_MAX: none */
     /* The link: */
     bool is_told, has_unsent, has_flow;
     bool is_withheld; /* by KEEP: the cluster does not know the job, so its results wait for JOB or DROP */

@@ -111,6 +111,7 @@ static void restore_moves(struct copy *copy)
     if (copy->moves_key != key)
         copy->moves = (struct move_marks){.at_ms = 0};
     copy->moves_key = key;
+    copy->on_excluded = (enum on_excluded)copy->job->spec.rules.on_excluded;
 
     if (has_moves(copy))
         schedule_set_move_marks(copy->timetable.schedule, &copy->moves);

@@ -301,6 +301,28 @@ bool schedule_find_move(const struct schedule *schedule, int64_t from_ms, int64_
     return false;
 }
 
+bool schedule_next_merged(const struct schedule *schedule, struct merged_times *times)
+{
+    if (!schedule->has_moves || times->until_ms <= times->after_ms)
+        return false;
+
+    const struct move_marks *marks = &moves_of(schedule)->marks;
+    if (times->last_ms == 0) {
+        times->original_ms = reach_before(schedule, marks, times->after_ms);
+        times->last_ms = reach_after(schedule, times->until_ms);
+    }
+
+    while (schedule_next_original(schedule, times->original_ms, &times->original_ms) &&
+           times->original_ms <= times->last_ms) {
+        times->due_time_ms = due_time_of(schedule, marks, times->original_ms);
+        const bool is_in_period = times->due_time_ms > times->after_ms && times->due_time_ms <= times->until_ms;
+        const bool has_moved = is_in_period && times->due_time_ms != times->original_ms;
+        if (has_moved && schedule_moved_from(schedule, times->due_time_ms) != times->original_ms)
+            return true;
+    }
+    return false;
+}
+
 /* --- advice --- */
 
 /* Returns the months since the year 0, and the day of the month. */

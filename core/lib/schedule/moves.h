@@ -40,6 +40,16 @@ int64_t schedule_moved_from(const struct schedule *schedule, int64_t due_time_ms
 bool schedule_find_move(const struct schedule *schedule, int64_t from_ms, int64_t until_ms, int64_t *ret_original_ms,
                         int64_t *ret_due_time_ms);
 
+/* Iterates over the original times that get no due time of their own, because they move onto that of another one. Set
+ * the first two members, and zero the others. */
+struct merged_times {
+    int64_t after_ms, until_ms;       /* the due times lie in (after_ms, until_ms] */
+    int64_t original_ms, due_time_ms; /* of the present one */
+    int64_t last_ms;                  /* private */
+};
+/* False: there is no further one. */
+bool schedule_next_merged(const struct schedule *schedule, struct merged_times *times);
+
 struct lost_month {
     int64_t due_time_ms;
     enum on_excluded direction; /* that keeps the run in its month */

@@ -7,6 +7,7 @@
 #include "model/lookup.h"
 #include "state/hosts/match.h"
 #include "state/jobs/missed.h"
+#include "state/jobs/selection.h"
 #include "state/policy/policy.h"
 #include "state/problems/problems.h"
 #include "state/runs/typical.h"
@@ -170,7 +171,7 @@ static enum status take_items(struct forecast_group *g, struct forecast_job *job
     return STATUS_OK;
 }
 
-/* The move marks are about the stored schedule, so an edited job does without them. */
+/* The move marks are about the stored schedule, so a job with a new one does without them. */
 static enum status take_moves(struct forecast_group *g, struct forecast_job *job, const struct job_spec *spec)
 {
     const struct forecast_model *m = g->model;
@@ -178,7 +179,12 @@ static enum status take_moves(struct forecast_group *g, struct forecast_job *job
         return STATUS_OK;
     if (!schedule_set_moves(&job->schedule, (enum on_excluded)spec->rules.on_excluded, &job->calendars))
         return error_no_memory(m->err);
-    if (job->member->serial == 0 || (g->side == AFTER && job->member->edit != NULL))
+    if (job->member->serial == 0)
+        return STATUS_OK;
+
+    struct job_spec stored;
+    TRY(state_get_spec(m->view, job->member->serial, &stored, m->err));
+    if (!specs_have_same_schedule(&stored, spec))
         return STATUS_OK;
 
     struct job_tally tally;

@@ -155,8 +155,8 @@ static bool is_unblocked(const struct walk *w, const struct problem *problem)
 static bool has_only_paused_times(const struct walk *w, const struct problem *problem)
 {
     enum { TIMES_READ_MAX = 1000 };
-    if (problem->key.kind == PROBLEM_WORK) /* of a job with a single due time */
-        return problem->count == 1 && problem->failed.count == 0 && problem->missed.reason == REASON_PAUSED;
+    if (problem->key.kind == PROBLEM_WORK) /* of a job with a single due time, or with rare ones */
+        return problem->failed.count == 0 && problem->missed.reason == REASON_PAUSED;
     if (problem->key.kind != PROBLEM_TIMES || problem->rows > TIMES_READ_MAX)
         return false;
 

@@ -91,7 +91,7 @@ static enum status upgrade_range(struct apply *a, const struct row_key *key)
         status = load_marks(a, range.serial, &marks);
     if (status || marks.deleted || range.reason != REASON_CATCHUP_WINDOW || range.last_ms <= marks.last_run_ms)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    struct decided_range missed = {range.first_ms, range.last_ms, range.count, range.at_least, range.reason};
+    struct decided_range missed = {range.first_ms, range.last_ms, range.count, range.at_least, range.reason, false};
     return health_miss(a, range.serial, &missed, marks.active > 0);
 }
 

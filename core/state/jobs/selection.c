@@ -271,3 +271,14 @@ bool spec_has_only_instants(const struct job_spec *spec)
     }
     return spec->schedule_count > 0;
 }
+
+bool specs_have_same_schedule(const struct job_spec *x, const struct job_spec *y)
+{
+    if (x->schedule_count != y->schedule_count || strcmp(x->timezone, y->timezone) != 0 || x->dst_gap != y->dst_gap ||
+        x->dst_overlap != y->dst_overlap || x->day_match != y->day_match || x->rules.start_ms != y->rules.start_ms)
+        return false;
+    for (uint32_t i = 0; i < x->schedule_count; i++)
+        if (strcmp(x->schedules[i], y->schedules[i]) != 0)
+            return false;
+    return true;
+}

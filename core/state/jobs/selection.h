@@ -24,6 +24,8 @@ bool document_is_watched(struct bytes document);
 /* Appends `own` with the members of `source` that have one of these names, instead of its own. The list ends with NULL.
  */
 void document_take_members(struct bytes own, struct bytes source, const char *const *names, struct buffer *out);
+/* Whether the two give the same times, apart from calendars and `end_at`. */
+bool specs_have_same_schedule(const struct job_spec *x, const struct job_spec *y);
 bool spec_has_schedule(const struct job_spec *spec);      /* other than @manually */
 bool spec_counts_from_end(const struct job_spec *spec);   /* its schedule is @after */
 bool spec_has_only_instants(const struct job_spec *spec); /* each schedule is @at */

@@ -1,7 +1,5 @@
 #include "state/policy/owed_work.h"
 
-#include "state/problems/classes.h"
-
 enum past_result_kind policy_classify_past_time(const struct past_time *time)
 {
     if (time->has_own_problem)
@@ -24,11 +22,11 @@ int64_t policy_backfill_owns_from(const struct backfill_row *active, int64_t ask
     return repeats_work ? active->total : active->position;
 }
 
-bool policy_gather_stays_owed(enum reason cause, bool is_round_cancelled)
+bool policy_gather_stays_owed(enum reason cause, bool is_problem, bool is_round_cancelled)
 {
     if (cause == REASON_USER || cause == REASON_ROUND_CANCELLED || cause == REASON_REFUSED)
         return !is_round_cancelled;
-    return reason_class(cause) != CLASS_NOT_WANTED;
+    return is_problem;
 }
 
 bool policy_restore_holds_call(int64_t at_ms, int64_t dropped_ms)

@@ -29,8 +29,9 @@ int64_t policy_backfill_owns_from(const struct backfill_row *active, int64_t ask
 /* --- steps that gather --- */
 
 /* Whether a step that gathers still owes its work after the items have blocked it for this reason. A decision about
- * single items is none about that step, unlike a cancel of the whole round or a setting of a job. */
-bool policy_gather_stays_owed(enum reason cause, bool is_round_cancelled);
+ * single items is none about that step, unlike a cancel of the whole round or a setting of a job.
+ * `is_problem`: the class of `cause` is not NOT_WANTED. */
+bool policy_gather_stays_owed(enum reason cause, bool is_problem, bool is_round_cancelled);
 
 /* --- calls --- */
 

@@ -51,6 +51,7 @@ enum {
 #define RUN_FOLLOWED_EDIT (INT64_C(1) << 32)
 #define RUN_TAKES_REPORTS (INT64_C(1) << 40) /* level 5: REPEAT_UNREPORTED */
 #define RUN_REPEATS_CALL (INT64_C(1) << 41)  /* level 5: it has the `due_ms` of a failed call */
+#define STEP_IS_OWED (INT64_C(1) << 42)      /* level 10: a pause has skipped it, and policy_pause_owes_time */
 
 /* How a step counts in its round: an enum run_status, or one of these. RUN_PENDING: it has an open run, or is about to
  * get one. RUN_RUNNING is not used: only the run says that. */

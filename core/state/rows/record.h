@@ -122,7 +122,8 @@ enum {
       "The run is late, and waits until its machine has finished booting, for at most two minutes.")                   \
     X(EXCLUDED_HOURS, "excluded_hours", "The calendars of the job exclude this hour, so the run starts later.")        \
     X(LATE_ORDER, "late_order",                                                                                        \
-      "The run is late, and waits for the late commands that were due before it, for at most an hour.")
+      "The run is late, and waits for the late commands that were due before it, for at most an hour.")                \
+    X(MERGED, "merged", "The calendars of the job have moved this due time onto another one, which has got the run.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")

@@ -3,6 +3,7 @@
 
 #include "lib/base/array.h"
 #include "state/jobs/missed.h"
+#include "state/scheduler/index/rare_jobs.h"
 #include "state/scheduler/nodes/late_order.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
@@ -165,8 +166,10 @@ static void take_range(void *arg, const struct due_time_range *range)
     if (is_autonomous(taking->walk->job) && range->reason != REASON_PAUSED && range->reason != REASON_CALENDAR &&
         taking->walk->due_times.rules.keep == 1) /* otherwise a step lacks these times */
         return;
+    const bool is_owed =
+        range->reason == REASON_PAUSED && pause_owes_due_time(taking->walk->s, taking->walk->job, range->last_ms);
     taking->walk->s->ranges[taking->decision->range_count++] =
-        (struct decided_range){range->first_ms, range->last_ms, range->count, range->at_least, range->reason};
+        (struct decided_range){range->first_ms, range->last_ms, range->count, range->at_least, range->reason, is_owed};
 }
 
 /* Runs that wait for each other start in the order of the decision, and under `replace` the last one wins. Under
@@ -303,7 +306,8 @@ static bool propose_decision(struct scheduler *s, struct deciding *deciding, str
     s->deciding++;
     scheduler_dequeue_job(s, job);
     s->stats.decided_due_times += decision.due_time_count;
-    deciding->due_times += decision.due_time_count * sets_of(job) + decision.range_count * (sets_of(job) - 1);
+    deciding->due_times += decision.due_time_count * sets_of(job) + decision.range_count * (sets_of(job) - 1) +
+                           decision.merged_count * sets_of(job);
     if (deciding->flight->count >= DECISIONS_PER_ENTRY_MAX || deciding->due_times >= DECISIONS_PER_ENTRY_MAX ||
         s->arena.size - deciding->begun_at > DECISION_ENTRY_BYTES_MAX)
         flush_decisions(s, deciding);

@@ -5,6 +5,7 @@
 
 #include "lib/base/cleanup.h"
 #include "state/notices/notices.h"
+#include "state/scheduler/index/rare_jobs.h"
 #include "state/scheduler/items/lists.h"
 #include "state/scheduler/offers_internal.h"
 #include "state/scheduler/pause_table.h"
@@ -213,6 +214,8 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
     buffer_init(&bytes, ENTRY_SIZE_MAX); /* fields are added at the end of a whole command */
     trigger_run_encode(&command, &bytes);
     trigger_cause_encode(cause, &bytes);
+    if (command.reason == REASON_PAUSED && pause_owes_step(s, job->serial, cause->scheduled_ms, now_ms))
+        command_add_field(&bytes, COMMAND_FIELD_OWED, (struct bytes){"", 0});
     if (needs_list)
         command_add_field(&bytes, COMMAND_FIELD_LIST, buffer_bytes(&list));
     buffer_append(&s->arena, bytes.data, bytes.size);

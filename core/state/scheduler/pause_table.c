@@ -417,6 +417,11 @@ const struct pause *named_pauses_next(const struct pause_table *table, const str
     return NULL;
 }
 
+bool pause_sweep_is_named(struct pause_sweep *sweep, int64_t at_ms)
+{
+    return last_in_force(sweep, 1, at_ms) != NULL;
+}
+
 bool pause_table_find(struct pause_table *table, const struct job_label *job, int64_t at_ms, struct pause_found *ret)
 {
     struct pause_sweep sweep; /* borrows the label, so it is not ended */

@@ -74,6 +74,8 @@ struct pause_sweep {
 void pause_sweep_begin(struct pause_sweep *sweep, const struct pause_table *table, const struct job_label *job);
 /* Moves to the first span that ends after `at_ms`, which must not go back. False: there is none. */
 bool pause_sweep_to(struct pause_sweep *sweep, int64_t at_ms);
+/* Whether a pause that names the job is in force at this time. */
+bool pause_sweep_is_named(struct pause_sweep *sweep, int64_t at_ms);
 void pause_sweep_end(struct pause_sweep *sweep);
 
 #endif

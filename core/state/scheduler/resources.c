@@ -222,10 +222,15 @@ static bool skip_calendars(struct scheduler *s, struct job *job, struct schedule
            rules_skip_refused(job->rules, cursor, due_time_ms);
 }
 
-bool job_has_allowed_time(struct scheduler *s, struct job *job, int64_t due_time_ms)
+bool job_skip_excluded(struct scheduler *s, struct job *job, int64_t *due_time_ms)
 {
     struct schedule_cursor cursor = schedule_cursor_of(job->schedule);
-    return skip_calendars(s, job, &cursor, &due_time_ms);
+    return skip_calendars(s, job, &cursor, due_time_ms);
+}
+
+bool job_has_allowed_time(struct scheduler *s, struct job *job, int64_t due_time_ms)
+{
+    return job_skip_excluded(s, job, &due_time_ms);
 }
 
 /* Times must not go back between calls. */

@@ -482,6 +482,7 @@ struct scheduler {
     struct decided_due_time *due_times; /* of the current decision */
     uint32_t due_time_capacity;
     struct decided_range ranges[3 + 2 * REFUSED_RANGES_MAX];
+    int64_t merged[DECISION_MERGED_MAX];
     struct placement_node due_nodes[COMMAND_NODES_MAX]; /* of the decision for an edit */
     struct flight flights[FLIGHTS_MAX];
     uint32_t flight_count; /* number in use */

@@ -103,6 +103,7 @@ static const struct reason_words {
     [REASON_DETACHED] = {.clause = "no node has attached to it", .awaited = "for a node to attach"},
     [REASON_NOT_ATTACHED] = {.clause = "no node could attach to it"},
     [REASON_VALUES_DIFFER] = {.clause = "its parents have different values"},
+    [REASON_MERGED] = {.clause = "it has moved onto another due time"},
     [REASON_REBOOTING] = {.clause = "the host is not back from its reboot yet"},
     [REASON_BOOTING] = {.clause = "its machine is still booting", .awaited = "for its machine to finish booting"},
     [REASON_EXCLUDED_HOURS] = {.clause = "a calendar excludes this hour",

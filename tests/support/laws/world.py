@@ -220,6 +220,7 @@ class World(Stage):
         fields["exclude"] = [name for name in fields.get("exclude") or () if name != NEIGHBOURS]
         # Each day of the other calendars is like the next one, so they may move no due time.
         has_moves = fields.get("schedule") in ("0 * * * *", ONCE) and any(map(fields.get, ("exclude", "only")))
+        has_moves = has_moves and not fields.get("every_run_counts")  # the end of a calendar merges times, so the job would be refused
         fields["on_excluded"] = has_moves and (None, "next", "previous")[ord(job.key[0]) % 3]
         if fields.get("schedule") in MOVED:
             fields |= {"on_excluded": MOVED[fields["schedule"]][0], "exclude": [*fields["exclude"], NEIGHBOURS]}

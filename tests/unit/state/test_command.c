@@ -16,8 +16,9 @@ static const struct id id_a = {{0xa}}, id_b = {{0xb}};
 static const struct placement_node nodes[2] = {{"n1", 11}, {"n2", 22}};
 static const struct decided_due_time due_times[2] = {{{{1}}, 100, TRIGGER_SCHEDULE, 1, REASON_NONE, 2, 0},
                                                      {{{2}}, 200, TRIGGER_CATCHUP, NODE_NONE, REASON_CAPACITY, 0, 0}};
-static const struct decided_range ranges[1] = {{1, 50, 9, true, REASON_MISSED}};
-static const struct decision decision = {7, 3, 10, 200, true, false, {0, {0}}, 2, 1, due_times, ranges, 2, nodes};
+static const struct decided_range ranges[1] = {{1, 50, 9, true, REASON_MISSED, false}};
+static const struct decision decision = {7, 3, 10, 200,       true,   false, {0, {0}}, NULL,
+                                         0, 2, 1,  due_times, ranges, 2,     nodes};
 
 static void decision_same(struct decision_reader *got, uint32_t node_count, bool placed)
 {

@@ -42,6 +42,7 @@
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
 #include "state/scheduler/calls.h"
+#include "state/policy/owed_work.h"
 #include "lib/base/messages/cause.h"
 
 /* --- the request --- */
@@ -455,6 +456,16 @@ static bool has_newer_copies(const struct edit *edit)
     return status != STATUS_OK || copies.counts[COPY_NEWER] > 0;
 }
 
+/* True if the edit changes only the days to which due times move, and the job's mark stays. */
+static bool keeps_mark(const struct job_spec *before, const struct job_spec *after)
+{
+    const bool stays_enabled = before->enabled && after->enabled;
+    const bool has_same_times = before->rules.end_ms == after->rules.end_ms && specs_have_same_schedule(before, after);
+    return stays_enabled && has_same_times &&
+           policy_moves_keep_mark((enum on_excluded)before->rules.on_excluded,
+                                  (enum on_excluded)after->rules.on_excluded);
+}
+
 /* `present` NULL: a new job. */
 static enum status write_put(struct edit *edit, const struct job_current *present, const struct job_document *job,
                              struct error *err)
@@ -482,7 +493,7 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
         return change_skip(&edit->change, present->row.version);
     if (present != NULL) {
         put.expected_version = present->row.version;
-        put.resets_mark = moves_due_times(&present->spec, &job->spec);
+        put.resets_mark = moves_due_times(&present->spec, &job->spec) && !keeps_mark(&present->spec, &job->spec);
         /* A time that is due would run the placeholder of a removed line. */
         const bool retires = caller_is_jobs_file(edit->change.caller) && jobs_file_has_retired(put.document);
         if (present->row.enabled && !retires && (put.resets_mark || !job->spec.enabled))

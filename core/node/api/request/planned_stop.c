@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/time_order.h"
 #include "lib/schedule/schedule.h"
 #include "model/lookup.h"
@@ -9,14 +10,16 @@
 #include "node/api/request/context.h"
 #include "state/homes/failover.h"
 #include "state/hosts/match.h"
+#include "state/level.h"
 #include "state/nodes/match.h"
 #include "state/problems/counting.h"
 #include "state/rounds/conditions.h"
 #include "state/scheduler/index/counting.h"
+#include "state/scheduler/index/rare_jobs.h"
 #include "state/scheduler/pause_table.h"
 #include "state/tables.h"
 
-enum { JOBS_NAMED_MAX = 10, JOBS_READ_MAX = 5000, CHECKS_MAX = 1500 };
+enum { JOBS_NAMED_MAX = 10, RARE_JOBS_NAMED_MAX = 50, JOBS_READ_MAX = 5000, CHECKS_MAX = 1500 };
 /* A drain has no stated end. Work that is due later is no reason for a warning, and still becomes a problem. */
 enum { DRAIN_EXPECTED_MS = 7 * 24 * 3600 * 1000 };
 
@@ -229,6 +232,77 @@ static enum status warn_of_name(struct stop *stop, const char *name)
     return is_exposed ? warn_of_job(stop, job.serial) : STATUS_OK;
 }
 
+/* --- jobs that are rarely due --- */
+
+/* Warns if the pause covers the job, unless its work counts anyway. *ret_is_paused: it covers the job. */
+static enum status warn_of_rare_job(struct stop *stop, uint64_t serial, int64_t due_ms, bool *ret_is_paused)
+{
+    *ret_is_paused = is_in_pause(stop, serial);
+    if (!*ret_is_paused || !scope_has_job(stop->view, serial, &stop->change->caller->scope))
+        return STATUS_OK;
+
+    bool counts = false;
+    struct job_spec job;
+    TRY(job_work_counts(stop->view, serial, false, &counts, stop->err));
+    TRY(state_get_spec(stop->view, serial, &job, stop->err));
+    const bool is_intended = job_is_paused_by_name(stop->change->api->config.scheduler, serial, due_ms);
+    if (counts || is_intended || !job.enabled)
+        return STATUS_OK;
+
+    char time[TIME_TEXT_SIZE];
+    time_format(due_ms, time);
+    warnings_add_about(
+        stop->warnings, "drops_rare_run", "", SUBJECT("job", job.name),
+        "%s loses its run of %.10s %.5s UTC, and is not due again within four days, so that becomes a problem; afterwards: chronosctl retry %s",
+        job.name, time, time + 11, job.name);
+    return STATUS_OK;
+}
+
+/* A pause by tag may cover only some steps of the job. */
+static enum status warn_of_rare_pipeline(struct stop *stop, uint64_t serial, int64_t due_ms)
+{
+    bool is_paused = false;
+    TRY(warn_of_rare_job(stop, serial, due_ms, &is_paused));
+
+    struct link_walk below;
+    enum status status = STATUS_OK;
+    link_walk_init(&below, stop->view, &children_table, serial, stop->err);
+    while (status == STATUS_OK && !is_paused && !is_spent(stop) && link_walk_next(&below))
+        if (below.is_new)
+            status = or_absent(warn_of_rare_job(stop, below.to, due_ms, &is_paused));
+    return link_walk_end(&below, status);
+}
+
+static enum status warn_of_rare_jobs(struct stop *stop)
+{
+    if (cluster_feature_level(stop->change->api->config.cluster) < LEVEL_OWED_WORK)
+        return STATUS_OK;
+
+    /* A pause without an end is expected to last as long as a drain. */
+    struct rare_job_search search = {.from_ms = stop->from_ms, .until_ms = stop->until_ms};
+    if (stop->until_ms == INT64_MAX)
+        search.until_ms = stop->from_ms + DRAIN_EXPECTED_MS;
+
+    const uint32_t other_warnings = stop->warnings->count;
+    stop->read = stop->checks = 0;
+    for (int64_t due_ms = 0; !search.is_incomplete;) {
+        const uint64_t serial = scheduler_next_rare_job(stop->change->api->config.scheduler, &search, &due_ms);
+        if (serial == 0)
+            break;
+        search.is_incomplete = is_spent(stop) || stop->warnings->count - other_warnings >= RARE_JOBS_NAMED_MAX;
+        if (!search.is_incomplete)
+            TRY(or_absent(warn_of_rare_pipeline(stop, serial, due_ms)));
+    }
+
+    if (search.is_incomplete)
+        warnings_add(
+            stop->warnings, "drops_rare_run", "",
+            "not all jobs were checked; a dropped due time becomes a problem if its job is not due again within four days");
+    return STATUS_OK;
+}
+
+/* --- the stops --- */
+
 static enum status warn_of_paused(struct stop *stop, struct bytes document)
 {
     const enum status status = pause_table_put(stop->pauses, "new", &(struct resource_row){.document = document});
@@ -239,8 +313,10 @@ static enum status warn_of_paused(struct stop *stop, struct bytes document)
     stop->until_ms = pause->until_ms;
     if (pause->from_ms > stop->from_ms)
         stop->from_ms = pause->from_ms;
-    if (!pause->is_named)
-        return warn_of_all(stop);
+    if (!pause->is_named) {
+        TRY(warn_of_all(stop));
+        return warn_of_rare_jobs(stop);
+    }
 
     for (uint32_t i = 0; i < pause->name_count && !ends_at_limit(stop); i++)
         TRY(or_absent(warn_of_name(stop, pause->names[i]->text)));

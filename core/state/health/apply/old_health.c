@@ -186,7 +186,8 @@ static enum status count_skip(struct apply *a, uint64_t serial, const struct job
     if (status)
         return status;
     if (is_missed) {
-        set_missed(&health, &(struct decided_range){result->scheduled_ms, result->scheduled_ms, 1, false, reason});
+        set_missed(&health,
+                   &(struct decided_range){result->scheduled_ms, result->scheduled_ms, 1, false, reason, false});
         health.missed.execution = result->execution;
     } else {
         set_blocked(&health, result);
@@ -222,7 +223,7 @@ static void follow_missed_hosts(struct health_row *health, const struct health_r
     if (before->missed.scheduled_ms == hosts->missed_ms)
         return;
     CLEAR(health, TROUBLE_MISSED, missed);
-    set_missed(health, &(struct decided_range){hosts->missed_ms, hosts->missed_ms, 1, false, hosts->missed_for});
+    set_missed(health, &(struct decided_range){hosts->missed_ms, hosts->missed_ms, 1, false, hosts->missed_for, false});
 }
 
 static enum status count_success(struct apply *a, uint64_t serial, struct job_marks *marks,

@@ -380,20 +380,9 @@ static enum status store_new_version(struct apply *a, struct job *job, const str
     return status ? status : prune_versions(a, spec->serial, spec->version);
 }
 
-static bool has_same_schedule(const struct job_spec *x, const struct job_spec *y)
-{
-    if (x->schedule_count != y->schedule_count || strcmp(x->timezone, y->timezone) != 0 || x->dst_gap != y->dst_gap ||
-        x->dst_overlap != y->dst_overlap || x->day_match != y->day_match || x->rules.start_ms != y->rules.start_ms)
-        return false;
-    for (uint32_t i = 0; i < x->schedule_count; i++)
-        if (strcmp(x->schedules[i], y->schedules[i]) != 0)
-            return false;
-    return true;
-}
-
 static bool has_same_due_times(const struct job_spec *x, const struct job_spec *y)
 {
-    return x->rules.end_ms == y->rules.end_ms && has_same_schedule(x, y);
+    return x->rules.end_ms == y->rules.end_ms && specs_have_same_schedule(x, y);
 }
 
 /* They are about the times of the old schedule. A job with `skip` may still have marks of an earlier version. */
@@ -416,7 +405,7 @@ static enum status settle_new_version(struct apply *a, struct job *job, struct j
     const bool moves_otherwise = job->spec.rules.on_excluded != spec->rules.on_excluded;
     if (!status && has_rule(a, RULE_JOB_RULES) && (has_new_times || moves_otherwise))
         status = backfills_follow_schedule(a, &job->spec);
-    if (!status && has_rule(a, RULE_BUSINESS_CALENDAR) && !has_same_schedule(&job->spec, spec))
+    if (!status && has_rule(a, RULE_BUSINESS_CALENDAR) && !specs_have_same_schedule(&job->spec, spec))
         status = forget_move_marks(a, spec->serial);
     return status;
 }

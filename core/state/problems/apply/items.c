@@ -2,6 +2,7 @@
  * and those of the list and of the steps that gather have the values of the parent. So no index links the two. */
 #include "state/policy/owed_work.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/classes.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/correction.h"
 #include "state/rows/members.h"
@@ -53,8 +54,10 @@ enum status problems_find_owed_gather(struct apply *a, const struct work *work, 
 
     struct round_row round;
     TRY(or_absent(load_round(a, &work->round, &round)));
-    if (!round.has_summaries || end->culprit == 0 ||
-        !policy_gather_stays_owed((enum reason)end->cause, round.is_cancelled))
+    const enum reason cause = (enum reason)end->cause;
+    const bool stays_owed =
+        policy_gather_stays_owed(cause, reason_class(cause) != CLASS_NOT_WANTED, round.is_cancelled);
+    if (!stays_owed || !round.has_summaries || end->culprit == 0)
         return STATUS_OK;
 
     struct step culprit;

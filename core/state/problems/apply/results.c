@@ -379,7 +379,10 @@ static enum status count_end(struct job_problems *p, const struct job_marks *mar
     work.backfill_total = result->backfill_total;
     if (end == WORK_NOT_WANTED && result->end.reason == REASON_DISABLED && work.trigger == TRIGGER_DEPENDENCY)
         end = WORK_MISSED;
-    if (!status && end == WORK_MISSED && result->end.reason == REASON_PAUSED)
+    bool counts = false;
+    if (!status && end == WORK_MISSED)
+        status = judge_paused(p->a, p->serial, result->end.reason, &counts);
+    if (!status && counts)
         status = count_paused_times(p->a, &work);
     if (!status && end == WORK_NOT_WANTED && is_dropped(p->a, &result->end))
         status = judge_dropped(p->a, &work, &result->end, &end);
@@ -422,6 +425,7 @@ enum status problems_count_result(struct apply *a, uint64_t serial, struct job_m
     bool is_owed = false;
     if (result->end.status == RUN_SKIPPED)
         TRY(judge_paused(a, serial, result->end.reason, &is_owed));
+    is_owed |= result->end.reason == REASON_PAUSED && (result->flags & STEP_IS_OWED) != 0;
     const enum work_end end = is_owed ? WORK_MISSED : work_end_of(&result->end, result->attempts > 0);
     const bool is_failure = run_status_is_failure((enum run_status)result->end.status);
     bool looks =
@@ -494,7 +498,7 @@ enum status health_miss(struct apply *a, uint64_t serial, const struct decided_r
         return old_health_miss(a, serial, range, is_followed);
     bool is_owed = false;
     TRY(judge_paused(a, serial, range->reason, &is_owed));
-    if (reason_class(range->reason) != CLASS_PROBLEM && !is_owed)
+    if (reason_class(range->reason) != CLASS_PROBLEM && !is_owed && !range->is_owed)
         return STATUS_OK;
     enum status status = job_problems_open(a, serial, &p);
     if (!status)
@@ -514,7 +518,7 @@ enum status problems_miss_sets(struct apply *a, const struct job_spec *spec, con
     struct work work;
     bool is_owed = false;
     TRY(judge_paused(a, spec->serial, range->reason, &is_owed));
-    if (reason_class(range->reason) != CLASS_PROBLEM && !is_owed)
+    if (reason_class(range->reason) != CLASS_PROBLEM && !is_owed && !range->is_owed)
         return STATUS_OK;
     enum status status = job_problems_open(a, spec->serial, &p);
     if (!status)

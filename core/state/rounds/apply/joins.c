@@ -282,7 +282,7 @@ static enum status pass_by(struct apply *a, const struct step *arrived, const st
     }
     if (has_run)
         return STATUS_OK;
-    return health_miss(a, spec->serial, &(struct decided_range){due_ms, due_ms, 1, false, REASON_CATCHUP_WINDOW},
+    return health_miss(a, spec->serial, &(struct decided_range){due_ms, due_ms, 1, false, REASON_CATCHUP_WINDOW, false},
                        false);
 }
 

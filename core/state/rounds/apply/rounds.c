@@ -335,7 +335,7 @@ static enum status note_run(struct apply *a, struct step *step, const struct ope
 {
     step->row.newest_run = run->execution;
     step->row.frequency = run->extras.wait.frequency;
-    step->row.flags |= run->extras.round_flags & (ROUND_WAITS | ROUND_OF_SET);
+    step->row.flags |= run->extras.round_flags & (ROUND_WAITS | ROUND_OF_SET | STEP_IS_OWED);
     step->row.job_version = run_has_own_work(run) ? 0 : run->job_version;
     return run->extras.params.size == 0 ? STATUS_OK
                                         : round_put_values(a, &round_params_table, &step->round, step->serial,
@@ -646,10 +646,10 @@ static enum status drop_round(struct apply *a, uint64_t serial, struct job_marks
 }
 
 /* A pause settles neither the work of a step that counts, nor its deadline. */
-static enum status is_wanted_below(struct apply *a, uint64_t serial, enum reason reason, bool *ret)
+static enum status is_wanted_below(struct apply *a, uint64_t serial, const struct decided_range *range, bool *ret)
 {
-    *ret = reason_class(reason) == CLASS_PROBLEM;
-    if (reason != REASON_PAUSED || !has_rule(a, RULE_PLANNED_STOPS))
+    *ret = reason_class(range->reason) == CLASS_PROBLEM || range->is_owed;
+    if (*ret || range->reason != REASON_PAUSED || !has_rule(a, RULE_PLANNED_STOPS))
         return STATUS_OK;
 
     TRY(job_work_counts(&a->view, serial, true, ret, a->err));
@@ -665,7 +665,7 @@ enum status round_drop(struct apply *a, const struct job_spec *spec, struct job_
     enum status status = STATUS_OK;
     bool needs_sets = false;
     if (spec->rules.set_count > 0)
-        TRY(is_wanted_below(a, spec->serial, range->reason, &needs_sets));
+        TRY(is_wanted_below(a, spec->serial, range, &needs_sets));
     if (!needs_sets)
         return drop_round(a, spec->serial, marks, range, NULL);
     for (struct value_set set = {.key = 0}; !status && sets_next(spec->rules.sets, &set);)

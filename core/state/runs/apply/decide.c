@@ -318,6 +318,25 @@ static enum status save_move_marks(struct apply *a, uint64_t serial, const struc
     return save_tally(a, serial, &tally);
 }
 
+/* Each original time that has moved onto another due time lacks its own run. It is in no stored range, because it is no
+ * due time, and may lie in the future. */
+static enum status miss_merged_times(struct apply *a, const struct job_spec *spec, struct decision_reader *decision)
+{
+    for (uint32_t i = 0; i < decision->decision.merged_count; i++) {
+        const int64_t original_ms = take_i64(&decision->merged);
+        if (original_ms <= 0)
+            return apply_malformed(a);
+
+        const struct decided_range time = {
+            .first_ms = original_ms, .last_ms = original_ms, .count = 1, .reason = REASON_MERGED};
+        if (spec->rules.set_count > 0)
+            TRY(problems_miss_sets(a, spec, &time));
+        else
+            TRY(health_miss(a, spec->serial, &time, true));
+    }
+    return STATUS_OK;
+}
+
 enum status run_decision(struct apply *a, struct decision_reader *decision, const struct job_spec *spec,
                          struct job_marks *marks, const struct placement_node *nodes, uint32_t node_count)
 {
@@ -345,6 +364,8 @@ enum status run_decision(struct apply *a, struct decision_reader *decision, cons
     }
     if (!status)
         status = end_range(&left);
+    if (!status)
+        status = miss_merged_times(a, spec, decision);
     if (!status && decision->decision.has_moves)
         status = save_move_marks(a, spec->serial, &decision->decision.moves);
     marks->mark_ms = decision->decision.to_mark_ms;
@@ -490,6 +511,12 @@ static enum status trigger_one(struct apply *a, struct triggering *t, struct ope
     enum status status = has_rule(a, RULE_ROUNDS) && t->count > 0 ? begin_round(a, t, run) : STATUS_OK;
     if (status)
         return status;
+
+    /* A step that its parents do not let run loses nothing to the pause. */
+    const bool is_rare = a->own.values[COMMAND_FIELD_OWED - COMMAND_FIELD_OWN].data != NULL;
+    const bool is_taken_by_pause = !t->waits_for_pause && t->skipped_as == REASON_NONE;
+    if (is_rare && is_taken_by_pause && t->round_trigger != TRIGGER_MANUAL)
+        run->extras.round_flags |= STEP_IS_OWED;
     if (t->waits_for_pause)
         run->reason = REASON_PAUSED;
     else if (t->cause.trigger == TRIGGER_DEPENDENCY && t->command->reason == REASON_PAUSED)

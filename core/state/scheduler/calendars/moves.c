@@ -4,6 +4,8 @@
  * decision without due times, so that the move marks are current before the next edit of a calendar. */
 #include "state/scheduler/calendars/moves.h"
 
+#include "lib/base/time_order.h"
+#include "state/level.h"
 #include "state/scheduler/scheduler_internal.h"
 
 void job_follow_moves(struct scheduler *s, struct job *job)
@@ -21,8 +23,26 @@ void job_follow_moves(struct scheduler *s, struct job *job)
         s->walk.job = NULL;
 }
 
+/* Lists the original times that the decision merges with others, if each due time of the job counts. */
+static void add_merged_times(struct scheduler *s, const struct job *job, struct decision *decision)
+{
+    const struct job_rules *rules = &job->rules->given;
+    if (!rules->every_run_counts || rules->ping_grace_ms > 0 || s->now.feature_level < LEVEL_OWED_WORK)
+        return;
+
+    struct merged_times merged = {
+        .after_ms = later(decision->from_mark_ms, rules->start_ms - 1),
+        .until_ms = earlier(decision->to_mark_ms, rules->end_ms != 0 ? rules->end_ms - 1 : INT64_MAX)};
+    const int64_t first_ms = later(id_time_ms(&job->rules->id), rules->start_ms);
+    decision->merged = s->merged;
+    while (decision->merged_count < DECISION_MERGED_MAX && schedule_next_merged(job->schedule, &merged))
+        if (merged.original_ms >= first_ms)
+            s->merged[decision->merged_count++] = merged.original_ms;
+}
+
 void decision_add_moves(struct scheduler *s, const struct job *job, struct decision *decision)
 {
+    add_merged_times(s, job, decision);
     decision->has_moves = true;
     decision->moves = schedule_move_marks_at(job->schedule, decision->to_mark_ms);
 

@@ -23,5 +23,7 @@ struct scheduler;
 struct job;
 /* Whether the job's calendars allow this due time or a later one. Pauses do not count. */
 bool job_has_allowed_time(struct scheduler *s, struct job *job, int64_t due_time_ms);
+/* The same, and moves *due_time_ms to that time. */
+bool job_skip_excluded(struct scheduler *s, struct job *job, int64_t *due_time_ms);
 
 #endif
