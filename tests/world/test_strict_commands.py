@@ -291,7 +291,7 @@ class Upgrade(Case):
         self.assertEqual(self.meaning(), (True, "never"))
 
     def test_a_plan_leaves_a_single_program_alone(self):
-        plain = "name: plain\nschedule: '@manually'\ntimeout: 5m\ncommand: echo a\n"
+        plain = "name: plain\nschedule: '@manually'\ntimeout: 5m\non_node_loss: retry\ncommand: echo a\n"
         self.out("job", "apply", "-f", self.file("plain.yaml", plain))
         self.upgrade()
         self.out("job", "diff", "-f", self.file("plain.yaml", plain))

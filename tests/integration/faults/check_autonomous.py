@@ -77,8 +77,8 @@ class AutonomousCheck(JobCheck):
             kind, is_true = "open", False
         elif status == "success":
             kind, is_true = "false success", 0 in codes
-        elif reason == "not_reported":  # the host has given this time back after the run had ended
-            kind, is_true = "false reason", not is_agents and not traces and self.hits(host, due - REPORT_S, due + REPORT_S, SILENCES)
+        elif reason in ("not_reported", "missed") and not is_agents:  # the host has given this time back, or never had it
+            kind, is_true = "false reason", not traces and self.hits(host, due - REPORT_S, due + REPORT_S, SILENCES)
         elif not is_agents and self.run_at[due]:
             kind, is_true = "false reason", self.is_true(self.run_at[due][0], result, traces)
         elif status == "failed":

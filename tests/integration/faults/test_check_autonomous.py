@@ -70,6 +70,10 @@ class Checks(unittest.TestCase):
         self.assertEqual(unreported().kinds(), ["false reason"])
         self.assertEqual(unreported().fault("a", -1, 40, SILENCES).trace("a", 0, 1).kinds(), ["false reason"])
 
+    def test_only_a_silent_host_misses_a_due_time(self):
+        self.assertEqual(Autonomous().result("a", "skipped", "missed").fault("a", -1, 40, SILENCES).kinds(), [])
+        self.assertEqual(Autonomous().result("a", "skipped", "missed").kinds(), ["false reason"])
+
 
 if __name__ == "__main__":
     unittest.main()
