@@ -14,7 +14,7 @@ def script(folder):
     return f"""exec 9>>{folder}/alive; flock -n 9 || touch {folder}/overlap
 echo $CHRONOS_NODE_ID >>{folder}/starts
 n=0
-until [ -s {folder}/end ]; do n=$((n + 1)); echo "line $n $KEY"; echo $n >>{folder}/lines; sleep 0.05; done
+until [ -s {folder}/end ]; do n=$((n + 1)); echo "line $n ${{KEY:-}}"; echo $n >>{folder}/lines; sleep 0.05; done
 echo "last $n"; exit $(cat {folder}/end)"""
 
 
