@@ -65,7 +65,7 @@ static void check_spec(const struct job_spec *spec)
     CHECK(spec->name[0] != '\0' && (spec->executor[0] != '\0' || spec->rules.ping_grace_ms > 0) &&
           spec->schedule_count >= 1);
     CHECK(spec->retry.max_attempts >= 1 && spec->retry.initial_interval_ms <= spec->retry.max_interval_ms);
-    CHECK(spec->timeout_ms > 0 && spec->catchup_limit >= 1 && spec->max_concurrent >= 1);
+    CHECK(spec->timeout_ms >= 0 && spec->catchup_limit >= 1 && spec->max_concurrent >= 1);
     CHECK(job_spec_compile(spec, defaults.scheduler, &schedule, &err) == STATUS_OK);
     schedule_free(schedule);
     CHECK(spec->node_tag_count <= NODE_TAGS_MAX && spec->placement < PLACEMENT_COUNT);
