@@ -43,6 +43,7 @@ http {{
 
 class Peer(socketserver.BaseRequestHandler):
     """Sends the frames that no real server sends on demand. `server.script` has a function for each request."""
+    has_agreed = False  # the client has read the server's settings, which allow further streams
 
     def send(self, kind, stream, payload=b"", flags=0):
         self.link.sendall(len(payload).to_bytes(3, "big") + struct.pack(">BBI", kind, flags, stream) + payload)
@@ -74,6 +75,8 @@ class Peer(socketserver.BaseRequestHandler):
             source.read(int.from_bytes(head[:3], "big"))
             if kind == SETTINGS and not flags:
                 self.send(SETTINGS, 0, flags=ACK)
+            elif kind == SETTINGS:
+                self.has_agreed = True
             elif kind <= HEADERS and flags & END_STREAM:
                 self.server.requests.append(stream)
                 next(self.server.script, Peer.respond)(self, stream)
@@ -118,7 +121,7 @@ class Http2Test(TestCase):
         """Starts a request that gets no response, so that the next one reuses its connection."""
         count = len(server.held)
         run = self.node.trigger(server.job)["id"]
-        wait_for(lambda: len(server.held) > count, "the request")
+        wait_for(lambda: len(server.held) > count and server.held[-1][0].has_agreed, "the request")
         return run
 
     def expect(self, server, status, requests):
