@@ -744,6 +744,7 @@ static void kill_everything(void)
         end_files(&children[i]);
     }
     command_files_end();
+    run_cgroups_unlock();
     _exit(0);
 }
 

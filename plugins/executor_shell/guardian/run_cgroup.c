@@ -287,11 +287,12 @@ static void note_if_alive(int parent, const char *name, void *arg)
     }
 }
 
-/* Gives up its own lock first, so that the last of two guardians that end together finds no other. */
+/* Makes its own lock a shared one first, so that the last of two guardians that end together finds no other. That lock
+ * still keeps a starting instance from killing the sessions that are being closed. */
 static bool is_last_guardian(void)
 {
     bool has_other = false;
-    (void)flock(folder, LOCK_UN);
+    (void)flock(folder, LOCK_SH);
 
     const int parent = openat(folder, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (parent >= 0) {
@@ -311,6 +312,13 @@ void run_cgroups_release(void)
     if (is_last_guardian()) {
         (void)cgroup_write(folder, "..", "cgroup.subtree_control", "-memory -pids");
         (void)cgroup_write(folder, "..", "cgroup.subtree_control", "-cpu");
+    }
+}
+
+void run_cgroups_unlock(void)
+{
+    if (folder >= 0) {
+        (void)flock(folder, LOCK_UN);
     }
 }
 

@@ -57,6 +57,8 @@ void run_cgroup_end(const struct run_cgroup *cgroup, bool killed);
 /* Call it at the guardian's end: disables the controllers, so that the daemon can start again in the same cgroup while
  * programs of ended runs continue. Those above its own directory stay while another guardian lives. */
 void run_cgroups_release(void);
+/* Lets other instances remove the cgroups. Call it after the runs have ended. */
+void run_cgroups_unlock(void);
 
 /* Milliseconds until run_cgroups_tidy has work; -1: none. */
 int run_cgroups_wait_ms(void);

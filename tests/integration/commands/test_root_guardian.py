@@ -254,6 +254,19 @@ class SessionTest(Case):
         self.assertFalse(any(map(alive, processes)))
         self.assertEqual(self.machine.sessions.read_text(), self.WHOLE)
 
+    def test_a_starting_guardian_spares_a_session_that_is_being_closed(self):
+        self.begin()
+        closing, started, note = self.work / "closing", self.work / "started", self.work / "note"
+        note.write_text(f"touch {closing}; until [ -e {started} ]; do sleep 0.01; done; {note.read_text()}")
+        self.client.socket.close()
+        wait_for(closing.exists, "the closing of the session")
+        other = Client(self.machine)
+        self.addCleanup(other.close)
+        other.report()
+        started.touch()
+        self.client.close()
+        self.assertEqual(self.machine.sessions.read_text(), self.WHOLE)
+
     def test_the_death_of_the_guardian_ends_the_command_and_the_session(self):
         processes = self.begin()
         self.client.process.kill()
