@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/rounds/late_success.h"
 #include "state/rounds/resume.h"
 #include "state/sets/items.h"
 #include "state/values/list.h"
@@ -19,6 +20,8 @@ static const char document[] = "{\"name\":\"a\",\"params\":{\"who\":{}}}";
 
 struct work {
     bool is_open, is_done;
+    struct id lost;       /* its last run, if that has ended as `lost` */
+    uint64_t lost_serial; /* of the job of that run; 0: there is none */
 };
 
 struct list_round {
@@ -167,16 +170,35 @@ static void trace_run(struct sim *sim, const struct item_run *run, enum role rol
     TRACE(sim, NULL, "round %s: %s[%d] %s", round, names[role], (int)(run->work - run->round->works[role]), what);
 }
 
-static void check_new_run(struct sim *sim, const struct item_run *run, enum role role, int64_t index)
+/* A retry marks a lost run as done if its node has reported a success afterwards. */
+static bool has_succeeded(struct sim *sim, struct node *node, const struct work *work)
+{
+    if (work->is_done || work->lost_serial == 0)
+        return work->is_done;
+
+    struct state_view view;
+    STACK_OK(sim, state_view_begin(node->stack->state, &view, &stack_error));
+    const enum status status = state_find_late_success(&view, work->lost_serial, &work->lost, "", &stack_error);
+    state_view_end(&view);
+    return status == STATUS_OK;
+}
+
+static void check_new_run(struct sim *sim, struct node *node, const struct item_run *run, enum role role, int64_t index)
 {
     const struct list_round *round = run->round;
     sim_require(sim, !run->work->is_open && !run->work->is_done, "items: work starts twice", NULL);
     if (role == EXTRACT)
-        sim_require(sim, round->works[LIST][0].is_done, "items: one starts without its list", NULL);
+        sim_require(sim, has_succeeded(sim, node, &round->works[LIST][0]), "items: one starts without its list", NULL);
     if (role == LOAD)
-        sim_require(sim, round->works[EXTRACT][index].is_done, "items: a step starts before its parent", NULL);
-    if (role == REPORT)
-        sim_require(sim, is_all_loaded(round), "items: a part of the list is gathered", NULL);
+        sim_require(sim, has_succeeded(sim, node, &round->works[EXTRACT][index]),
+                    "items: a step starts before its parent", NULL);
+    if (role != REPORT)
+        return;
+
+    sim_require(sim, round->length > 0, "items: a part of the list is gathered", NULL);
+    for (uint32_t i = 0; i < round->length; i++)
+        sim_require(sim, has_succeeded(sim, node, &round->works[LOAD][i]), "items: a part of the list is gathered",
+                    NULL);
 }
 
 static void open_run(struct sim *sim, struct node *node, const struct state_change *change, enum role role)
@@ -197,7 +219,7 @@ static void open_run(struct sim *sim, struct node *node, const struct state_chan
                              .round = round,
                              .work = &round->works[role][index]};
     trace_run(sim, run, role, "begins");
-    check_new_run(sim, run, role, index);
+    check_new_run(sim, node, run, role, index);
 
     run->work->is_open = true;
     round->owes_report &= role != REPORT;
@@ -211,6 +233,8 @@ static void close_run(struct sim *sim, const struct state_change *change, enum r
     struct item_run *run = (struct item_run *)model_find(sim, &change->execution);
     trace_run(sim, run, role, run_status_name(change->status));
     *run->work = (struct work){.is_done = change->status == RUN_SUCCESS};
+    if (change->status == RUN_LOST)
+        *run->work = (struct work){.lost = change->execution, .lost_serial = change->serial};
     run->round->owes_report |= role == LOAD && is_all_loaded(run->round);
     sim->model->open_count--;
 }
