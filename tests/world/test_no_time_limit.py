@@ -54,6 +54,7 @@ class Defaults(Case):
         reboots = {"placement": {"hosts": ["web-*"], "all": True}, "rollout": {"at_once": 1, "reboots": True}}
         for name, (fields, timeout) in {"command": ({}, "never"), "argv": ({"command": None, "executor": "shell", "config": {"argv": ["true"]}}, "never"),
                                         "webhook": (self.WEBHOOK, "1h"), "patient": ({**self.WEBHOOK, "timeout": "never"}, "never"),
+                                        "unit": ({"command": None, "unit": "backup.service", "placement": {"hosts": ["web-*"]}}, "never"),
                                         "reboots": (reboots, "1h")}.items():
             self.assertEqual(self.create(name, **fields)["timeout"], timeout, name)
         self.assertEqual(self.node.patch("/api/v1/jobs/reboots", {"timeout": "never"}).status, 422)

@@ -11,7 +11,7 @@
 #include "model/values.h"
 #include "state/sets/sets.h"
 
-#define PROCESS_EXECUTORS " shell container kubernetes unit "
+#define PROCESS_EXECUTORS " shell container kubernetes systemd "
 
 bool executor_runs_process(const char *executor)
 {
