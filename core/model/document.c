@@ -479,8 +479,7 @@ static void add_default_options(struct parsing *p, const struct plugin_component
         p->no_memory |= !defaults_spell_out(p->input, era, p->defaults->is_edited ? NULL : p->stored);
     } else if (strcmp(component->id, "kubernetes") == 0) {
         if (json_has_true(config, "strict"))
-            field_errors_add(p->fields.errors, "/config/strict", "needs feature level %d; upgrade all nodes",
-                             LEVEL_STRICT_COMMANDS);
+            field_errors_add(p->fields.errors, "/config/strict", NEEDS_LEVEL, (unsigned)LEVEL_STRICT_COMMANDS);
         cJSON_DeleteItemFromObjectCaseSensitive(config, "strict");
     }
 }
@@ -590,8 +589,7 @@ static void read_policies(struct parsing *p)
     if (spec->timeout_ms == 0 && needs_time_limit(p))
         field_refuse(&p->fields, "timeout", "must be a duration, because it ends the wait for a ping or a reboot");
     else if (spec->timeout_ms == 0 && !may_be_unlimited)
-        field_refuse(&p->fields, "timeout", "\"never\" needs feature level %d; upgrade all nodes",
-                     LEVEL_STRICT_COMMANDS);
+        field_refuse(&p->fields, "timeout", "\"never\" " NEEDS_LEVEL, (unsigned)LEVEL_STRICT_COMMANDS);
     if (!knows_retry_policy && spec->on_node_loss == NODE_LOSS_RETRY_POLICY)
         field_refuse(&p->fields, "on_node_loss", "\"retry_policy\" " NEEDS_LEVEL, (unsigned)LEVEL_LOSS_COUNTS);
     if (p->config != NULL && spec->timeout_ms > 0)

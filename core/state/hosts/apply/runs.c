@@ -19,7 +19,7 @@ static enum status take_timeout(struct apply *a, uint32_t version, struct job_sp
     const struct bytes text = status ? (struct bytes){NULL, 0} : document_member_text(job.document, "timeout");
     if (text.size > 0 && duration_parse(text.data, text.size, &timeout_ms, &ignored) == STATUS_OK)
         plan->timeout_ms = timeout_ms;
-    else if (text.size == strlen("never") && memcmp(text.data, "never", text.size) == 0)
+    else if (texts_equal(text, (struct bytes){"never", strlen("never")}))
         plan->timeout_ms = 0;
     return or_absent(status);
 }

@@ -349,7 +349,7 @@ static enum status find_if_unlimited(struct apply *a, const struct open_run *run
         return or_absent(status);
 
     const struct bytes timeout = document_member_text(version.document, "timeout");
-    *ret = timeout.size == strlen("never") && memcmp(timeout.data, "never", timeout.size) == 0;
+    *ret = texts_equal(timeout, (struct bytes){"never", strlen("never")});
     return STATUS_OK;
 }
 

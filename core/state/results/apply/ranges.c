@@ -168,7 +168,8 @@ enum status rounds_follow_range(struct apply *a, uint64_t job, const struct due_
                         .is_late = is_late};
     const enum status status = follow_rounds(a, &c);
     *ret_is_live = c.is_live;
-    return status || c.from_ms > c.last_ms ? status : recheck_later(a, &c);
+    TRY(status);
+    return c.from_ms > c.last_ms ? STATUS_OK : recheck_later(a, &c);
 }
 
 enum status recheck_rounds(struct apply *a, int64_t budget, bool *ret_is_done)
