@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(chronos VERSION 0.10.0 LANGUAGES C)
 
 # First options and checks, then the modules in the order of core/README.md: each includes only those before it.

@@ -18,6 +18,7 @@
 #   coverage         to run `tests/run.sh coverage`, in addition
 #   bench            to run the benchmarks
 #
+# The versions of GCC, CMake, Python and Node.js that Chronos needs may be newer than those of the distribution; see install-toolchain.sh.
 # dependencies.txt lists the packages. Their services stay disabled and stopped.
 # Without apt and dnf, the modes build, quickstart and test only list what is missing.
 # $LLHTTP_SOURCES: an unpacked release of llhttp, to use instead of a package.
@@ -61,7 +62,6 @@ apt_is_satisfied() {
     libllhttp-dev\|*) [ -z "${LLHTTP_SOURCES:-}$UNPACKED" ] || return 0 ;;
     user-mode-linux) [ "$(uname -m)" = x86_64 ] || return 0 ;; # Debian has it for x86 only
     # These may come from elsewhere; Debian's npm would replace a newer nodejs.
-    python3-venv) /usr/bin/python3 -c 'import ensurepip' 2>/dev/null && return 0 ;;
     maven) command -v mvn >/dev/null && return 0 ;;
     default-jre-headless) command -v java >/dev/null && return 0 ;;
     npm) command -v npm >/dev/null && return 0 ;;
@@ -150,7 +150,6 @@ is_present() {
     case $1 in
     program:*) command -v "${1#*:}" >/dev/null ;;
     library:*) pkg-config --exists "${1#*:}" 2>/dev/null ;;
-    python:*) python3 -c "import ${1#*:}" 2>/dev/null ;;
     file:*) [ -e "${1#*:}" ] ;;
     esac
 }
@@ -245,6 +244,9 @@ else
         unpack_llhttp
     fi
 fi
+case $what in
+test | ci | package-test) (cd "$here/../tests" && python3 -B -m support.libraries) ;;
+esac
 if [ "$what" = ci ]; then
     pids=""
     for tools in openapi/install identity/install web/install lib/install lib/install-javascript; do

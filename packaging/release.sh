@@ -76,7 +76,7 @@ make_chart() {
 
 make_site() {
     rm -rf "$work/site"
-    logged site /usr/bin/python3 -B "$source/packaging/site/build.py" "$work/site/chronos-manual-$version"
+    logged site python3 -B "$source/packaging/site/build.py" "$work/site/chronos-manual-$version"
     archive_folder "$work/site" "chronos-manual-$version" "chronos-manual-$version.tar.gz"
 }
 

@@ -1,6 +1,7 @@
-# The Python of the distribution is compiled with profiles, and starts without the wrapper of a version manager.
-set(Python3_ROOT_DIR /usr)
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
+# Tests also start Python as other users, who may not reach a version manager in a home directory. Its wrapper is slow, too.
+execute_process(COMMAND ${Python3_EXECUTABLE} -c "import os, sys; print(os.path.realpath(sys.executable))"
+  OUTPUT_VARIABLE Python3_EXECUTABLE OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 
 # Link-time optimisation would compile the libraries again for each of hundreds of programs, and would bypass their --wrap.
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)

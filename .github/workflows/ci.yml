@@ -22,6 +22,12 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+      - run: sudo sh packaging/install-toolchain.sh gcc cmake python
       - run: sh packaging/quickstart.sh --check
       - run: sh tests/run.sh
 
@@ -42,4 +48,10 @@ jobs:
           persist-credentials: false
       # The image has no machine id, and the gate counts the skip of the agent's test of it as a failure.
       - run: tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+      - run: sh packaging/install-toolchain.sh
       - run: sh .ci/run

@@ -49,6 +49,12 @@ jobs:
         with:
           persist-credentials: false
       - run: sh packaging/install-dependencies.sh package
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+      - run: sh packaging/install-toolchain.sh gcc cmake
       - run: sh packaging/build.sh rpm
       - uses: actions/upload-artifact@v6
         with:
@@ -78,6 +84,7 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
           generate-run-shell: false
+      - run: sh packaging/install-toolchain.sh gcc cmake python
       - run: sh packaging/release.sh amd64 arm64 deb image chart site
       - uses: actions/download-artifact@v7
         with:

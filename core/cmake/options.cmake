@@ -1,4 +1,4 @@
-# Compiler options for everything: C11, warnings, hidden symbols, hardening.
+# Compiler options for everything: C23, warnings, hidden symbols, hardening.
 option(CHRONOS_TESTS "Build the tests" ON)
 option(CHRONOS_FUZZ "Build the libFuzzer targets (clang)" OFF)
 option(CHRONOS_COVERAGE "Count the branches that programs take, for tests/coverage/run.sh (clang)" OFF)
@@ -22,7 +22,14 @@ if(CHRONOS_WERROR AND NOT CHRONOS_WERROR STREQUAL "AUTO") # the default in build
   set(werror -Werror)
 endif()
 
-set(CMAKE_C_STANDARD 11)
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_C_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_C_COMPILER_ID}}")
+  message(FATAL_ERROR "Chronos needs GCC ${oldest_GNU} or Clang ${oldest_Clang}, but ${CMAKE_C_COMPILER} has version ${CMAKE_C_COMPILER_VERSION}. "
+    "packaging/install-toolchain.sh installs GCC.")
+endif()
+
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_C_VISIBILITY_PRESET hidden)

@@ -1,8 +1,9 @@
 # Builds the image of a commit, in a git clone: `docker build -f packaging/container/Dockerfile -t chronos:0.10.0 .`
 FROM debian:bookworm-slim AS build
 WORKDIR /src
-COPY packaging/install-dependencies.sh packaging/apt-without-services.sh packaging/unpack.sh packaging/dependencies.txt packaging/
-RUN sh packaging/install-dependencies.sh package
+COPY --from=mambaorg/micromamba:2.9.0 /bin/micromamba /usr/local/bin/
+COPY packaging/install-toolchain.sh packaging/install-dependencies.sh packaging/apt-without-services.sh packaging/unpack.sh packaging/dependencies.txt packaging/
+RUN sh packaging/install-dependencies.sh package && sh packaging/install-toolchain.sh gcc cmake
 COPY . .
 RUN PACKAGES=/packages packaging/build.sh deb
 

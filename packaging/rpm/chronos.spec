@@ -29,7 +29,7 @@ Packager:       %{maintainer_}
 URL:            %{homepage_}
 %endif
 Source0:        chronos-%{version_}.tar.gz
-BuildRequires:  gcc, cmake >= 3.22, ninja-build, pkgconf-pkg-config
+BuildRequires:  gcc, cmake, ninja-build, pkgconf-pkg-config
 BuildRequires:  libuv-devel >= 1.42, cjson-devel, libyaml-devel, lmdb-devel, sqlite-devel, libcurl-devel >= 7.76, openssl-devel >= 3.0, libzstd-devel, zlib-devel
 %if %{with sql}
 BuildRequires:  libpq-devel

@@ -8,9 +8,10 @@
 #   gate:RELEASE         what CI runs, on a bare Debian
 #   arm64                cross build; unit tests and jobs under qemu-user; data and a cluster shared with build/ of Debian 12, which must exist
 #   musl                 compiles the sources with musl's headers
-#   oldest               builds and tests with the oldest versions of Ubuntu 22.04 and RHEL 9, from conda-forge (needs micromamba)
+#   oldest               builds and tests with the oldest libraries of Ubuntu 22.04 and RHEL 9, from conda-forge
 #   dnf                  install-dependencies.sh with the real dnf and a repository of empty packages
 #
+# The roots get their compiler from conda-forge, so this machine needs micromamba.
 # $ROOTS: a folder that keeps the roots, so that a later run continues in them.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
@@ -53,10 +54,18 @@ bare_root() {
     git -c "safe.directory=$PWD" push -q --force "$root/src" "$head:refs/heads/tested" && git -C "$root/src" checkout -q --force --detach tested
 }
 
+# building_root NAME RELEASE: the same, with the versions of the tools that Chronos needs.
+building_root() {
+    bare_root "$@" && cp "$(command -v micromamba)" "$root/usr/local/bin" || return 1
+    [ ! -e "$root/usr/local/bin/npx" ] || return 0
+    within sh -c 'apt-get update -qq && apt-get install -qq -y --no-install-recommends ca-certificates' &&
+        within env SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt sh packaging/install-toolchain.sh
+}
+
 megabytes() { du -sxm --exclude=var/cache --exclude=var/lib/apt --exclude=src "$1" | cut -f1; }
 
 check_package() {
-    bare_root package "$1" && within sh packaging/install-dependencies.sh package || return 1
+    building_root package "$1" && within sh packaging/install-dependencies.sh package || return 1
     echo "figure: the tools for the packages take $(($(megabytes "$root") - $(megabytes "$roots/$1"))) MB"
     rm -rf "$root/src/build-packages" "$roots/installed-$1"
     within sh packaging/build.sh deb || return 1
@@ -70,22 +79,22 @@ follow_readme() (
     within sh packaging/tests/platforms/readme.sh offline
 )
 
-check_readme() { bare_root readme "$1" && git -C "$root/src" archive -o ../src.tar HEAD && follow_readme; }
+check_readme() { building_root readme "$1" && git -C "$root/src" archive -o ../src.tar HEAD && follow_readme; }
 
-check_clone() { bare_root clone "$1" && follow_readme; }
+check_clone() { building_root clone "$1" && follow_readme; }
 
 # A bare root has no machine id, and integration.agent would skip a case without one.
-check_gate() { bare_root gate "$1" && tr -d - </proc/sys/kernel/random/uuid >"$root/etc/machine-id" && within sh .ci/run; }
+check_gate() { building_root gate "$1" && tr -d - </proc/sys/kernel/random/uuid >"$root/etc/machine-id" && within sh .ci/run; }
 
 check_arm64() {
-    bare_root arm64 bookworm && rm -rf "$root/amd64" && mkdir "$root/amd64" && cp -R build/bin build/lib "$root/amd64" &&
+    building_root arm64 bookworm && rm -rf "$root/amd64" && mkdir "$root/amd64" && cp -R build/bin build/lib "$root/amd64" &&
         within sh packaging/tests/platforms/arm64.sh /amd64
 }
 
-check_musl() { bare_root compilers bookworm && within sh packaging/tests/platforms/compilers.sh musl; }
+check_musl() { building_root compilers bookworm && within sh packaging/tests/platforms/compilers.sh musl; }
 
 check_oldest() {
-    bare_root compilers bookworm && cp "$(command -v micromamba)" "$root/usr/local/bin" && within sh packaging/tests/platforms/compilers.sh oldest
+    building_root compilers bookworm && within sh packaging/tests/platforms/compilers.sh oldest
 }
 
 check_dnf() { rm -rf "$roots/dnf-bookworm" && bare_root dnf bookworm && within sh packaging/tests/platforms/dnf.sh; }

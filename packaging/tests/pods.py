@@ -15,11 +15,11 @@ import signal
 import subprocess
 from pathlib import Path
 
-import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
 from support import network as net
 from support.harness import Answer, instant, wait_for  # noqa: F401 (kubernetes.py takes them from here)
+from support.libraries import yaml
 
 MANIFESTS = ROOT / "packaging/kubernetes"
 # root, host name, then lines "source target how" on descriptor 3, then the command.

@@ -35,7 +35,7 @@ check_amd64() {
     # An archive has no programs with a stepped clock. The page for three machines sends mail.
     for test in plugins/test_webhook.py access/test_https.py "cluster/test_tls.py Tls" plugins/test_sql.py plugins/test_mqtt.py; do
         # shellcheck disable=SC2086 # a file and its class
-        CHRONOS_BUILD=$(echo "$scratch"/chronos-*-amd64) /usr/bin/python3 -B tests/integration/$test || return
+        CHRONOS_BUILD=$(echo "$scratch"/chronos-*-amd64) python3 -B tests/integration/$test || return
     done
     python3 -B tests/bench/first_run.py "$out"
 }
@@ -54,7 +54,7 @@ check_installer() {
 }
 
 check_layer() {
-    release first layer && python3 -B tests/docker/beside_crond.py "$out" && RELEASE_FOLDER=$out /usr/bin/python3 -B tests/docker/layer.py &&
+    release first layer && python3 -B tests/docker/beside_crond.py "$out" && RELEASE_FOLDER=$out python3 -B tests/docker/layer.py &&
         REAL_BUSYBOX=$(sh tests/docker/busybox.sh)/bin/busybox python3 -B tests/integration/commands/test_guards.py -k busybox
 }
 

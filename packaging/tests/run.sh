@@ -86,7 +86,7 @@ unpacked_pages() {
 
 # Tests packaging/kubernetes with the files of the packages instead of an image.
 pods() {
-    dpkg-deb -x "$packages"/chronosctl_*.deb "$work/files" && /usr/bin/python3 -B packaging/tests/kubernetes.py "$work/files"
+    dpkg-deb -x "$packages"/chronosctl_*.deb "$work/files" && python3 -B packaging/tests/kubernetes.py "$work/files"
 }
 
 same() {
@@ -139,7 +139,7 @@ try_ansible() {
 # on_server RELEASE TEST
 on_server() {
     system=${ROOTS:-$work}/server-$1
-    make_server "$system" "$1" && SYSTEM=$system PACKAGES=$packages CHRONOS_TEST_DEADLINE=60 /usr/bin/python3 -B "tests/integration/$2"
+    make_server "$system" "$1" && SYSTEM=$system PACKAGES=$packages CHRONOS_TEST_DEADLINE=60 python3 -B "tests/integration/$2"
 }
 
 # mail_packages RELEASE: downloads two further mail programs for that server, each with the packages that it lacks.
@@ -163,7 +163,7 @@ mail_packages() {
 the_advice() {
     others="chronos-agent chronos-executor-container chronos-executor-kubernetes chronos-executor-mqtt chronos-executor-sql"
     # shellcheck disable=SC2086 # a list
-    apt_get install $others && /usr/bin/python3 -B tests/integration/install/advice_installed.py "$leader"
+    apt_get install $others && python3 -B tests/integration/install/advice_installed.py "$leader"
     code=$?
     # shellcheck disable=SC2086 # a list
     apt_get purge $others && return $code

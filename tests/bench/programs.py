@@ -13,7 +13,7 @@ LIBRARIES = {"curl_loop": ["-lcurl"]}
 def build(work, name):
     program = work / name
     if not program.exists():
-        subprocess.run(["cc", "-std=c11", "-D_GNU_SOURCE", "-O2", str(HERE / f"{name}.c"), "-o", str(program), *LIBRARIES.get(name, [])], check=True)
+        subprocess.run(["cc", "-std=c23", "-D_GNU_SOURCE", "-O2", str(HERE / f"{name}.c"), "-o", str(program), *LIBRARIES.get(name, [])], check=True)
     return program
 
 

@@ -57,7 +57,7 @@ def parse(arguments):
 def build_noop(work):
     """Builds the executor that runs nothing, from the sources of the tests."""
     noop = work / "executor_noop.so"
-    subprocess.run(["cc", "-std=c11", "-D_GNU_SOURCE", "-O2", "-shared", "-fPIC", "-pthread", "-fvisibility=hidden",
+    subprocess.run(["cc", "-std=c23", "-D_GNU_SOURCE", "-O2", "-shared", "-fPIC", "-pthread", "-fvisibility=hidden",
                     f"-Wl,--version-script={ROOT}/sdk/cmake/plugin.map", "-I", str(ROOT / "sdk" / "include"),
                     str(ROOT / "tests" / "abi" / "executor_noop.c"), "-o", str(noop)], check=True)
     return noop

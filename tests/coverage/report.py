@@ -119,8 +119,8 @@ def branches_of(function: dict[str, Any]) -> Iterator[tuple[Branch, bool]]:
 
 def export(build: Path, profiles: list[Path], objects: list[Path]) -> Any:
     merged = build / "coverage.profdata"
-    subprocess.run(["llvm-profdata", "merge", "-o", merged, *profiles], check=True)
-    command = ["llvm-cov", "export", "--skip-expansions", f"--instr-profile={merged}", str(objects[0]), *(f"--object={path}" for path in objects[1:])]
+    subprocess.run(["llvm-profdata-22", "merge", "-o", merged, *profiles], check=True)
+    command = ["llvm-cov-22", "export", "--skip-expansions", f"--instr-profile={merged}", str(objects[0]), *(f"--object={path}" for path in objects[1:])]
     done = subprocess.run(command, capture_output=True, check=False)
     if done.returncode != 0:
         sys.exit(done.stderr.decode())

@@ -22,8 +22,8 @@ from guide_blocks import ALPINE, CRONTAB, DOCKERFILE, LOOK, ROOT, START, copy, s
 from engine import WORK, call
 
 # isort: split
-from aiosmtpd.controller import Controller
 from support.bare_root import old_glibc
+from support.libraries import Controller
 
 RARE = "0 3 1 7 *"
 FILES = {

@@ -6,10 +6,9 @@ import json
 import re
 import threading
 
-import yaml
-
 import kube
 from support.harness import ENDED, ROOT, Node, TestCase, wait_for
+from support.libraries import yaml
 
 ROLE = yaml.safe_load(re.search(r"```yaml\n(rules:.*?)```", (ROOT / "docs/operation/kubernetes.md").read_text(), re.S)[1])["rules"]
 SECRET = "s3cret-$(HOME)-of-chronos"

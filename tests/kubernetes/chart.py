@@ -9,11 +9,10 @@ import shutil
 import subprocess
 import threading
 
-import yaml
-
 import guest
 import kube
 from support.harness import BUILD, ENDED, ROOT, Answer, wait_for
+from support.libraries import yaml
 
 CHART, MANIFESTS = ROOT / "packaging/helm", ROOT / "packaging/kubernetes"
 IMAGE = {"repository": "localhost/chronos", "tag": "1"}

@@ -12,13 +12,12 @@ import subprocess
 import time
 import unittest
 
-import yaml
-
 import kube
 import guest
 from support.agents import Agent
 from chart import CHART, IMAGE, MANIFESTS, PODS, Calls, Installation, by_name, helm, make_image, render, template
 from support.harness import BUILD, ENDED, ROOT, instant, wait_for
+from support.libraries import yaml
 
 EXECUTOR = {"executor": {"namespaces": ["jobs"]}, "commands": {"enabled": False}}
 OF_A_POD = {"CHRONOS_CLUSTER_NODE_ID": "chronos-4", "CHRONOS_CLUSTER_RAFT_ADVERTISE": "chronos-4.chronos-nodes:7000",

@@ -10,12 +10,11 @@ import time
 from datetime import datetime, timezone
 from pathlib import Path
 
-import yaml
-
 from support import cron_jobs
 from cases import RunCase, await_level, settings
 from support.ctl import CTL, CtlCase, DONE, NOT_FOUND, REFUSED
 from support.harness import Node, wait_for
+from support.libraries import yaml
 
 MARK = "chronos.dev/suspended-for"
 NEVER = "0 3 29 2 *"

@@ -41,7 +41,7 @@ c)
     files '*.[ch]' | xargs -0 clang-format-14 --dry-run --Werror
     ;;
 tidy)
-    command -v clang-tidy-19 >/dev/null || skip "it needs clang-tidy-19"
+    command -v clang-tidy-22 >/dev/null || skip "it needs clang-tidy-22"
     [ -n "$chosen" ] || chosen=$(new_files '*.[ch]')
     # `tests/run.sh changed` lists the changed files, and those that include them.
     if [ -n "${TESTS_CHANGED_FILES:-}" ] && ! grep -q 'clang-tidy$\|/tidy\.py$' "$TESTS_CHANGED_FILES"; then
@@ -65,7 +65,7 @@ python)
     # The tools that have type annotations.
     MYPYPATH=tests "$tools/mypy" --cache-dir /dev/null --follow-imports silent \
         packaging/release/*.py tests/stages/*.py tests/year/*.py tests/lib/clock_check.py tests/coverage/report.py tests/support/simulation.py \
-        tests/bench/measured_build.py tests/support/older_python.py tests/support/scratch.py tests/lib/tidy.py
+        tests/bench/measured_build.py tests/support/scratch.py tests/lib/tidy.py
     ;;
 shell)
     shellcheck --external-sources tests/run.sh tests/stages/*.sh tests/lib/*.sh tests/coverage/*.sh tests/fuzz/*.sh tests/integration/faults/*.sh tests/mcp/*.sh tests/terraform/*.sh \

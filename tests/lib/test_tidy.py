@@ -12,7 +12,7 @@ FILES = {".clang-tidy": "{Checks: '-*,clang-analyzer-core.*', WarningsAsErrors: 
          "core/a.c": '#include "a.h"\nint share(int x) { return x / (BASE - LESS); }'}
 
 
-@unittest.skipUnless(shutil.which("clang-tidy-19"), "it needs clang-tidy-19")
+@unittest.skipUnless(shutil.which("clang-tidy-22"), "it needs clang-tidy-22")
 class Cache(unittest.TestCase):
     def setUp(self):
         self.work = Path(tempfile.mkdtemp()).resolve()

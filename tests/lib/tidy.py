@@ -15,7 +15,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-LINTER = "clang-tidy-19"
+LINTER = "clang-tidy-22"
 ROOT = Path.cwd()
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "chronos-tests/tidy"
 # Headers and fuzz targets are not in the build, so clang-tidy takes the flags of a similar file, which may lack include paths.

@@ -18,4 +18,4 @@ done
 [ ! -e /etc/machine-id ] || mount --bind /dev/null /etc/machine-id
 
 kept=+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_bind_service,+net_raw,+sys_chroot,+mknod,+audit_write,+setfcap
-exec setpriv --bounding-set "-all,$kept" /usr/bin/python3 -c 'import subprocess, sys; sys.exit(subprocess.call(sys.argv[1:]))' "$@"
+exec setpriv --bounding-set "-all,$kept" python3 -c 'import subprocess, sys; sys.exit(subprocess.call(sys.argv[1:]))' "$@"

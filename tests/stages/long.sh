@@ -13,13 +13,6 @@ part_release() {
     suite build -C long -j $((3 * jobs)) -L '^(sanitized|part=release)$'
 }
 
-part_python39() {
-    check "Python 3.9" micromamba create -q -y -p "$work/python" -c conda-forge python=3.9 aiosmtpd || return
-    check "its choice" cmake -B build -DPython3_EXECUTABLE="$work/python/bin/python3" >/dev/null &&
-        main_suite
-    cmake -B build -U '*Python3_*' >/dev/null
-}
-
 part_workflow() {
     check "actionlint's installation" micromamba create -q -y -p "$work/actionlint" -c conda-forge actionlint &&
         check "actionlint" "$work/actionlint/bin/actionlint" .github/workflows/*.yml

@@ -42,9 +42,9 @@ class Rules(unittest.TestCase):
         self.assertIn("write support.harness", errors("# ctest: tier=ci\nimport harness\n"))
 
     def test_libraries(self) -> None:
-        self.assertIn("test_second.py imports yaml", errors("# ctest: tier=main\nimport yaml\n"))
+        self.assertIn("test_second.py imports rotel", errors("# ctest: tier=main\nimport rotel\n"))
         self.assertEqual(errors("# ctest: tier=main\nimport json\nimport aiosmtpd.smtp\n"), "")
-        self.assertEqual(errors("# ctest: tier=ci\nimport yaml\n"), "")
+        self.assertEqual(errors("# ctest: tier=ci\nimport rotel\n"), "")
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ from imports import imported_files, module_names, python_files
 
 WORD = re.compile(r"tier=(main|ci|long)|once|release|sanitized|builds|computes|container|background|full|peers|parallel"
                   r"|timeout=\d+|search=(crashes|none)|(part|needs|by|skip|[A-Z_]+)=.+")
-MAIN_LIBRARIES = {"aiosmtpd"}  # of the group `test` in packaging/dependencies.txt
+MAIN_LIBRARIES = {"aiosmtpd", "yaml"}  # those of tests/support/libraries.py
 
 
 def check_declaration(test: Test, parts: list[str], root: Path) -> Iterator[str]:

@@ -7,9 +7,8 @@ import tempfile
 import textwrap
 from pathlib import Path
 
-import yaml
-
 from support.harness import ROOT
+from support.libraries import yaml
 from support.offline_ctl import ctl
 
 BLOCK = re.compile(r"^( *)```yaml\n(.*?)^\1```$", re.M | re.S)

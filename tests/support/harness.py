@@ -23,7 +23,6 @@ import unittest
 from datetime import datetime, timezone
 from pathlib import Path
 
-from support import older_python  # noqa: F401 (it completes unittest)
 from support import openapi
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -1,6 +1,4 @@
 """The process chronos-world and its simulated time. Importing this module makes wait_for and LocalServer of harness.py use that time."""
-from __future__ import annotations
-
 import atexit
 import contextlib
 import http.client

@@ -2,8 +2,6 @@
 """The table of all job fields and placements. In each cell the field has its effect, or saving the job or adding its call refuses or warns.
 
 All jobs of one plot share a world. With CHRONOS_TEST_SCALE=full, each effect is also looked for without its field, where it must be absent."""
-from __future__ import annotations
-
 import json
 import os
 import re

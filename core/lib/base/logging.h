@@ -37,7 +37,7 @@ struct log_field {
 /* What the reader should do. */
 #define LOG_HINT(text) LOG_STRING("hint", text)
 
-/* C11 requires at least one argument for "...", so the event's name is part of the variable arguments. */
+/* The first argument is the name of the event. */
 #define LOG_EVENT(level, ...)                                                                                          \
     do {                                                                                                               \
         if (log_enabled(level))                                                                                        \

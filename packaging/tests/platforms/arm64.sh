@@ -12,7 +12,7 @@ dpkg -s qemu-user >/dev/null 2>&1 || sh packaging/install-dependencies.sh build
 # shellcheck disable=SC2086 # a list
 apt-get install -q -y --no-install-recommends gcc-aarch64-linux-gnu qemu-user/trixie pkgconf:arm64 libcmocka-dev:arm64 libpam-modules:arm64 \
     $libraries openssl procps \
-    python3-aiosmtpd node-llhttp # the sources, because Debian 13 has offered a library for amd64
+    node-llhttp # the sources, because Debian 13 has offered a library for amd64
 
 # The tests start programs of arm64, which the kernel must pass to qemu. A user namespace keeps that setting from the machine (Linux 6.7).
 mkfifo /run/unshared

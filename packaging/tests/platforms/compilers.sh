@@ -27,14 +27,15 @@ musl() {
     # Debian builds libxcrypt for glibc, whose macros its header uses.
     sed -i 's|#include <sys/cdefs.h>|#define __BEGIN_DECLS\n#define __END_DECLS\n#define __THROW\n#define __nonnull(x)|' /headers/crypt.h
     export PKG_CONFIG_SYSTEM_INCLUDE_PATH=/usr/include:/usr/include/x86_64-linux-gnu # they have the headers of glibc
+    export REALGCC=gcc # musl-gcc would start the older compiler of Debian
     configure build-musl -DCMAKE_C_COMPILER=musl-gcc -DCMAKE_C_LINKER_LAUNCHER=true -DCHRONOS_TESTS=OFF
     ninja -C build-musl -t targets all | sed -n 's/^\(.*\.c\.o\): .*/\1/p' | xargs ninja -C build-musl -k 0
 }
 
-# gcc, glibc, libuv, libcurl and libpq as in RHEL 9; CMake as in Ubuntu 22.04; React and dagre from npm, as on both.
+# glibc, libuv, libcurl and libpq as in RHEL 9; React and dagre from npm, as there and on Ubuntu 22.04.
 oldest() {
     export SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt
-    [ -d /old-tools ] || micromamba create -q -y -p /old-tools -c conda-forge gcc_linux-64=11 sysroot_linux-64=2.34 cmake=3.22
+    [ -d /old-tools ] || micromamba create -q -y -p /old-tools -c conda-forge gcc_linux-64=16 sysroot_linux-64=2.34
     [ -d /old-libraries ] || micromamba create -q -y -p /old-libraries -c conda-forge libuv=1.42 libcurl=7.76 libpq=13
     mkdir -p /old-modules/curl /old-modules/uv
     cp /old-libraries/lib/pkgconfig/libuv.pc /old-libraries/lib/pkgconfig/libcurl.pc /old-libraries/lib/pkgconfig/libpq.pc /old-modules
@@ -43,7 +44,7 @@ oldest() {
     copy_headers
     rm -f /usr/share/nodejs/react-dom/package.json
     sh packaging/install-dependencies.sh build
-    apt-get install -q -y --no-install-recommends libcmocka-dev python3-aiosmtpd python3-venv openssl faketime
+    apt-get install -q -y --no-install-recommends libcmocka-dev openssl faketime
     cp /usr/include/cmocka.h /headers
     PATH=/old-tools/bin:$PATH PKG_CONFIG_PATH=/old-modules configure build-oldest -DCMAKE_C_COMPILER=x86_64-conda-linux-gnu-gcc \
         -DCMAKE_LIBRARY_PATH=/usr/lib/x86_64-linux-gnu -DCMAKE_EXE_LINKER_FLAGS=-Wl,--allow-shlib-undefined -DCHRONOS_WEB=ON \

@@ -1,4 +1,4 @@
-"""Checks that each public header compiles alone as C99, C11, C++11 and C++17, drafts and helpers included.
+"""Checks that each public header compiles alone as C99, C11, C23, C++11, C++17 and C++23, drafts and helpers included.
 
     languages.py ROOT
 """
@@ -8,7 +8,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-LANGUAGES = {'c99': 'c', 'c11': 'c', 'c++11': 'c++', 'c++17': 'c++'}
+LANGUAGES = {'c99': 'c', 'c11': 'c', 'c23': 'c', 'c++11': 'c++', 'c++17': 'c++', 'c++23': 'c++'}
 WARNINGS = ['-Wall', '-Wextra', '-pedantic', '-Werror']
 
 

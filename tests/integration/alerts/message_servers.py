@@ -12,11 +12,9 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
-from aiosmtpd.controller import Controller
-from aiosmtpd.handlers import Mailbox
-
 from support.ctl import DONE, RUN_FAILED, CtlCase
 from support.harness import wait_for
+from support.libraries import Controller, Mailbox
 from support.members import free_port
 from support.cases.postfix import is_listening
 

@@ -2,6 +2,7 @@
 """A message in several parts: the next attempt sends only what is missing, also on another node."""
 import json
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -75,7 +76,7 @@ class MessagePartsTest(TestCase):
     def mail(self, *to):
         """Sends a sample; returns the run and the last e-mail that the server has taken."""
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        server = self.enterContext(subprocess.Popen(["/usr/bin/python3", ROOT / "tests/unit/executors/smtp_server.py", folder, "plain"], stdout=subprocess.PIPE))
+        server = self.enterContext(subprocess.Popen([sys.executable, "-B", ROOT / "tests/unit/executors/smtp_server.py", folder, "plain"], stdout=subprocess.PIPE))
         self.addCleanup(server.kill)
         node = self.enterContext(Node(clock=self.enterContext(Clock())))
         self.notifier(node, "mail", executor="smtp", config={

@@ -2,6 +2,7 @@
 """Notifications of a real node: many failures form one message, in a chat, by e-mail and through a command."""
 import json
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -27,7 +28,7 @@ class NotificationTest(TestCase):
         made = tempfile.TemporaryDirectory()
         self.addCleanup(made.cleanup)
         folder = Path(made.name)
-        server = subprocess.Popen(["/usr/bin/python3", MAIL_SERVER, folder, "plain"], stdout=subprocess.PIPE, text=True)
+        server = subprocess.Popen([sys.executable, "-B", MAIL_SERVER, folder, "plain"], stdout=subprocess.PIPE, text=True)
         self.addCleanup(server.stdout.close)
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)

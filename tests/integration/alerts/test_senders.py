@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -44,7 +45,7 @@ class Senders(CtlCase):
 
     def test_a_server_that_accepts_one_node(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        server = self.enterContext(subprocess.Popen(["/usr/bin/python3", ROOT / "tests/unit/executors/smtp_server.py", folder, "plain"], stdout=subprocess.PIPE))
+        server = self.enterContext(subprocess.Popen([sys.executable, "-B", ROOT / "tests/unit/executors/smtp_server.py", folder, "plain"], stdout=subprocess.PIPE))
         self.addCleanup(server.kill)
         self.out("notifier", "set", "mail", "--smtp", f"smtp://127.0.0.1:{int(server.stdout.readline())}", "--tls", "none", "--group-wait", "0s",
                  "--sender", "cron@example.com", "--email", "a@example.com", "--email", "b@example.com")

@@ -1,6 +1,7 @@
 # ctest: tier=ci once release
 """The cases of tests/world/ that need several nodes, or a server of another program."""
 import subprocess
+import sys
 import unittest
 
 from support.clock import Clock
@@ -58,7 +59,7 @@ class EachNodeTest(StageCase):
 
 class MailTest(StageCase):
     def add_notifier(self, *to):
-        server = subprocess.Popen(["/usr/bin/python3", ROOT / "tests/unit/executors/smtp_server.py", self.stage.folder, "plain"], stdout=subprocess.PIPE)
+        server = subprocess.Popen([sys.executable, "-B", ROOT / "tests/unit/executors/smtp_server.py", self.stage.folder, "plain"], stdout=subprocess.PIPE)
         self.addCleanup(server.communicate)
         self.addCleanup(server.kill)
         self.api("PUT", "/notifiers/mail", {"executor": "smtp", "group_wait": "0s", "config": {

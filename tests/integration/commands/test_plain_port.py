@@ -4,9 +4,8 @@ import json
 import re
 import unittest
 
-import yaml
-
 from support.harness import wait_for
+from support.libraries import yaml
 from support.manual import TICK, ManualCase, Page
 
 STEPS = Page("operation/security.md")["Add TLS to a running cluster"]

@@ -10,10 +10,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-import yaml
-
 from support.ctl import CtlCase
 from support.harness import wait_for
+from support.libraries import yaml
 from support.members import free_port
 
 GUIDE = Path(__file__).resolve().parents[3] / "docs/guides/placement.md"

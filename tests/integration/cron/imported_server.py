@@ -12,13 +12,13 @@ import subprocess
 import time
 from pathlib import Path
 
-from aiosmtpd.controller import Controller
 from support import everyday_jobs, releases
 from support.crontab_edits import check_reports, crontab_problems, install_crontabs, make_edits
 from support.everyday_jobs import JOBS, USERS
 from support.guests import main
 from support.harness import wait_for
 from support.installed import InstalledCase
+from support.libraries import Controller
 
 IMPORT, UNDO = "chronos-setup import-cron --yes", "chronos-setup import-cron --undo --yes"
 CRONTABS = "cat /var/spool/cron/crontabs/* /etc/cron.d/*; stat -c '%n %U %G %a' /var/spool/cron/crontabs/* /etc/cron.d/*"

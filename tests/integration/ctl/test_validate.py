@@ -5,11 +5,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-import yaml
-
 from support.ctl import REFUSED, USAGE, CtlCase
 from support.documents import Loader, manual_examples, schema_errors
 from support.harness import BUILD, Node
+from support.libraries import yaml
 from support.offline_ctl import ctl, findings
 
 JOB = {"name": "a", "schedule": "@daily", "command": "true"}

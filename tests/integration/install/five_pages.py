@@ -5,10 +5,10 @@ import shlex
 import ssl
 import subprocess
 
-from aiosmtpd.controller import Controller
 from support.guests import main
 from support.harness import wait_for
 from support.installed import InstalledCase
+from support.libraries import Controller
 from support.manual import Page
 from support.networked_guests import line_of
 

@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import sys
 
 from support.guests import main
 from support.harness import ROOT, wait_for
@@ -16,7 +17,7 @@ REPORT = '#!/bin/sh\n[ -z "$CHRONOS_JOB_ID" ] || [ "$(uname -n)" != web-2 ]\n'  
 
 class ThreeMachines(ReleaseCase):
     def start_mail_server(self, node):
-        server = self.enterContext(subprocess.Popen(["/usr/bin/python3", ROOT / "tests/unit/executors/smtp_server.py", self.work, "starttls", "587"], stdout=subprocess.PIPE))
+        server = self.enterContext(subprocess.Popen([sys.executable, "-B", ROOT / "tests/unit/executors/smtp_server.py", self.work, "starttls", "587"], stdout=subprocess.PIPE))
         self.addCleanup(server.kill)
         server.stdout.readline()
         with node.path("/etc/ssl/certs/ca-certificates.crt").open("a") as trusted:

@@ -6,10 +6,9 @@ import json
 import shlex
 import unittest
 
-from aiosmtpd.controller import Controller
-
 from support.ctl import DIFFERENT, DONE, REFUSED, RUN_FAILED, CtlCase
 from support.harness import Node
+from support.libraries import Controller
 from support.manual import Page
 from support.members import free_port
 from support.postgres import PASSWORD, Postgres

@@ -7,9 +7,8 @@ import hashlib
 import logging
 import unittest
 
-from aiosmtpd.controller import Controller
-
 from support.harness import Node, TestCase, wait_for
+from support.libraries import Controller
 from support.members import free_port
 from support.offline_ctl import ctl
 from support.values import NASTY

@@ -9,11 +9,10 @@ import unittest
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-import yaml
-
 from support.ctl import CtlCase
 from support.file_node import FileNode, isolate
 from support.harness import wait_for
+from support.libraries import yaml
 
 ROOT = Path(__file__).resolve().parents[3]
 URL, RARE = "http://127.0.0.1:9/cron", "0 0 29 2 *"

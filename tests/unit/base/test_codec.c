@@ -125,7 +125,7 @@ static void a_failed_reader_gives_nothing(void **state)
     struct bytes blob = take_blob(&r);
     assert_null(blob.data);
     assert_int_equal(blob.size, 0);
-    char raw[2] = "xx", text[4] = "old";
+    char raw[2] = {'x', 'x'}, text[4] = "old";
     take_raw(&r, raw, 2);
     assert_memory_equal(raw, "\0\0", 2);
     take_string(&r, text, sizeof text);
@@ -276,7 +276,7 @@ static void hash64_mixes(void **state)
 {
     (void)state;
     /* Each changed input bit must change about half of the output bits. */
-    uint8_t data[16] = "sixteen bytes...";
+    [[gnu::nonstring]] uint8_t data[16] = "sixteen bytes...";
     uint64_t before = hash64(1, data, sizeof data);
     int total = 0;
     for (int bit = 0; bit < 128; bit++) {

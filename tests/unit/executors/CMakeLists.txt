@@ -80,7 +80,7 @@ if(TARGET executor_http AND TARGET executor_smtp AND TARGET chronos_runner)
   chronos_unit_test(executor_smtp "tier=main part=threads" SOURCES test_smtp.c notification.c fake_host.c
     USES chronos_runner chronos_sdk Threads::Threads ${CMAKE_DL_LIBS})
   target_compile_definitions(test_executor_smtp PRIVATE PLUGIN_PATH="$<TARGET_FILE:executor_smtp>"
-    SERVER="${CMAKE_CURRENT_SOURCE_DIR}/smtp_server.py")
+    PYTHON="${Python3_EXECUTABLE}" SERVER="${CMAKE_CURRENT_SOURCE_DIR}/smtp_server.py")
   target_sources(test_executor_smtp PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_smtp/helo.c)
   target_include_directories(test_executor_smtp PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_smtp ${CURL_INCLUDE_DIRS})
   set_target_properties(test_executor_smtp PROPERTIES ENABLE_EXPORTS ON) # its curl_version_info

@@ -14,7 +14,8 @@ import subprocess
 import sys
 import warnings
 
-from aiosmtpd.smtp import SMTP, AuthResult
+from support.libraries import AuthResult, SMTP
+
 
 logging.disable()  # the test provokes errors
 warnings.simplefilter("ignore")

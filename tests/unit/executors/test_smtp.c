@@ -46,8 +46,7 @@ static void start_server(struct world *w, const char *mode)
     if (w->server == 0) {
         (void)dup2(out[1], STDOUT_FILENO);
         (void)close(out[0]);
-        (void)execl("/usr/bin/python3", "/usr/bin/python3", SERVER, w->folder, mode,
-                    (char *)NULL); /* it has the module of Debian */
+        (void)execl(PYTHON, PYTHON, "-B", SERVER, w->folder, mode, nullptr);
         _exit(127);
     }
     (void)close(out[1]);

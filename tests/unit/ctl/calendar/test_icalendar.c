@@ -276,7 +276,7 @@ static void test_timer_ends_work_outside_rules(void **state)
     if (child == 0) {
         (void)alarm(120);
         ics_rule_start_timer("f");
-        for (volatile unsigned turns = 0;; turns++)
+        for (;;)
             continue;
     }
     assert_int_equal(waitpid(child, &status, 0), child);
