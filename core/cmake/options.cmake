@@ -24,6 +24,9 @@ endif()
 
 set(oldest_GNU 16)
 set(oldest_Clang 22)
+if(CMAKE_CROSSCOMPILING) # The cross compiler for the archives for arm64 is one version behind.
+  set(oldest_GNU 15)
+endif()
 if(CMAKE_C_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_C_COMPILER_ID}}")
   message(FATAL_ERROR "Chronos needs GCC ${oldest_GNU} or Clang ${oldest_Clang}, but ${CMAKE_C_COMPILER} has version ${CMAKE_C_COMPILER_VERSION}. "
     "packaging/install-toolchain.sh installs GCC.")

@@ -7,8 +7,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 source=$(cd "$here/../.." && pwd)
 work=$1
 case $2 in
-amd64) platform=linux-64 machine=x86_64 ;;
-arm64) platform=linux-aarch64 machine=aarch64 ;;
+amd64) platform=linux-64 machine=x86_64 gcc=16.2.0 binutils=2.46.1 ;;
+arm64) platform=linux-aarch64 machine=aarch64 gcc=15.2.0 binutils=2.45.1 ;;
 esac
 target=$machine-conda-linux-gnu
 root=$work/$2
@@ -18,7 +18,7 @@ tools=$root/tools
 recipe=$(cat "$here/compile.sh" "$here/libraries.sh" "$here/libraries.txt" "$here/private.py" "$source/plugins/system_authorities.h" | cksum)
 if [ "$(cat "$root/recipe" 2>/dev/null)" != "$recipe" ]; then
     rm -rf "$root"
-    micromamba create -q -y --override-channels -c conda-forge -p "$tools" "gcc_impl_$platform==16.2.0" "binutils_impl_$platform==2.46.1" \
+    micromamba create -q -y --override-channels -c conda-forge -p "$tools" "gcc_impl_$platform==$gcc" "binutils_impl_$platform==$binutils" \
         "sysroot_$platform==2.17" patchelf==0.17.2
     rm "$tools/lib/gcc/$target"/*/specs # it gives each program this folder as a search path
     echo "$recipe" >"$root/recipe"

@@ -71,7 +71,7 @@ shell)
     shellcheck --external-sources tests/run.sh tests/stages/*.sh tests/lib/*.sh tests/coverage/*.sh tests/fuzz/*.sh tests/integration/faults/*.sh tests/mcp/*.sh tests/terraform/*.sh \
         packaging/release.sh packaging/release/*.sh packaging/tests/release.sh packaging/install.sh packaging/agent-setup packaging/setup.in \
         packaging/apt-without-services.sh packaging/tests/platforms/readme.sh packaging/private-directory.sh packaging/unpack.sh \
-        packaging/install-service.sh packaging/parallelism.sh packaging/systemd/before-start packaging/systemd/after-stop \
+        packaging/install-service.sh packaging/install-toolchain.sh packaging/parallelism.sh packaging/systemd/before-start packaging/systemd/after-stop \
         packaging/systemd/before-removal packaging/consent-setup .ci/run
     ;;
 *)

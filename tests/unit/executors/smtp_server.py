@@ -14,8 +14,7 @@ import subprocess
 import sys
 import warnings
 
-from support.libraries import AuthResult, SMTP
-
+from support.libraries import SMTP, AuthResult
 
 logging.disable()  # the test provokes errors
 warnings.simplefilter("ignore")
