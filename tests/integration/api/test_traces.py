@@ -14,7 +14,7 @@ from support.members import QuickCluster, free_port, write
 from support.packages import need
 from support.values import Steps
 
-need("opentelemetry-proto==1.46.2", "rotel==0.0.1a15")
+need("opentelemetry-proto==1.46.2", "rotel==0.0.1a8")  # later releases of rotel need an older Python or a newer glibc
 from google.protobuf.json_format import MessageToDict  # noqa: E402
 from google.protobuf.unknown_fields import UnknownFieldSet  # noqa: E402
 import rotel  # noqa: E402
@@ -202,7 +202,7 @@ class Traces(TestCase):
             self.assertIn("the collector has not accepted all spans", node.log())
 
     def test_through_the_collector_of_others(self):
-        program = Path(rotel.__file__).with_name("rotel-agent")  # needs the shared library of Python
+        program = Path(rotel.__file__).with_name("rotel-agent")
         http, grpc = (f"127.0.0.1:{free_port('127.0.0.1')}" for _ in range(2))
         with Collector() as behind:
             agent = subprocess.Popen([program, "start", "--otlp-http-endpoint", http, "--otlp-grpc-endpoint", grpc, "--exporter", "otlp",
