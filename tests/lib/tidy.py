@@ -20,6 +20,7 @@ ROOT = Path.cwd()
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "chronos-tests/tidy"
 # Headers and fuzz targets are not in the build, so clang-tidy takes the flags of a similar file, which may lack include paths.
 EXTRA_FLAGS = ["-H", "-w", "-fno-caret-diagnostics", "-U_FORTIFY_SOURCE", f"-I{ROOT}/core", f"-I{ROOT}/sdk/include", f"-I{ROOT}/plugins"]
+EXTRA_FLAGS.append("-D__builtin_c23_va_start=__builtin_va_start")  # the analyzer does not know that of C23
 INCLUDED = re.compile(r"^\.+ (.*)\n", re.MULTILINE)  # the output of -H
 
 
