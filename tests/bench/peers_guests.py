@@ -1,13 +1,13 @@
 """Chronos, Debian's cron and systemd timers for peers.py. Each runs in a guest of its own. Call them as root, in namespaces for network and mounts."""
 import json
 import os
-import signal
 import subprocess
 import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
 from support.cron_guests import CronGuest, write
+from support.descriptors import pidfd_kill
 from support.harness import wait_for
 from support.hosts import install
 from peers_trial import Start
@@ -82,7 +82,7 @@ class Service(InGuest):
         self.pidfd = os.open(self.guest.inside(f"/proc/{pid}"), os.O_DIRECTORY)
 
     def kill(self) -> None:
-        signal.pidfd_send_signal(self.pidfd, signal.SIGKILL)
+        pidfd_kill(self.pidfd)
         os.close(self.pidfd)
 
 

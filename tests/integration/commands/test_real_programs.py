@@ -3,12 +3,12 @@
 import itertools
 import os
 import select
-import signal
 import subprocess
 import sys
 import unittest
 
 from support.clock import Clock
+from support.descriptors import pidfd_kill, pidfd_open
 from support.fleet import Fleet
 from support.harness import BUILD, Node, TestCase, wait_for
 from support.members import free_port
@@ -164,7 +164,7 @@ class StubbornPrograms(TestCase):
         program = f"""sh -c 'trap "" TERM; echo $$ >{file}; exec sleep 300'"""
         self.node.create(name=name, schedule="@manually", command=form.format(program))
         run = self.node.trigger(name)["id"]
-        process = os.pidfd_open(int(wait_for(lambda: file.exists() and file.read_text(), f"{name} to start")))
+        process = pidfd_open(int(wait_for(lambda: file.exists() and file.read_text(), f"{name} to start")))
         self.addCleanup(os.close, process)
         return run, process
 
@@ -184,7 +184,7 @@ class StubbornPrograms(TestCase):
             self.assertEqual(self.node.ended(run)["status"], "cancelled")
             self.await_end(process)
         self.assertEqual(select.select([neighbour, daemon], [], [], 0)[0], [])
-        signal.pidfd_send_signal(daemon, signal.SIGKILL)
+        pidfd_kill(daemon)
 
         self.node.crash()
         self.await_end(neighbour)

@@ -12,6 +12,7 @@ import unittest
 from pathlib import Path
 
 from support import root_guardian as protocol
+from support.descriptors import memfd_create
 from support.harness import TestCase, wait_for
 from support.root_guardian import Client, Machine, as_user, request, spec
 from support.cases.runs import alive
@@ -42,7 +43,7 @@ class Case(TestCase):
 
     def memory_file(self, data=b"", owner="daemon"):
         with as_user(owner):
-            fd = self.kept(os.memfd_create("test"))
+            fd = self.kept(memfd_create("test"))
         os.pwrite(fd, data, 0)
         return fd
 

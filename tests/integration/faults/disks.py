@@ -11,6 +11,7 @@ import struct
 import subprocess
 from pathlib import Path
 
+from support.descriptors import pidfd_open
 from support.network import libc, run
 
 SIZE = 2 << 30  # an image uses memory only for its content
@@ -62,7 +63,7 @@ class Disk:
     def evict(self, pid):
         """Drops what the kernel can drop of this disk from its cache, as under memory pressure, also from the mappings of the process."""
         self.sync()
-        process = os.pidfd_open(pid)
+        process = pidfd_open(pid)
         for line in Path(f"/proc/{pid}/maps").read_text().splitlines():
             if f" {self.path}/" in line:
                 start, end = (int(address, 16) for address in line.split()[0].split("-"))
