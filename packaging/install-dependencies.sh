@@ -244,9 +244,6 @@ else
         unpack_llhttp
     fi
 fi
-case $what in
-test | ci | package-test) (cd "$here/../tests" && python3 -B -m support.libraries) ;;
-esac
 if [ "$what" = ci ]; then
     pids=""
     for tools in openapi/install identity/install web/install lib/install lib/install-javascript; do

@@ -146,7 +146,7 @@ finish() {
 
 # need MODE: installs the packages for this mode of install-dependencies.sh, or ends the run.
 need() {
-    sh packaging/install-dependencies.sh "$1" && return
+    sh packaging/install-dependencies.sh "$1" && (cd tests && python3 -B -m support.libraries) && return
     echo "FAILED: the installation"
     count 0 1
     finish

@@ -1,4 +1,4 @@
-"""The libraries from PyPI that many tests use. packaging/install-dependencies.sh imports this, so that the tests need no network."""
+"""The libraries from PyPI that many tests use. tests/run.sh imports this first, so that the tests need no network."""
 from support.packages import need
 
 need("aiosmtpd==1.4.6", "PyYAML==6.0.5")
