@@ -245,15 +245,23 @@ class Sources(PlanCase):
         self.call("POST", "jobs/a/disable", token=self.token("ana", "operator"))
         self.assertEqual(self.drift(), [])
         for fields in ({}, {"enabled": True}, {"timeout": "5m"}):
-            self.assertIn("stays disabled, as it was by ana", str(entry(self.apply(jobs=[job("a", **fields)], source="git"), "a")["standing_warnings"]))
+            self.assertIn("was disabled by ana", str(entry(self.apply(jobs=[job("a", **fields)], source="git"), "a")["standing_warnings"]))
             self.assertFalse(self.job("a")["enabled"])
-        self.assertIn("stays disabled, as it was by ana", str(entry(self.apply(jobs=[job("a")]), "a")["standing_warnings"]))
+        self.assertIn("was disabled by ana", str(entry(self.apply(jobs=[job("a")]), "a")["standing_warnings"]))
         self.assertFalse(self.job("a")["enabled"])
 
     def test_a_file_disables_a_job(self):
         for fields in ({"enabled": False}, {}, {"enabled": False}, {"enabled": True}):
             self.apply(jobs=[job("a", **fields)], source="git")
             self.assertEqual(self.job("a")["enabled"], fields.get("enabled", True))
+
+    def test_a_file_does_not_take_over_the_decision_of_a_person(self):
+        for name, more in (("a", {"source": "git"}), ("b", {})):
+            self.apply(jobs=[job(name)], **more)
+            self.call("POST", f"jobs/{name}/disable")
+            for fields in ({"enabled": False}, {}, {"enabled": False, "description": "new"}, {"enabled": True}):
+                self.apply(jobs=[job(name, **fields)], **more)
+                self.assertFalse(self.job(name)["enabled"])
 
     def test_a_job_stops_by_itself(self):
         failing = job("a", schedule="* * * * *", command="false", disable_on_failure=1, retry_policy={"max_attempts": 1})
@@ -291,7 +299,7 @@ class Clients(PlanCase):
         self.ctl("job", "diff", "-f", self.jobs(job("a", description="x")), "--fail-on", "warning")
         self.call("POST", "jobs/a/disable")
         _, said = self.ctl("job", "apply", "-f", self.jobs(job("a", description="y")), "--fail-on", "warning")
-        self.assertIn("stays disabled, as it was by root at 2035", said)
+        self.assertIn("was disabled by root at 2035", said)
         path = self.jobs(job("a", on_excluded="next"))  # which has no effect without a calendar
         self.ctl("job", "diff", "-f", path, "--fail-on", "error")
         self.ctl("job", "diff", "-f", path, "--fail-on", "warning", code=REFUSED)

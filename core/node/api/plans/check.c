@@ -45,9 +45,10 @@ static enum status read_disabling(const struct plan *plan, struct plan_item *ite
     struct managed managed;
     TRY(managed_read(view, MANAGED_JOB, plan_stored_name(item), &managed, err));
 
-    const bool is_unrecorded = row->disabled_by == DISABLED_BY_UNKNOWN && plan->source.source[0] == '\0';
-    const bool is_by_file = managed.source.disables || row->disabled_by == DISABLED_BY_FILE ||
-                            (is_unrecorded && was_never_enabled(view, row->serial, row->version));
+    bool is_by_file = row->disabled_by == DISABLED_BY_FILE;
+    if (row->disabled_by == DISABLED_BY_UNKNOWN)
+        is_by_file = managed.source.disables ||
+                     (plan->source.source[0] == '\0' && was_never_enabled(view, row->serial, row->version));
     item->stays_disabled = policy_apply_keeps_disabled(row, is_by_file);
     return STATUS_OK;
 }

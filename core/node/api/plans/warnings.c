@@ -150,7 +150,7 @@ void plan_warn_of_disabled(struct plan_item *item, struct state_view *view)
     const enum disabled_reason reason = row.disabled_reason;
     if (item->stays_disabled)
         warnings_add(&item->standing, "stays_disabled", "",
-                     "the job stays disabled, as it was %s; enable it to start it again",
+                     "the job was disabled %s, and stays disabled; enable it to start it again",
                      name_disabler(view, row, who));
     else if (item->action == ACTION_UNCHANGED && (reason == DISABLED_FAILURES || reason == DISABLED_QUARANTINED))
         warnings_add(&item->standing, "stays_disabled", "", "the job stays disabled (%s); enable it to start it again",
@@ -214,10 +214,10 @@ static void warn_of_lost_stop(const struct plan *plan, struct plan_item *item, s
     if (scheduler_job_is_paused(plan->api->config.scheduler, item->stored.serial, now_ms, &until_ms))
         warnings_add(&item->warnings, "deletes_stopped_job", "",
                      "it is paused; a pause that names it will not hold a job that takes its place");
-    if (managed_read(view, MANAGED_JOB, item->name, &managed, &ignored) != STATUS_OK || managed.source.disables)
+    if (managed_read(view, MANAGED_JOB, item->name, &managed, &ignored) != STATUS_OK ||
+        state_get_job(view, &item->job, &row, &ignored) != STATUS_OK || row.enabled)
         return;
-    if (state_get_job(view, &item->job, &row, &ignored) != STATUS_OK || row.enabled ||
-        row.disabled_by == DISABLED_BY_FILE)
+    if (row.disabled_by == DISABLED_BY_UNKNOWN ? managed.source.disables : row.disabled_by == DISABLED_BY_FILE)
         return;
     if (row.disabled_reason == DISABLED_USER || row.disabled_reason == DISABLED_NONE)
         warnings_add(&item->warnings, "deletes_stopped_job", "",

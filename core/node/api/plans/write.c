@@ -88,7 +88,8 @@ static bool is_recorded(const struct source_row *stored, const struct source_row
            stored->fingerprint == wanted->fingerprint && (wanted->writer == 0 || stored->writer == wanted->writer);
 }
 
-/* A file without a source records that it has disabled the job, so that it can enable the job again. */
+/* A file records that it has disabled the job, so that it can enable the job again. It does not take over the decision
+ * of a person who had disabled the job before. */
 static enum status add_disabling(const struct plan *plan, const struct plan_item *item, uint32_t version,
                                  struct state_view *view, struct buffer *command, struct error *err)
 {
@@ -98,7 +99,8 @@ static enum status add_disabling(const struct plan *plan, const struct plan_item
 
     struct job_row job = {.disabled_by = DISABLED_BY_UNKNOWN}; /* this node may not have a new job yet */
     TRY(or_absent(state_get_job(view, &item->job, &job, err)));
-    if (job.version != version || job.disabled_by != DISABLED_BY_FILE)
+    const bool was_running = item->action == ACTION_CREATE || item->stored.is_enabled;
+    if (was_running || job.disabled_by == DISABLED_BY_UNKNOWN)
         source_command_add(command, MANAGED_JOB, item->name, version, &(struct source_row){.keeps_source = true});
     return STATUS_OK;
 }
@@ -111,8 +113,7 @@ static enum status add_source(struct plan *plan, const struct plan_item *item, s
     if (version == 0 || item->is_read_only)
         return STATUS_OK;
 
-    if (plan->source.source[0] == '\0' || item->stays_unmanaged)
-        TRY(add_disabling(plan, item, version, view, command, err));
+    TRY(add_disabling(plan, item, version, view, command, err));
     if (item->stays_unmanaged || (plan->source.source[0] == '\0' && !plan->disowns))
         return STATUS_OK;
 
