@@ -49,6 +49,14 @@ class Order(LateCase):
         self.assert_starts(dump=0, copy=3, report=5)
         self.assertEqual(self.problems(), [])
 
+    def test_a_free_lock_is_not_named_as_the_reason(self):
+        self.daily("dump", "1:00", 180)
+        self.daily("copy", "2:00", 60, lock="db")
+        self.outage()
+        shown = self.out("run", "get", self.runs("copy")[0]["id"])
+        self.assertIn("late commands", shown)
+        self.assertNotIn("waits for the lock", shown)
+
     def test_the_distance_of_the_due_times_ends_the_wait(self):
         self.daily("first", "1:00", HOUR)
         self.daily("second", "1:03", HOUR)

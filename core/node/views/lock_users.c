@@ -187,7 +187,8 @@ enum status lock_wait_append(struct state_view *view, const struct id *execution
     enum status status = read_run_locks(view, execution, &locks, err);
     if (status != STATUS_OK || locks.size == 0 || !locks.is_waiting || out->failed != STATUS_OK)
         return status;
-    if (locks.reason == REASON_NO_NODE || locks.reason == REASON_CAPACITY || reason_is_team(locks.reason))
+    if (locks.reason == REASON_NO_NODE || locks.reason == REASON_CAPACITY || locks.reason == REASON_LATE_ORDER ||
+        reason_is_team(locks.reason))
         return STATUS_OK; /* a free lock would not let it start */
     status = find_obstacle(view, (struct bytes){locks.names, locks.size}, &lock, &holders, err);
     if (status != STATUS_OK)
