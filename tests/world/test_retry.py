@@ -185,6 +185,31 @@ class OnNodes(RetryCase):
         self.node.clock.step(HOUR / 2)
         self.assertEqual([one["cause"] for one in self.problems()], ["a run takes much longer than usual"])
 
+    def test_an_earlier_attempt_does_not_make_a_run_slow(self):
+        self.node.create(name="job", schedule="@manually", command=f"sleep 60; test ! -e {self.folder}/bad-late",
+                         retry_policy={"max_attempts": 3, "initial_interval": "5m", "max_interval": "5m"})
+        self.node.trigger("job")
+        self.node.clock.step(90)
+        self.fail_for("late")
+        self.node.trigger("job")
+        for _ in range(40):
+            self.node.clock.step(15)
+            self.assertEqual(self.problems(), [])
+
+    def test_the_advice_for_a_lost_step_works_as_printed(self):
+        self.node.create(name="first", schedule="@manually", command="true")
+        self.node.create(name="second", depends_on=["first"], command="sleep 30")
+        self.node.create(name="third", depends_on=["second"], command=self.command("third"))
+        self.node.trigger("first")
+        self.node.clock.step(5)
+        self.node.kill9()
+        self.node.start()
+        self.node.clock.step(5)
+        self.assertEqual(self.say("run", "get", self.node.executions("second")[0]["id"]).count("restarted"), 1)
+        self.say(*self.say("round", "get", "first").rpartition("chronosctl ")[2].split())
+        self.node.clock.step(60)
+        self.assertEqual((self.did(), self.problems()), (["third"], []))
+
     def test_a_covered_step_runs_again_only_for_its_outputs(self):
         self.node.create(name="s1", schedule="@manually", command="true")
         self.node.create(name="s2", depends_on=["s1"], command=self.command("s2"))

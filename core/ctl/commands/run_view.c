@@ -69,7 +69,8 @@ static void append_detail(const cJSON *run, struct buffer *text)
     const bool has_label = strncmp(words.data, label, strlen(label)) == 0;
     const char *rest = words.data + (has_label ? strlen(label) : 0);
     const int64_t duration_ms = json_get_int(run, "duration_ms", -1);
-    if (duration_ms >= 0 && *rest != ' ') {
+    const bool is_known = duration_ms > 0 || (duration_ms == 0 && !json_has_string(run, "status", "lost"));
+    if (is_known && *rest != ' ') {
         char duration[RELATIVE_TEXT_SIZE];
         show_elapsed(duration_ms, duration);
         buffer_appendf(text, " after %s", duration);
@@ -77,7 +78,9 @@ static void append_detail(const cJSON *run, struct buffer *text)
     buffer_appendf(text, "%s%s", has_label ? "" : ": ", rest);
 
     const char *reason = json_get_string(run, "reason");
-    const bool hides_reason = error != NULL && reason != NULL && !json_has_string(run, "status", reason);
+    const bool is_told =
+        json_has_string(run, "status", reason != NULL ? reason : "") || json_has_string(run, "reason", "node_restart");
+    const bool hides_reason = error != NULL && reason != NULL && !is_told;
     if (hides_reason && is_terminal(run)) {
         buffer_clear(&words);
         result_append_detail(run, &words);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/time_order.h"
 #include "model/scope.h"
 #include "state/calls/calls.h"
 #include "state/jobs/selection.h"
@@ -106,11 +107,12 @@ static enum status judge_run(const struct walk *w, const struct id *execution, s
     ret->since_ms = ret->last_ms = run.started_ms;
     ret->failed.execution = *execution;
     ret->failed.count = run.extras.is_warned || (limit_ms > 0 && elapsed_ms > limit_ms);
-    if (ret->failed.count > 0 || run.phase != PHASE_RUNNING || run_is_old(&run) || elapsed_ms <= SLOW_MIN_MS)
+    const int64_t attempt_ms = w->reader->now_ms - later(run.started_ms, run.attempt_started_ms);
+    if (ret->failed.count > 0 || run.phase != PHASE_RUNNING || run_is_old(&run) || attempt_ms <= SLOW_MIN_MS)
         return STATUS_OK;
     status =
         typical_duration_of(w->view, w->owner->serial, values_key(run.extras.params), run.scheduled_ms, &usual, w->err);
-    if (status != STATUS_OK || usual.ms < 0 || elapsed_ms / SLOW_FACTOR <= usual.ms)
+    if (status != STATUS_OK || usual.ms < 0 || attempt_ms / SLOW_FACTOR <= usual.ms)
         return status;
     duration_format(usual.ms < 1000 ? usual.ms : usual.ms / 1000 * 1000, text);
     (void)snprintf(ret->failed.error, sizeof ret->failed.error, "a run takes much longer than %s%s",

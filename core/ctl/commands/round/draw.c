@@ -415,6 +415,17 @@ static bool has_failed_run(const cJSON *step)
     return step_has_failed(step) && json_get(step, "invalid_list_from") == NULL;
 }
 
+static void advise_on_retry(struct canvas *c, const cJSON *round)
+{
+    const char *id = shown_id(c, text_of(round, "id"));
+    const int64_t lost_steps = json_get_int(json_get(round, "counts"), "lost", 0);
+    const int64_t lost_items = json_get_int(json_get(json_get(round, "items"), "counts"), "lost", 0);
+    if (lost_steps + lost_items > 0)
+        buffer_appendf(&c->text, "to go on, if the lost work was not done: chronosctl retry %s --include-lost", id);
+    else
+        buffer_appendf(&c->text, "to go on: chronosctl retry %s", id);
+}
+
 static void draw_advice(struct canvas *c, const cJSON *round)
 {
     advise_on(c, has_failed_run, "failed", "output");
@@ -426,7 +437,7 @@ static void draw_advice(struct canvas *c, const cJSON *round)
     if (json_has_true(round, "lost_parts"))
         buffer_append_string(&c->text, "retention has deleted parts of this round, so it cannot be resumed");
     else if (json_has_true(round, "can_resume") && !needs_only_lists)
-        buffer_appendf(&c->text, "to go on: chronosctl retry %s", shown_id(c, text_of(round, "id")));
+        advise_on_retry(c, round);
     if (c->text.size > 0)
         put_rest(c, CELL_PLAIN, SIZE_MAX);
 }

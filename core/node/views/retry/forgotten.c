@@ -256,8 +256,11 @@ static void warn_of_span(const struct forgotten_span *span, const char *code, co
     char last[TIME_TEXT_SIZE];
     time_format(span->first_ms, first);
     time_format(span->last_ms, last);
-    warnings_add(warnings, code, "", "retention has deleted the runs of %" PRId64 " due time%s from %s to %s; %s",
-                 span->count, span->count == 1 ? "" : "s", first, last, effect);
+    if (span->count == 1)
+        warnings_add(warnings, code, "", "retention has deleted the runs of 1 due time, %s; %s", first, effect);
+    else
+        warnings_add(warnings, code, "", "retention has deleted the runs of %" PRId64 " due times from %s to %s; %s",
+                     span->count, first, last, effect);
 }
 
 void forgotten_times_warn(const struct forgotten_times *times, struct warnings *warnings)

@@ -334,9 +334,9 @@ static enum status check_dismissed_items(struct survey *s, const struct resume_p
     TRY(state_get_spec(r->view, s->p->serial, &spec, r->err));
     plan_suggest(s->p, "round retry %s --from %s", id, spec.name);
     return error_set(r->err, STATUS_CONFLICT,
-                     "the problems of some items were dismissed; to gather without them: chronosctl round retry %s "
-                     "--from %s. Without --from, it repeats them first",
-                     id, spec.name);
+                     "the problems of some items were dismissed; to repeat these items: chronosctl round retry %s; "
+                     "to gather without them: chronosctl round retry %s --from %s",
+                     id, id, spec.name);
 }
 
 /* --- the action --- */
