@@ -51,7 +51,7 @@ class Order(LateCase):
 
     def test_a_free_lock_is_not_named_as_the_reason(self):
         self.daily("dump", "1:00", 180)
-        self.daily("copy", "2:00", 60, lock="db")
+        self.daily("copy", "2:00", 60, locks=["db"])
         self.outage()
         shown = self.out("run", "get", self.runs("copy")[0]["id"])
         self.assertIn("late commands", shown)

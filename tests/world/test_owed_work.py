@@ -276,7 +276,7 @@ class Applies(Case):
                 self.api("POST", "jobs/job/enable")
             self.say("job", "delete", "job")
 
-    def test_a_file_can_take_over_the_decision(self):
+    def test_a_file_takes_over_a_job_that_was_created_disabled(self):
         self.node.create(name="job", schedule="@daily", command="false", enabled=False)
         self.assertEqual([self.apply(), self.apply(enabled=False), self.apply()], [False, False, True])
 

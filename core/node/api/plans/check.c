@@ -27,8 +27,7 @@ static bool begin_view(struct plan *plan, struct state_view *ret)
 
 /* --- what the state has --- */
 
-/* Whether the job was created disabled, and has never been enabled. */
-static bool was_never_enabled(struct state_view *view, uint64_t serial, uint32_t version)
+bool plan_job_was_never_enabled(struct state_view *view, uint64_t serial, uint32_t version)
 {
     struct error ignored; /* in doubt, the job stays disabled */
     for (struct job_row older; version > 1; version--)
@@ -48,7 +47,7 @@ static enum status read_disabling(const struct plan *plan, struct plan_item *ite
     bool is_by_file = row->disabled_by == DISABLED_BY_FILE;
     if (row->disabled_by == DISABLED_BY_UNKNOWN)
         is_by_file = managed.source.disables ||
-                     (plan->source.source[0] == '\0' && was_never_enabled(view, row->serial, row->version));
+                     (plan->source.source[0] == '\0' && plan_job_was_never_enabled(view, row->serial, row->version));
     item->stays_disabled = policy_apply_keeps_disabled(row, is_by_file);
     return STATUS_OK;
 }

@@ -89,7 +89,7 @@ static bool is_recorded(const struct source_row *stored, const struct source_row
 }
 
 /* A file records that it has disabled the job, so that it can enable the job again. It does not take over the decision
- * of a person who had disabled the job before. */
+ * of a person who has stopped the job. */
 static enum status add_disabling(const struct plan *plan, const struct plan_item *item, uint32_t version,
                                  struct state_view *view, struct buffer *command, struct error *err)
 {
@@ -100,7 +100,8 @@ static enum status add_disabling(const struct plan *plan, const struct plan_item
     struct job_row job = {.disabled_by = DISABLED_BY_UNKNOWN}; /* this node may not have a new job yet */
     TRY(or_absent(state_get_job(view, &item->job, &job, err)));
     const bool was_running = item->action == ACTION_CREATE || item->stored.is_enabled;
-    if (was_running || job.disabled_by == DISABLED_BY_UNKNOWN)
+    if (was_running || job.disabled_by == DISABLED_BY_UNKNOWN ||
+        (job.disabled_by == DISABLED_BY_PERSON && plan_job_was_never_enabled(view, job.serial, job.version)))
         source_command_add(command, MANAGED_JOB, item->name, version, &(struct source_row){.keeps_source = true});
     return STATUS_OK;
 }
