@@ -183,6 +183,9 @@ class Run:
             return begin, self.last[0] + instant(last["completed_at"]) - instant(last["started_at"])
         return begin, max(begin, instant(last["completed_at"]))
 
+    def is_late(self):
+        return self.first is not None and (self.json.get("trigger") == "catchup" or self.first[0] - self.slot > MISFIRE_S)
+
     def is_misdated(self):
         """Ids have the order of the runs, but the leader's clock may be wrong by clock_tolerance."""
         known_at = self.begin or (self.json["completed_at"] and instant(self.json["completed_at"]))
@@ -266,6 +269,7 @@ class JobCheck:
             traces[effect["execution"]].append(effect)
         self.runs = [Run(e, traces.pop(e["id"], [])) for e in executions]
         self.of_nobody = traces
+        self.late_runs = []  # of all jobs; judge() fills it
         self.must, self.may = expected_slots(job)
         lanes = defaultdict(list)
         for run in self.runs:
@@ -431,14 +435,22 @@ class JobCheck:
         older = (other for other in self.lane(run).begun if other.slot < run.slot)
         return max([run.slot, *(other.end for other in older if other.end <= at + HEARD_S)])
 
+    def turn_in_order(self, run):
+        """A late run waits for each earlier one until that has ended, or has run for the distance between their slots."""
+        turns = (min(other.end, other.begin + run.slot - other.slot) for other in self.late_runs if other.slot < run.slot)
+        return max([run.slot, *(turn for turn in turns if turn <= run.first[0] + HEARD_S)])
+
     def check_success(self, run):
         if run.first is None:
             self.verdict.missing.append(f"{run} is said to have succeeded, and left no trace")
             return
         self.check_attempts(run)
         at, _, node = run.first
-        is_late = run.json.get("trigger") == "catchup" or at - run.slot > MISFIRE_S
-        until = (deadline_in_order if is_late else deadline)(self.turn_in_backlog(run), self.disturbances, self.is_for_all, self.has_home, FAILOVER_S.get(self.job["name"], 0))
+        terms = self.disturbances, self.is_for_all, self.has_home, FAILOVER_S.get(self.job["name"], 0)
+        if run.is_late():
+            until = max(deadline_in_order(self.turn_in_backlog(run), *terms), deadline(self.turn_in_order(run), *terms))
+        else:
+            until = deadline(self.turn_in_backlog(run), *terms)
         turn = at if self.job["concurrency"] == "allow" else self.lane(run).busy_since(at)
         if turn == at:
             self.verdict.latest_s = max(self.verdict.latest_s, at - run.slot)
@@ -500,8 +512,12 @@ def judge(history):
     effects = defaultdict(list)
     for effect in history["effects"]:
         effects[effect["job"]].append(effect)
-    for name, job in history["jobs"].items():
-        check_job(verdict, job, history["executions"][name], history["missed"][name], effects[name], disturbances, history["nodes"])
+    checks = [JobCheck(verdict, job, history["executions"][name], history["missed"][name], effects[name], disturbances, history["nodes"])
+              for name, job in history["jobs"].items()]
+    late_runs = [run for check in checks for run in check.runs if run.is_late() and run.begin is not None]
+    for check in checks:
+        check.late_runs = late_runs
+        check.check()
     return verdict
 
 
