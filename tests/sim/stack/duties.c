@@ -229,6 +229,9 @@ void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, 
 
 void duties_closed(struct sim *sim, const struct state_change *change)
 {
-    if (change->reason == REASON_MISSED || change->reason == REASON_CATCHUP_LIMIT)
-        model_job_of(sim, change->serial)->counted--; /* it waited for its node in vain, and never ran */
+    const struct model_run *run = model_find(sim, &change->execution);
+    const bool is_due_time = run != NULL && (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP);
+    const bool gave_way = change->reason == REASON_SUPERSEDED && is_due_time && run->attempt == 0;
+    if (change->reason == REASON_MISSED || change->reason == REASON_CATCHUP_LIMIT || gave_way)
+        model_job_of(sim, change->serial)->counted--; /* it waited for its node or its turn in vain, and never ran */
 }

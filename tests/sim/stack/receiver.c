@@ -117,7 +117,8 @@ void receiver_closed(struct sim *sim, struct model_run *run)
 /* The reminder of an open problem names the failure with the latest due time, even if an older run has failed since. */
 static bool is_reminder(const struct heard *heard, const struct told_event *event)
 {
-    return event->kind == EVENT_FAILED && heard->last == EVENT_FAILED && event->run->due_time_ms > heard->due_time_ms;
+    const bool is_open = (heard->troubles & INT64_C(1) << EVENT_FAILED) != 0;
+    return event->kind == EVENT_FAILED && is_open && event->run->due_time_ms > heard->due_time_ms;
 }
 
 /* A further attempt repeats all events of its message. */
