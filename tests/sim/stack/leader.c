@@ -52,6 +52,14 @@ void stack_noop(struct sim *sim, const struct node *node, uint8_t out[STACK_NOOP
 
 static void schedule_due(struct sim *sim, struct node *node);
 
+static bool is_member(const struct node *leader, const struct node *node)
+{
+    for (uint32_t i = 0; i < leader->status.peer_count; i++)
+        if (leader->status.peers[i].id == node->id)
+            return true;
+    return node == leader;
+}
+
 bool leader_forward(struct sim *sim, const struct node *from, struct buffer *command, struct raft_log_id *ret_at)
 {
     struct node *leader = leader_node(sim);
@@ -63,7 +71,7 @@ bool leader_forward(struct sim *sim, const struct node *from, struct buffer *com
         return false;
     if (!is_working(leader) && command_type_of(buffer_bytes(command)) != COMMAND_FEATURE_LEVEL)
         return false;
-    if (from != NULL && from->broken)
+    if (from != NULL && (from->broken || (sim->client_quiet && !is_member(leader, from))))
         return false; /* a removed node never learns that its report was accepted, and would repeat it for ever */
     if (from != NULL && from != leader && sim->network.cut_until[from->slot][leader->slot] > sim->now)
         return false;
