@@ -27,15 +27,6 @@ static bool begin_view(struct plan *plan, struct state_view *ret)
 
 /* --- what the state has --- */
 
-bool plan_job_was_never_enabled(struct state_view *view, uint64_t serial, uint32_t version)
-{
-    struct error ignored; /* in doubt, the job stays disabled */
-    for (struct job_row older; version > 1; version--)
-        if (state_get_version_row(view, serial, version - 1, &older, &ignored) != STATUS_OK || older.enabled)
-            return false;
-    return true;
-}
-
 /* Sets `stays_disabled` for a disabled job. Below level 10 only sources have recorded that their file has disabled it.
  */
 static enum status read_disabling(const struct plan *plan, struct plan_item *item, struct state_view *view,

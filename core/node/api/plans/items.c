@@ -189,3 +189,12 @@ void plan_check_recorded(struct plan *plan, const struct outcome *outcome)
     else if (operation_check(outcome, "the token has ended", &err) != STATUS_OK)
         plan_stop(plan, err.code, "the source was not recorded: %s", err.message);
 }
+
+bool plan_job_was_never_enabled(struct state_view *view, uint64_t serial, uint32_t version)
+{
+    struct error ignored; /* in doubt, the job stays disabled */
+    for (struct job_row older; version > 1; version--)
+        if (state_get_version_row(view, serial, version - 1, &older, &ignored) != STATUS_OK || older.enabled)
+            return false;
+    return true;
+}

@@ -253,6 +253,8 @@ void plan_refuse(struct plan *plan, struct plan_item *item, const struct error *
 uint64_t plan_stamp(const struct plan_item *item);
 void plan_check_recorded(struct plan *plan, const struct outcome *outcome); /* stops the plan after a failure */
 struct source_row plan_source_of(const struct plan *plan, const struct plan_item *item);
+/* Whether the job was created disabled, and has never been enabled. */
+bool plan_job_was_never_enabled(struct state_view *view, uint64_t serial, uint32_t version);
 
 /* --- read.c, prune.c, retire.c: scans --- */
 
@@ -314,8 +316,6 @@ void plan_keep_shown(struct plan *plan, struct plan_item *item, struct bytes sho
 void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, const cJSON *answer, struct warnings *out);
 void plan_take_warnings(const struct plan *plan, struct plan_item *item, const cJSON *answer,
                         const struct warnings *old);
-/* Whether the job was created disabled, and has never been enabled. */
-bool plan_job_was_never_enabled(struct state_view *view, uint64_t serial, uint32_t version);
 void plan_warn_of_disabled(struct plan_item *item, struct state_view *view);
 /* `shown`: the job as its route shows it. */
 void plan_warn_of_deletion(const struct plan *plan, struct plan_item *item, struct state_view *view,
