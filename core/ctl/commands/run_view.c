@@ -78,9 +78,8 @@ static void append_detail(const cJSON *run, struct buffer *text)
     buffer_appendf(text, "%s%s", has_label ? "" : ": ", rest);
 
     const char *reason = json_get_string(run, "reason");
-    const bool is_told =
-        json_has_string(run, "status", reason != NULL ? reason : "") || json_has_string(run, "reason", "node_restart");
-    const bool hides_reason = error != NULL && reason != NULL && !is_told;
+    const bool hides_reason = error != NULL && reason != NULL && !json_has_string(run, "status", reason) &&
+                              strcmp(reason, "node_restart") != 0;
     if (hides_reason && is_terminal(run)) {
         buffer_clear(&words);
         result_append_detail(run, &words);
