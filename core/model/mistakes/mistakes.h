@@ -19,11 +19,15 @@ enum mistakes_source {
 
 enum mistakes_answer { MISTAKES_UNKNOWN, MISTAKES_NO, MISTAKES_YES };
 
+struct field_errors;
+struct job_defaults;
 struct mistakes_job {
     enum mistakes_source source;
     const cJSON *input;  /* with its short forms expanded */
     const cJSON *stored; /* the document that the input replaces; or NULL */
     const struct job_spec *spec;
+    const struct job_defaults *defaults; /* NULL for a crontab */
+    struct field_errors *errors;         /* NULL: no mistake is refused */
     int64_t default_timeout_ms; /* of the jobs that have one by default */
     uint32_t default_multiplier_thousandths;
     bool is_blind; /* the advice must not depend on stored secrets */
