@@ -700,18 +700,6 @@ static void check_known(const struct parsing *p)
     fields_check_names(&p->fields, &names);
 }
 
-/* Of a new job that starts together with many others. */
-static void warn_of_crowd(struct parsing *p)
-{
-    int64_t due_time_ms;
-    if (p->stored == NULL && p->job->spec.enabled && p->job->spec.rules.jitter_ms == 0 &&
-        schedule_next(p->schedule, p->defaults->now_ms, &due_time_ms) &&
-        scheduler_is_crowded(p->defaults->scheduler, due_time_ms))
-        warnings_add(&p->job->warnings, "crowded_schedule", "/schedule",
-                     "more than %d jobs start at the same time; write H in place of the minute to spread them",
-                     SCHEDULER_CROWD);
-}
-
 /* Each time that `concurrency` drops needs a retry. */
 static void warn_of_dropped_times(struct parsing *p)
 {
@@ -774,6 +762,8 @@ static void warn_of_mistakes(struct parsing *p)
                                      .has_parameter = has_parameter,
                                      .arg = p,
                                      .spec = &p->job->spec,
+                                     .defaults = defaults,
+                                     .errors = p->fields.errors,
                                      .default_timeout_ms = job_default_time_limit_ms(defaults->settings),
                                      .default_multiplier_thousandths = defaults->settings->retry.multiplier_thousandths,
                                      .is_blind = defaults->set != NULL && defaults->set->is_blind};
@@ -832,7 +822,6 @@ static void parse(struct parsing *p)
         unused_warn(p->input, p->stored, p->defaults->settings, p->schedule, p->job);
         deadline_warn(&p->fields, p->defaults, p->schedule, p->job);
         bounds_warn_of_last_day(p->schedule, after_last_day_ms, p->job);
-        warn_of_crowd(p);
         if (!counts_from_end) { /* its runs never overlap */
             warn_of_spread(p);
             warn_of_dropped_times(p);

@@ -163,9 +163,6 @@ bool scheduler_job_next(struct scheduler *scheduler, uint64_t serial, int64_t *r
 bool scheduler_job_last(struct scheduler *scheduler, uint64_t serial, int64_t now_ms, int64_t *ret_ms);
 /* The answer holds until *ret_until_ms; INT64_MAX: without end. */
 bool scheduler_job_is_paused(struct scheduler *scheduler, uint64_t serial, int64_t at_ms, int64_t *ret_until_ms);
-/* Whether this is the next due time of SCHEDULER_CROWD jobs or more. A large cluster looks only at a part of them. */
-enum { SCHEDULER_CROWD = 100 };
-bool scheduler_is_crowded(struct scheduler *scheduler, int64_t due_time_ms);
 /* The enabled jobs that have their home on the node, and another node to move to. Returns their number, of which
  * `ret_serials` gets `most`. It looks at each job. */
 uint32_t scheduler_moving_jobs(const struct scheduler *scheduler, const char *node, uint64_t *ret_serials,

@@ -450,7 +450,6 @@ struct scheduler {
     struct heap line;  /* jobs that are due and await their decision; teams take turns (decide.c) */
     int64_t line_at;   /* key of the job that has left it last */
     uint32_t deciding; /* jobs in the decisions that are in flight */
-    int64_t crowd_ms;  /* a time at which a crowd of jobs is due; INT64_MIN: unknown, also after a job has left it */
     struct heap retries;
     struct heap expiries;
     int64_t booting_ms;  /* wall clock: when a run last began or ended to wait for a boot; 0: never */

@@ -14,15 +14,8 @@ struct job *scheduler_job(const struct scheduler *s, uint64_t serial)
     return job_table_find(&s->jobs, serial);
 }
 
-static void leave_due_time(struct scheduler *s, const struct job *job)
-{
-    if (job->due.position != 0 && !job->is_in_line && job->due.key == s->crowd_ms)
-        s->crowd_ms = INT64_MIN;
-}
-
 void scheduler_dequeue_job(struct scheduler *s, struct job *job)
 {
-    leave_due_time(s, job);
     heap_remove(job->is_in_line ? &s->line : &s->due, &job->due);
     job->is_in_line = false;
 }
@@ -38,8 +31,6 @@ void scheduler_queue_job(struct scheduler *s, struct job *job)
         return; /* it keeps its place */
     if (job->is_in_line)
         scheduler_dequeue_job(s, job);
-    if (due_ms != job->due.key)
-        leave_due_time(s, job);
     if (!may_decide || due_ms == INT64_MAX)
         scheduler_dequeue_job(s, job);
     else if (heap_set(&s->due, &job->due, due_ms) != STATUS_OK)

@@ -100,7 +100,6 @@ void index_init(struct scheduler *s)
     map_init(&s->ruled);
     heap_init(&s->due);
     heap_init(&s->line);
-    s->crowd_ms = INT64_MIN;
     heap_init(&s->retries);
     heap_init(&s->expiries);
     heap_init(&s->warnings);

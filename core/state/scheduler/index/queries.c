@@ -60,26 +60,6 @@ bool scheduler_has_watched_jobs(const struct scheduler *s)
     return s->has_watched_jobs;
 }
 
-/* Walks the part of the heap that is due by then. */
-bool scheduler_is_crowded(struct scheduler *s, int64_t due_time_ms)
-{
-    enum { LOOKED_AT_MAX = 2000, DEPTH_MAX = 64 };
-    uint32_t stack[DEPTH_MAX] = {1}, depth = 1, found = 0; /* positions from 1 */
-    if (due_time_ms == s->crowd_ms)
-        return true;
-    for (uint32_t looked = 0; depth > 0 && found < SCHEDULER_CROWD && looked < LOOKED_AT_MAX; looked++) {
-        uint32_t at = stack[--depth];
-        if (at > s->due.count || s->due.nodes[at - 1]->key > due_time_ms)
-            continue;
-        found += s->due.nodes[at - 1]->key == due_time_ms;
-        stack[depth++] = 2 * at;
-        stack[depth++] = 2 * at + 1;
-    }
-    if (found == SCHEDULER_CROWD)
-        s->crowd_ms = due_time_ms;
-    return found == SCHEDULER_CROWD;
-}
-
 struct zone_loader scheduler_zone_loader(const struct scheduler *s)
 {
     return s->config.zones;
