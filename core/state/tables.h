@@ -26,7 +26,7 @@
     X(audit_table) \
     /* rounds/rows.c */ \
     X(rounds_table) X(steps_table) X(waiting_steps_table) X(listed_rounds_table) X(round_params_table) \
-    X(superseded_steps_table) \
+    X(superseded_steps_table) X(round_holds_table) \
     X(round_outputs_table) X(newest_failures_table) X(deleted_rounds_table) X(health_table) X(alerts_table) \
     X(subscriptions_table) X(senders_table) X(outages_table) \
     X(withheld_params_table) X(shared_params_table) X(round_givers_table) \

@@ -33,6 +33,7 @@ static const struct member_field round_fields[] = {
     INT(90, round_row, sharing_runs),    INT(100, round_row, has_turn),
     ID(110, round_row, parent),          INT(111, round_row, item_index),
     INT(112, round_row, has_ended_once), INT(113, round_row, has_summaries),
+    INT(120, round_row, hold),           INT(121, round_row, hold_values),
 };
 static const struct member_field step_fields[] = {
     INT(1, step_row, scheduled_ms), INT(2, step_row, origin),        INT(3, step_row, source),
@@ -268,6 +269,18 @@ const struct row_table waiting_steps_table = {
     ROW_EMPTY,
     .limit = {LIMIT_OWNER, "its step, while it waits", &steps_table},
     .needs = {&rounds_table, {1}, "its round is not there"},
+};
+
+static const struct member_field hold_fields[] = {ID(1, round_hold_row, round), INT(2, round_hold_row, since_ms)};
+
+/* Key: serial of a first job, values_key. */
+const struct row_table round_holds_table = {
+    .name = "round_holds",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(161), KEY_U64, KEY_U64},
+    ROW_FIELDS(round_hold_row, hold_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each open round of its job", &sched_table},
+    .needs = {&sched_table, {0}, NULL},
 };
 
 /* Key: serial of a job, `group` of its step, id of a round in which that step waits for the result of the group. */

@@ -52,6 +52,7 @@ enum {
 #define RUN_TAKES_REPORTS (INT64_C(1) << 40) /* level 5: REPEAT_UNREPORTED */
 #define RUN_REPEATS_CALL (INT64_C(1) << 41)  /* level 5: it has the `due_ms` of a failed call */
 #define STEP_IS_OWED (INT64_C(1) << 42)      /* level 10: a pause has skipped it, and policy_pause_owes_time */
+#define RUN_IS_HELD_BY_ROUND (INT64_C(1) << 43) /* level 10: see state/rounds/holds.h */
 
 /* How a step counts in its round: an enum run_status, or one of these. RUN_PENDING: it has an open run, or is about to
  * get one. RUN_RUNNING is not used: only the run says that. */
@@ -97,6 +98,16 @@ struct round_row {
     int64_t item_index;
     int64_t has_ended_once; /* of an item: 1: a change of its steps may outdate a summary */
     int64_t has_summaries;  /* 1: a step of it has `fan_out` */
+    /* Level 10 (state/rounds/holds.h): */
+    int64_t hold;        /* enum round_hold */
+    int64_t hold_values; /* the values_key in the key of its row of round_holds_table */
+};
+enum round_hold { HOLD_NONE, HOLD_TO_END, HOLD_FOR_OWN_STEPS /* the pipeline has steps of other teams */ };
+
+/* round_holds_table, key = serial of a first job, values_key. */
+struct round_hold_row {
+    struct id round;
+    int64_t since_ms; /* wall clock */
 };
 /* RUN_RUNNING while it is open; then FAILED, CANCELLED, SKIPPED (a step was blocked, or none ran) or SUCCESS. */
 enum run_status round_status(const struct round_row *row);

@@ -255,6 +255,7 @@ struct run {
     bool has_approval : 1;         /* it waits for one or has got it, so catchup_window does not end it */
     bool is_of_set : 1;            /* ROUND_OF_SET */
     bool fills_set_queue : 1;      /* RUN_FILLS_SET_QUEUE */
+    bool is_held_by_round : 1;     /* RUN_IS_HELD_BY_ROUND */
     bool is_queued_step : 1;       /* it counts for the job's limit of waiting steps (holds.c) */
     bool is_ruled : 1;             /* has a struct ruled_run */
     bool lacks_place : 1;          /* in the last pass of the gate its locks were free, but no place was */
