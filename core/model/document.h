@@ -67,6 +67,7 @@ struct job_defaults {
     const struct job_set *set;         /* NULL: the job changes alone */
     bool takes_described;              /* the description of another node's executor is enough */
     bool is_edited;                    /* the input is a patched job, which spells out its earlier defaults */
+    bool keeps_mistakes;               /* the input comes from a job that was accepted before, as in a rollback */
     bool is_dry_run;                   /* variables may still be missing */
     const struct state *state; /* has the jobs that it may depend on, and variables; NULL (fuzzing): there are none */
 };

@@ -17,6 +17,7 @@ void field_errors_add(struct field_errors *errors, const char *field, const char
     va_end(args);
     message_scramble(errors->items[i].message);
     cause_init(&errors->items[i].cause, "invalid_value", NO_SUBJECT);
+    errors->items[i].is_advice = false;
 }
 
 void field_errors_set_cause(struct field_errors *errors, const char *code, struct message_subject subject)
@@ -24,6 +25,17 @@ void field_errors_set_cause(struct field_errors *errors, const char *code, struc
     const bool is_listed = errors->count > 0 && errors->count <= API_FIELD_ERRORS_MAX;
     if (is_listed && code[0] != '\0')
         cause_init(&errors->items[errors->count - 1].cause, code, subject);
+}
+
+void field_errors_set_advice(struct field_errors *errors, const char *fix, uint32_t fix_line)
+{
+    if (errors->count == 0 || errors->count > API_FIELD_ERRORS_MAX)
+        return;
+
+    const uint32_t i = errors->count - 1;
+    errors->items[i].is_advice = true;
+    errors->items[i].fix_line = fix_line;
+    (void)snprintf(errors->items[i].fix, sizeof errors->items[i].fix, "%s", fix != NULL ? fix : "");
 }
 
 void field_errors_add_error(struct field_errors *errors, const char *field, const struct error *err)

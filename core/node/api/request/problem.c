@@ -11,6 +11,15 @@ static void write_cause(struct json_writer *w, const struct message_cause *cause
     subject_write(w, cause_subject(cause));
 }
 
+static void write_advice(struct json_writer *w, const char *fix, uint32_t fix_line)
+{
+    if (fix[0] != '\0')
+        json_member_string(w, "fix", fix);
+    if (fix_line > 0)
+        json_member_int(w, "fix_line", fix_line);
+    json_member_bool(w, "advice", true);
+}
+
 static void write_field_errors(struct json_writer *w, const struct field_errors *errors)
 {
     uint32_t listed = errors->count < API_FIELD_ERRORS_MAX ? errors->count : API_FIELD_ERRORS_MAX;
@@ -21,6 +30,8 @@ static void write_field_errors(struct json_writer *w, const struct field_errors 
         json_member_string(w, "field", errors->items[i].field);
         json_member_string(w, "message", errors->items[i].message);
         write_cause(w, &errors->items[i].cause);
+        if (errors->items[i].is_advice)
+            write_advice(w, errors->items[i].fix, errors->items[i].fix_line);
         json_object_end(w);
     }
     json_array_end(w);
