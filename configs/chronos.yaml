@@ -102,7 +102,7 @@ executors:
   #lease_timeout: 30s
 
 scheduler:
-  # Time zone of jobs that name none, for example Europe/Berlin. Use the same on all nodes.
+  # Time zone of jobs that name none, for example Europe/Berlin. Without this key, a new cluster takes that of its first node.
   #timezone: UTC
   # A run that is later than this counts as missed. The policy then decides: execute_one (only the latest runs), execute_all (the newest
   # ones run, at most catchup_limit) or ignore.

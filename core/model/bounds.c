@@ -5,6 +5,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/written_time.h"
 #include "lib/schedule/local_time.h"
+#include "model/step_zone.h"
 
 static const int64_t day_ms = INT64_C(86400000);
 
@@ -14,8 +15,9 @@ static const struct zone *zone_of(const cJSON *job, const struct job_defaults *d
     const char *name = json_get_string(job, "timezone");
     const struct zone *zone = NULL;
     struct error ignored;
+    char of_pipeline[ZONE_TEXT_SIZE];
     if (name == NULL)
-        name = defaults->settings->timezone;
+        name = step_zone_find(job, defaults, of_pipeline) ? of_pipeline : defaults->settings->timezone;
     const bool is_known =
         strlen(name) < ZONE_TEXT_SIZE && scheduler_zone(defaults->scheduler, name, &zone, &ignored) == STATUS_OK;
     return is_known ? zone : NULL;

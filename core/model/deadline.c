@@ -7,6 +7,7 @@
 #include "model/lineage.h"
 #include "model/scope.h"
 #include "state/deadlines/deadlines.h"
+#include "state/rounds/zone.h"
 #include "state/scheduler/deadlines.h"
 
 static const int64_t duration_min_ms = 1000, duration_max_ms = INT64_C(365) * 24 * 3600 * 1000;
@@ -61,7 +62,7 @@ enum {
 struct judging {
     int64_t deadline, now_ms;
     int64_t work_ms;         /* that the job itself takes at least, on its last host */
-    const struct zone *zone; /* of the deadline */
+    const struct zone *zone; /* of the deadline; NULL: that of the schedule that begins the round */
     struct warnings *warnings;
 };
 
@@ -83,9 +84,9 @@ static bool warn_of_room(const struct judging *j, int64_t room_ms, int64_t jitte
 }
 
 /* A time of day that lies a little before the due time means the next day. */
-static bool has_just_passed(const struct judging *j, int64_t due_ms, int64_t at_ms)
+static bool has_just_passed(const struct judging *j, const struct zone *zone, int64_t due_ms, int64_t at_ms)
 {
-    const int64_t local_s = due_ms / 1000 + zone_offset(j->zone, due_ms / 1000);
+    const int64_t local_s = due_ms / 1000 + zone_offset(zone, due_ms / 1000);
     return j->deadline < 0 && deadline_minute(j->deadline) * 60 <= local_s % DAY_S && at_ms - due_ms >= NEARLY_A_DAY_MS;
 }
 
@@ -94,14 +95,15 @@ static void warn_of_schedule(const struct judging *j, const struct schedule *sch
 {
     int64_t from_ms = j->now_ms, due_ms, next_ms;
     int looks = 0, passed = 0;
+    const struct zone *zone = j->zone != NULL ? j->zone : schedule_zone(schedule);
     for (; looks < LOOKS && schedule_next(schedule, from_ms, &due_ms); looks++) {
-        const int64_t at_ms = deadline_time(j->deadline, j->zone, due_ms);
+        const int64_t at_ms = deadline_time(j->deadline, zone, due_ms);
         if (j->deadline < 0 && schedule_previous(schedule, at_ms, &next_ms) && next_ms > due_ms)
             due_ms = next_ms;
         const bool is_cut = schedule_next(schedule, due_ms, &next_ms) && next_ms - due_ms < jitter_ms;
         if (warn_of_room(j, at_ms - due_ms, is_cut ? next_ms - due_ms : jitter_ms))
             return;
-        passed += has_just_passed(j, due_ms, at_ms);
+        passed += has_just_passed(j, zone, due_ms, at_ms);
         from_ms = due_ms;
     }
     if (looks > 0 && passed == looks)
@@ -133,6 +135,19 @@ static void warn_of_parents(const struct judging *j, const struct job_defaults *
     state_view_end(&view);
 }
 
+static bool uses_round_zone(const struct job_defaults *defaults, const struct job_spec *spec)
+{
+    struct state_view view;
+    struct error ignored; /* then there is no warning about parents */
+    if (defaults->state == NULL || state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
+        return false;
+
+    bool is_of_round = false;
+    const enum status status = state_uses_round_zone(&view, spec, &is_of_round, &ignored);
+    state_view_end(&view);
+    return status == STATUS_OK && is_of_round;
+}
+
 void deadline_warn(const struct fields *document, const struct job_defaults *defaults, const struct schedule *schedule,
                    struct job_document *job)
 {
@@ -144,7 +159,7 @@ void deadline_warn(const struct fields *document, const struct job_defaults *def
     const struct judging j = {.deadline = rules->deadline,
                               .now_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms,
                               .work_ms = rules->spread_ms + field_duration(&expect, "min_duration", 0),
-                              .zone = schedule_zone(schedule),
+                              .zone = uses_round_zone(defaults, &job->spec) ? NULL : schedule_zone(schedule),
                               .warnings = &job->warnings};
     if (j.deadline > 0 && warn_of_room(&j, j.deadline, 0))
         return;

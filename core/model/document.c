@@ -36,6 +36,7 @@
 #include "model/rules.h"
 #include "model/schedule.h"
 #include "model/short_forms.h"
+#include "model/step_zone.h"
 #include "model/tags.h"
 #include "model/values.h"
 #include "model/variables.h"
@@ -193,7 +194,7 @@ static void read_when(struct parsing *p)
         write_tree(p, "schedule", field_get(&p->fields, "schedule"));
     else
         json_member_string(&p->out, "schedule", spec->schedules[0]);
-    json_member_string(&p->out, "timezone", spec->timezone);
+    step_zone_write(&p->fields, p->stored, p->defaults, spec, &p->out);
     json_member_string(&p->out, "dst_gap", job_field_word("dst_gap", spec->dst_gap));
     json_member_string(&p->out, "dst_overlap", job_field_word("dst_overlap", spec->dst_overlap));
     json_member_string(&p->out, "day_match", job_field_word("day_match", spec->day_match));

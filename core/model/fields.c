@@ -65,7 +65,12 @@ const struct job_field job_fields[] = {
     {.name = "timezone", OWN(text, "time zone"), .standard = "scheduler.timezone",
      FLAG(WHEN, "timezone", "ZONE", "such as Europe/Berlin (default: scheduler.timezone of the server)"),
      .label = "Time zone",
-     .help = "Time zone of the schedule, such as `Europe/Berlin`."},
+     .help = "Time zone of the schedule, the calendars and the deadline, such as `Europe/Berlin`. A step without a "
+             "schedule has no default: it uses the [zone of its round](../guides/schedules.md#the-zone-of-a-step)."},
+    {.name = "own_timezone", BOOLEAN, .level = 10, .standard = "false",
+     .label = "The step has its own time zone",
+     .help = "Chronos sets this field if you give a step a `timezone`. It tells an import that the zone was chosen, and "
+             "was no default."},
     {.name = "dst_gap", CHOICE(WORDS("fire", "skip")), .standard = "fire",
      FLAG(WHEN, "dst-gap", "POLICY", "if daylight saving time skips a due time: fire at the end of the gap (default), or skip"),
      .label = "Time that a clock change skips",
@@ -492,6 +497,8 @@ const struct job_field job_fields[] = {
     {.name = "stays_on", ANSWER,
      .help = "The home of a job that [never fails over](../guides/placement.md#when-a-machine-is-away): its `node` and `hostname`. If "
              "you create a job with this field, as an import does, the job gets that home."},
+    {.name = "round_timezone", ANSWER,
+     .help = "For a step without a time zone of its own: the zone of the first job of its pipeline."},
     {.name = "held", ANSWER, .help = "Why this node cannot read the schedule, for example a missing time zone file."},
     {.name = "health", ANSWER,
      .help = "The job's [health](codes.md#health): `state`, `reason`, `since`, and the run to look at in "

@@ -82,6 +82,8 @@
     X(node_programs_table) \
     /* nodes/roster.c */ \
     X(roster_table) \
+    /* rows/default_zones.c */ \
+    X(default_zones_table) \
     /* sources/rows.c */ \
     X(sources_table) X(drift_table) \
     /* sources/record.c */ \

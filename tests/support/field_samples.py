@@ -17,7 +17,7 @@ ON_HOSTS = {"hosts": ["sample-*", "!sample-vault"], "all": True}
 # In the order of their creation.
 BASES = {
     "plain": {},
-    "step": {"command": "true"},
+    "step": {"command": "true", "timezone": "UTC"},
     "hosts": DAILY,
     "autonomous": {**DAILY, "placement": ON_HOSTS},
     "sets": {**DAILY, "max_concurrent": 1000},  # only without `each` is that the default
@@ -31,7 +31,7 @@ BASES = {
     "argv": {"schedule": "@manually", "executor": "shell", "argv": ["echo", "on", "1.10"]},
     "reordered": {"schedule": "@manually", "command": {"cwd": "/", "command": "true"}},
 }
-HOMES = {"depends_on": "step", "depends_match": "step", "gather": "step", "placement": "hosts", "rollout": "hosts", "autonomous": "autonomous", "each": "sets",
+HOMES = {"own_timezone": "step", "depends_on": "step", "depends_match": "step", "gather": "step", "placement": "hosts", "rollout": "hosts", "autonomous": "autonomous", "each": "sets",
          "hook": "hook", "calls": "hook", "ping": "ping", "every_run_counts": "sets"}
 
 VALUES = {

@@ -37,7 +37,7 @@ class FileNode(Node):
         return [*self.prefix, *super().command()]
 
     def full_environment(self):
-        return {name: value for name, value in {"TZ": "UTC", **super().full_environment()}.items() if value is not None}
+        return {name: value for name, value in super().full_environment().items() if value is not None}
 
     def _port(self):
         if "chronos started" in (log := self.log()) and "listening" not in log:

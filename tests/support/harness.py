@@ -138,7 +138,7 @@ class Node:
     def full_environment(self):
         return {"PATH": os.environ["PATH"], "CHRONOS_CLUSTER_DATA_DIR": str(self.data_dir),
                 "CHRONOS_SERVER_HTTP_ADDRESS": "127.0.0.1:0", "CHRONOS_STORAGE_BACKEND": BACKEND,
-                "CHRONOS_CLUSTER_NODE_ID": "node-1", "CHRONOS_STORAGE_MIN_FREE": "16MiB",
+                "CHRONOS_CLUSTER_NODE_ID": "node-1", "CHRONOS_STORAGE_MIN_FREE": "16MiB", "TZ": "UTC",
                 **{k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")},
                 **(self.clock.environment if self.clock else {}), **self.environment}
 

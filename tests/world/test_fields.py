@@ -185,6 +185,7 @@ TABLE = {
     "schedule": row(SCHEDULE),
     "schedule.after": row(AFTER, autonomous=Told("refused", AFTER.value, field="schedule"), call=Told("call warned", AFTER.value, field="schedule")),
     "timezone": row(ZONE, call=ZONE_OF_DEADLINE, step=ZONE_OF_DEADLINE),
+    "own_timezone": dict.fromkeys(PLACES, Elsewhere("world/test_zones.py", "def test_a_given_default_zone_is_its_own")),
     "dst_gap": of_schedule(Effect("skip", starts, [], {"schedule": "30 2 * * *", "timezone": "Europe/Berlin"}, plot="spring")),
     "dst_overlap": of_schedule(Effect("second", starts, [60], {"schedule": "0 2 * * *", "timezone": "Europe/Berlin"}, plot="autumn")),
     "day_match": of_schedule(Effect("all", starts, [], {"schedule": "36 0 1 * TUE"})),

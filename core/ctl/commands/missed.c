@@ -10,6 +10,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/card.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 #include "state/rows/record.h"
 
@@ -116,7 +117,7 @@ static void say_missed(struct invocation *invocation, const cJSON *row, bool is_
 
 static int say_all_missed(struct invocation *invocation, const char *reference, const cJSON *answer)
 {
-    auto_json cJSON *job = rest_peek(invocation, "jobs", reference, "?fields=timezone");
+    auto_json cJSON *job = rest_peek(invocation, "jobs", reference, "?fields=" JOB_ZONE_FIELDS);
     const cJSON *row = cJSON_GetArrayItem(json_get(answer, "missed"), 0);
     const cJSON *run = cJSON_GetArrayItem(json_get(answer, "skipped"), 0);
     if (row == NULL && run == NULL)
@@ -127,7 +128,7 @@ static int say_all_missed(struct invocation *invocation, const char *reference, 
     while (row != NULL || run != NULL) {
         const bool is_run = row == NULL || (run != NULL && is_newer(run, row));
         const cJSON **next = is_run ? &run : &row;
-        say_missed(invocation, *next, is_run, json_get_string(job, "timezone"));
+        say_missed(invocation, *next, is_run, job_file_zone(job));
         *next = (*next)->next;
     }
     return say_if_outdated(invocation);

@@ -17,6 +17,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/job_file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
@@ -568,7 +569,7 @@ static void append_pause_time(struct invocation *invocation, const cJSON *pause,
     const cJSON *jobs = json_get(pause, "jobs");
     auto_json cJSON *job = NULL;
     if (invocation->for_people && cJSON_GetArraySize(jobs) == 1 && cJSON_IsString(jobs->child))
-        job = rest_peek(invocation, "jobs", jobs->child->valuestring, "?fields=timezone");
+        job = rest_peek(invocation, "jobs", jobs->child->valuestring, "?fields=" JOB_ZONE_FIELDS);
 
     int64_t at_ms;
     if (job == NULL || !json_get_time(pause, field, &at_ms)) {
@@ -576,7 +577,7 @@ static void append_pause_time(struct invocation *invocation, const cJSON *pause,
         return;
     }
 
-    const char *timezone = json_get_string(job, "timezone");
+    const char *timezone = job_file_zone(job);
     say_time(invocation, at_ms, timezone, out);
     append_local_clock(invocation, at_ms, timezone, out);
 }

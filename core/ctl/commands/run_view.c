@@ -10,6 +10,7 @@
 #include "ctl/terminal/sentence.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 
 enum { HEADER_SIZE = 96, MINUTE_MS = 60000, MUCH_LATER_MS = 600000, SHORT_RESULT_MAX = 24 };
@@ -152,14 +153,14 @@ static cJSON *read_zone_names(struct invocation *invocation, const cJSON *runs)
     const bool is_one = are_of_one_job(runs);
     auto_json cJSON *response = NULL;
     if (is_one)
-        response = rest_peek(invocation, "jobs", json_get_text(runs->child, "job_id"), "?fields=id,timezone");
+        response = rest_peek(invocation, "jobs", json_get_text(runs->child, "job_id"), "?fields=id," JOB_ZONE_FIELDS);
     else
-        response = rest_peek(invocation, "jobs", NULL, "?fields=id,timezone&limit=1000");
+        response = rest_peek(invocation, "jobs", NULL, "?limit=1000&fields=id," JOB_ZONE_FIELDS);
 
     cJSON *names = cJSON_CreateObject();
     const cJSON *job = is_one ? response : cJSON_GetArrayItem(json_get(response, "jobs"), 0);
     for (; job != NULL; job = job->next)
-        (void)cJSON_AddStringToObject(names, json_get_text(job, "id"), json_get_text(job, "timezone"));
+        (void)cJSON_AddStringToObject(names, json_get_text(job, "id"), job_file_zone(job));
     return names;
 }
 
@@ -284,8 +285,8 @@ void run_view_begin(struct invocation *invocation, struct card *card, const cJSO
     buffer_appendf(&text, "%s: ", json_get_text(run, "job_name"));
     run_view_result(invocation, text.size > 0 ? text.data : "", run);
 
-    auto_json cJSON *job = rest_peek(invocation, "jobs", json_get_text(run, "job_id"), "?fields=timezone");
-    card_begin(invocation, card, json_get_string(job, "timezone"));
+    auto_json cJSON *job = rest_peek(invocation, "jobs", json_get_text(run, "job_id"), "?fields=" JOB_ZONE_FIELDS);
+    card_begin(invocation, card, job_file_zone(job));
     card_add(invocation, "full run id", CELL_PLAIN, json_get_string(run, "id"));
     for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
         int64_t at_ms;

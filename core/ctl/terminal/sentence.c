@@ -6,6 +6,7 @@
 #include "ctl/client/details.h"
 #include "ctl/terminal/card.h"
 #include "ctl/terminal/wrap.h"
+#include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 #include "lib/base/messages/released.h"
 
@@ -21,7 +22,7 @@ static const char *find_zone(const struct invocation *invocation, struct sentenc
     if (!needs_request)
         return zone.name;
 
-    return json_get_string(details_get(invocation, "jobs", zone.job, NULL), "timezone");
+    return job_file_zone(details_get(invocation, "jobs", zone.job, NULL));
 }
 
 /* In `form`, 0 stands for any digit. */

@@ -25,7 +25,7 @@ struct job {
     /* On a host: an object with the names in config.env that come from the login session. Borrowed; NULL: none. */
     const cJSON *session_variables;
     char timezone[ZONE_TEXT_SIZE];
-    bool has_schedule;
+    bool is_step;         /* it has parents and no schedule */
     bool is_of_jobs_file; /* see exec/attempt/jobs_file/ */
     char executor[EXECUTOR_TEXT_SIZE];
     int64_t timeout_ms; /* 0: none */

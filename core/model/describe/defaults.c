@@ -129,6 +129,9 @@ static cJSON *defaults_for(const cJSON *job, const struct scheduler_settings *se
         choose_default_timeout(job, defaults);
     if (defaults != NULL && cJSON_GetArraySize(json_get(job, "each")) > 0)
         (void)cJSON_SetNumberHelper(json_get(defaults, "max_concurrent"), SETS_CONCURRENT_DEFAULT);
+
+    if (json_has_true(job, "own_timezone")) /* a step has no default zone */
+        cJSON_DeleteItemFromObjectCaseSensitive(defaults, "timezone");
     return defaults;
 }
 

@@ -57,7 +57,6 @@ void jobs_settings_find_zone(struct jobs_settings *settings)
     const char *warning = cron_process_zone(settings->zone);
     if (warning != NULL)
         settings->tell(JOBS_NOTE_WARNING, settings->paths[0], 0, warning);
-    settings->yaml_has_other_zone = strcmp(settings->zone, "UTC") != 0;
 }
 
 /* --- the stamp --- */
@@ -239,21 +238,6 @@ bool jobs_item_is_line(const struct manifest_item *item)
     return item->kind == KIND_JOB && !folder_is_file_of_jobs(item->file);
 }
 
-static void warn_of_zone(const struct jobs_settings *settings, const struct manifest_item *job)
-{
-    const char *schedule = json_get_text(job->json, "schedule");
-    const bool needs_no_zone = json_get_given(job->json, "schedule") == NULL || strcmp(schedule, "@manually") == 0 ||
-                               strncmp(schedule, "@every", strlen("@every")) == 0;
-    if (needs_no_zone || json_get_given(job->json, "timezone") != NULL)
-        return;
-
-    char message[ERROR_MESSAGE_SIZE];
-    (void)snprintf(message, sizeof message,
-                   "this job uses UTC, but crontabs use the local time zone; add `timezone: %s` or `timezone: UTC`",
-                   settings->zone);
-    settings->tell(JOBS_NOTE_WARNING, job->file, manifest_line_of(job, NULL, "/schedule"), message);
-}
-
 static enum status complete_item(struct reading *r, const struct manifest_item *item, struct error *err)
 {
     if (item->kind != KIND_JOB && item->kind != KIND_NOTIFIER)
@@ -269,8 +253,6 @@ static enum status complete_item(struct reading *r, const struct manifest_item *
         return STATUS_OK;
 
     r->has_jobs = true;
-    if (r->settings->yaml_has_other_zone)
-        warn_of_zone(r->settings, item);
     return jobs_file_place(item->json, err);
 }
 

@@ -27,7 +27,6 @@ struct jobs_settings {
     const char *labels_file;      /* that the helper for these labels writes; see labels.h */
     const char *data_dir;         /* is skipped, if it is below a path; may be NULL */
     char zone[CRON_ZONE_MAX + 1]; /* of crontabs */
-    bool yaml_has_other_zone;
     enum cron_dialect dialect;
     bool has_user_column, has_default_user; /* as in struct crontab_jobs */
     void (*tell)(enum jobs_note note, const char *path, uint32_t line, const char *message); /* line 0: none */

@@ -393,7 +393,8 @@ const struct config_key config_keys[] = {
      .type = &config_type_zone,
      AT(scheduler.timezone),
      .maximum = ZONE_NAME_MAX,
-     .help = "Default time zone of new jobs. A change does not affect existing jobs."},
+     .help = "Default time zone of new jobs. Without this key, a cluster uses the zone that its first node had when it "
+             "created the cluster, or UTC if that was before version 0.10.0. A change does not affect existing jobs."},
     {.path = "scheduler.misfire_threshold",
      .owner = OWNER_MACHINE,
      .type = &config_type_duration,

@@ -11,6 +11,9 @@
 
 enum { TEXT_MAX = 1024 * 1024 };
 
+/* The entry of `statements` that has the defaults of the cluster. No node can have this name. */
+#define CLUSTER_ENTRY "*"
+
 static bool is_shared(const struct config_key *key)
 {
     return key->owner != OWNER_MACHINE;
@@ -101,6 +104,11 @@ static bool is_member(const cJSON *statement)
     return json_has_true(statement, "is_member");
 }
 
+bool statement_is_former(const cJSON *statement)
+{
+    return !is_member(statement) && strcmp(statement->string, CLUSTER_ENTRY) != 0;
+}
+
 static bool member_sets(const cJSON *statements, const struct config_key *key, const char *value)
 {
     const cJSON *other;
@@ -155,7 +163,7 @@ static struct setting own_or_inherited(const cJSON *statements, const cJSON *nod
         return setting_of_file(node, key);
 
     const bool keeps_default = json_get(node, "upgraded") != NULL && key->owner != OWNER_CLUSTER;
-    struct setting found = {.source = "default"};
+    struct setting found = {.value = stated(json_get(statements, CLUSTER_ENTRY), "defaults", key), .source = "default"};
     const cJSON *other;
     cJSON_ArrayForEach(other, statements) {
         const bool is_of_upgrade = keeps_default && stated(other, "upgraded", key) != NULL;
@@ -224,6 +232,14 @@ static bool state(cJSON *statement, const char *part, const char *key, const cha
     if (values == NULL)
         values = cJSON_AddObjectToObject(statement, part);
     return cJSON_AddStringToObject(values, key, value) != NULL;
+}
+
+enum status statements_set_default(cJSON *statements, const char *key, const char *value, struct error *err)
+{
+    cJSON *entry = json_get(statements, CLUSTER_ENTRY);
+    if (entry == NULL)
+        entry = cJSON_AddObjectToObject(statements, CLUSTER_ENTRY);
+    return state(entry, "defaults", key, value) ? STATUS_OK : error_no_memory(err);
 }
 
 struct history {

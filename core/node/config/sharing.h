@@ -10,7 +10,7 @@
  *   backup    "schedule" and "timezone" of its backups
  *   sign_in   who may sign in there, and with which rights
  *
- * `statements` maps the names of nodes to these. Their reader adds "is_member". */
+ * `statements` maps the names of nodes to these. Their reader adds "is_member", and the cluster's own defaults. */
 #ifndef CHRONOS_NODE_CONFIG_SHARING_H
 #define CHRONOS_NODE_CONFIG_SHARING_H
 
@@ -26,6 +26,9 @@ struct statement_facts {
 };
 must_use enum status config_make_statement(const struct config *own, const struct statement_facts *facts, cJSON **ret,
                                            struct error *err);
+/* Gives the key another default in this cluster. */
+must_use enum status statements_set_default(cJSON *statements, const char *key, const char *value, struct error *err);
+bool statement_is_former(const cJSON *statement); /* of a node that has left the cluster */
 bool statement_has_settings(const cJSON *statement);
 /* Whether the files of the members set all that this statement does. */
 bool statement_is_redundant(const cJSON *statements, const cJSON *statement);

@@ -118,6 +118,7 @@ static enum status open_cluster(struct node *node, const struct parts_endings *e
         .superseded = endings->superseded,
         .second = endings->second,
         .invited = endings->invited,
+        .find_zones = settings_watch_find_zones,
         .superseded_arg = node,
         .heartbeat_timeout_ms = config->cluster_raft.heartbeat_timeout_ms,
         .election_timeout_ms = config->cluster_raft.election_timeout_ms,

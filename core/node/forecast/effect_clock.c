@@ -52,7 +52,7 @@ static struct shift shift_of(struct forecast_job *job, const struct zone *steady
 {
     int64_t ignored, first_ms;
     if (!job->is_enabled || job->schedule == NULL || !schedule_is_cron(job->schedule) ||
-        runs_around_the_clock(job->schedule, change_s) || forecast_job_leaves_out(job, change_s * 1000, &ignored))
+        runs_around_the_clock(job->schedule, change_s) || forecast_job_leaves_out(job, NULL, change_s * 1000, &ignored))
         return (struct shift){.gained = 0};
     const struct zone *zone = schedule_zone(job->schedule);
     const int64_t old_s = change_s + zone_offset(zone, change_s - 1), new_s = change_s + zone_offset(zone, change_s);

@@ -53,7 +53,7 @@ const char *words_when(struct forecast_words *out, const struct forecast_compari
 {
     const bool is_estimate = !forecast_job_has_schedule(job) || at_ms % 1000 != 0;
     return words_time(out, is_estimate ? (at_ms + MINUTE_MS / 2) / MINUTE_MS * MINUTE_MS : at_ms,
-                      job->schedule != NULL ? schedule_zone(job->schedule) : NULL, c->now_ms);
+                      forecast_job_zone(job, NULL), c->now_ms);
 }
 
 /* --- the edited job --- */
@@ -214,8 +214,8 @@ static uint64_t count_kept(struct forecast_comparison *c, struct forecast_pair j
     for (int64_t at_ms = forecast_job_next(job.after, c->now_ms); at_ms < until_ms && kept <= enough;
          c->model.work += 2) {
         int64_t before_ms, after_ms;
-        const bool was_out = forecast_job_leaves_out(job.before, at_ms, &before_ms);
-        const bool is_out = forecast_job_leaves_out(job.after, at_ms, &after_ms);
+        const bool was_out = forecast_job_leaves_out(job.before, NULL, at_ms, &before_ms);
+        const bool is_out = forecast_job_leaves_out(job.after, NULL, at_ms, &after_ms);
         const int64_t end_ms = earlier(earlier(until_ms, at_ms + DAY_MS), earlier(before_ms, after_ms));
         if (!was_out && !is_out)
             kept += schedule_count(job.after->schedule, at_ms, end_ms).count * job.after->sets;
@@ -230,8 +230,8 @@ static void compare_calendars(struct forecast_comparison *c, struct forecast_pai
     const int64_t until_ms = c->now_ms + FORECAST_DAYS_MAX * DAY_MS;
     for (int64_t at_ms = forecast_job_next(job.after, c->now_ms), before_ms, after_ms; at_ms < until_ms;
          c->model.work += 2) {
-        const bool was_out = forecast_job_leaves_out(job.before, at_ms, &before_ms);
-        const bool is_out = forecast_job_leaves_out(job.after, at_ms, &after_ms);
+        const bool was_out = forecast_job_leaves_out(job.before, NULL, at_ms, &before_ms);
+        const bool is_out = forecast_job_leaves_out(job.after, NULL, at_ms, &after_ms);
         const int64_t end_ms = earlier(until_ms, earlier(before_ms, after_ms));
         if (was_out != is_out) {
             const struct due_time_count counted = schedule_count(job.after->schedule, at_ms, end_ms);

@@ -201,7 +201,10 @@ struct forecast_job {
     struct forecast_edit *cause; /* its own edit, or that of its calendar or of a job above it; NULL: none */
     bool uses_cause;             /* that is one of its own calendars */
 
-    struct schedule *schedule; /* NULL: this node cannot read it */
+    struct schedule *schedule;     /* NULL: this node cannot read it */
+    bool is_step, uses_round_zone; /* state/rounds/zone.h */
+    const struct forecast_job
+        *top; /* of an ordered job: itself, or for a step the job at the top of its first parents */
     const struct calendar *calendar_list[2 * JOB_CALENDARS_MAX];
     struct calendar_rules calendars;
     struct pause_sweep *pauses; /* NULL: there are none */
@@ -263,13 +266,18 @@ void forecast_job_deinit(struct forecast_job *job);
 bool forecast_job_has_schedule(const struct forecast_job *job); /* other than @manually and @reboot */
 /* The first due time after from_ms, whatever calendars and pauses say; NEVER: there is none. */
 int64_t forecast_job_next(const struct forecast_job *job, int64_t from_ms);
+/* The zone of the job's calendars and deadline in a round of `source`; NULL: this node lacks it. Here and below,
+ * `source` may be NULL. */
+const struct zone *forecast_job_zone(const struct forecast_job *job, const struct forecast_job *source);
 /* For these two, times must not go back between calls. The answer holds until *ret_until_ms. */
 bool forecast_job_is_paused(struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms);
 /* Likewise, but excluded hours also hold the start of a run for this due time. */
-bool forecast_job_is_held(struct forecast_job *job, int64_t due_ms, int64_t at_ms, int64_t *ret_until_ms);
+bool forecast_job_is_held(struct forecast_job *job, const struct forecast_job *source, int64_t due_ms, int64_t at_ms,
+                          int64_t *ret_until_ms);
 enum reason forecast_job_refuses(struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms);
 /* Whether a calendar or a bound leaves the time out. */
-bool forecast_job_leaves_out(const struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms);
+bool forecast_job_leaves_out(const struct forecast_job *job, const struct forecast_job *source, int64_t at_ms,
+                             int64_t *ret_until_ms);
 /* Of so many sets together; -1: unknown. */
 int64_t forecast_job_takes_ms(const struct forecast_job *job, int64_t due_ms, uint32_t sets);
 

@@ -10,6 +10,7 @@
 #include "state/jobs/selection.h"
 #include "state/policy/policy.h"
 #include "state/problems/problems.h"
+#include "state/rounds/zone.h"
 #include "state/runs/typical.h"
 #include "state/scheduler/compile.h"
 #include "state/sets/items.h"
@@ -39,27 +40,39 @@ bool forecast_job_is_paused(struct forecast_job *job, int64_t at_ms, int64_t *re
     return is_paused;
 }
 
-bool forecast_job_is_held(struct forecast_job *job, int64_t due_ms, int64_t at_ms, int64_t *ret_until_ms)
+const struct zone *forecast_job_zone(const struct forecast_job *job, const struct forecast_job *source)
+{
+    const struct forecast_job *first = source != NULL ? source : job;
+    const struct forecast_job *owner = job->uses_round_zone && first->top != NULL ? first->top : job;
+    return owner->schedule != NULL ? schedule_zone(owner->schedule) : NULL;
+}
+
+bool forecast_job_is_held(struct forecast_job *job, const struct forecast_job *source, int64_t due_ms, int64_t at_ms,
+                          int64_t *ret_until_ms)
 {
     if (forecast_job_is_paused(job, at_ms, ret_until_ms))
         return true;
-    if (job->calendars.exclude_count + job->calendars.only_count == 0 || job->schedule == NULL || job->ignores_hours)
+
+    const struct zone *zone = forecast_job_zone(job, source);
+    if (job->calendars.exclude_count + job->calendars.only_count == 0 || zone == NULL || job->ignores_hours)
         return false;
 
     int64_t until_ms;
-    const bool is_held = calendar_rules_hold(&job->calendars, schedule_zone(job->schedule), due_ms, at_ms, &until_ms);
+    const bool is_held = calendar_rules_hold(&job->calendars, zone, due_ms, at_ms, &until_ms);
     *ret_until_ms = is_held ? until_ms : earlier(*ret_until_ms, until_ms);
     return is_held;
 }
 
-bool forecast_job_leaves_out(const struct forecast_job *job, int64_t at_ms, int64_t *ret_until_ms)
+bool forecast_job_leaves_out(const struct forecast_job *job, const struct forecast_job *source, int64_t at_ms,
+                             int64_t *ret_until_ms)
 {
     *ret_until_ms = at_ms < job->start_ms ? job->start_ms : NEVER;
     if (at_ms < job->start_ms || at_ms >= job->end_ms)
         return true;
-    const bool is_refused =
-        job->calendars.exclude_count + job->calendars.only_count > 0 && job->schedule != NULL &&
-        calendar_rules_refuse(&job->calendars, schedule_zone(job->schedule), at_ms, ret_until_ms) >= 0;
+
+    const struct zone *zone = forecast_job_zone(job, source);
+    const bool is_refused = job->calendars.exclude_count + job->calendars.only_count > 0 && zone != NULL &&
+                            calendar_rules_refuse(&job->calendars, zone, at_ms, ret_until_ms) >= 0;
     *ret_until_ms = earlier(*ret_until_ms, job->end_ms);
     return is_refused;
 }
@@ -69,7 +82,7 @@ enum reason forecast_job_refuses(struct forecast_job *job, int64_t at_ms, int64_
     int64_t until_ms;
     if (forecast_job_is_paused(job, at_ms, ret_until_ms))
         return REASON_PAUSED;
-    const bool is_left_out = forecast_job_leaves_out(job, at_ms, &until_ms);
+    const bool is_left_out = forecast_job_leaves_out(job, NULL, at_ms, &until_ms);
     *ret_until_ms = earlier(*ret_until_ms, until_ms);
     return is_left_out ? REASON_CALENDAR : REASON_NONE;
 }
@@ -210,6 +223,8 @@ static enum status take_spec(struct forecast_group *g, struct forecast_job *job,
         const struct row_key *stopped = KEY(&problems_table, job->member->serial, 0, PROBLEM_STOPPED, 0);
         TRY(row_exists(g->model->view, stopped, &job->has_stopped, g->model->err));
     }
+    job->is_step = spec_is_step(spec);
+    TRY(state_uses_round_zone(g->model->view, spec, &job->uses_round_zone, g->model->err));
     take_limits(g, job, spec);
     TRY(take_items(g, job, spec));
     uint32_t excluded = 0;
@@ -367,6 +382,7 @@ static void inherit(struct forecast_job *job)
 {
     const bool has_schedule = job->is_enabled && forecast_job_has_schedule(job);
     job->is_ordered = true;
+    job->top = job->is_step && job->parent_count > 0 ? job->parents[0].parent->top : job;
     job->origin = job->parent_count == 0 ? job : job->parents[0].parent->origin;
     if (job->fans_out)
         job->fan_out = job;

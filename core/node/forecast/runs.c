@@ -111,9 +111,9 @@ void forecast_run_free(struct forecast_run *run)
 void forecast_run_open(struct forecast_run *run)
 {
     struct forecast_job *job = run->event.job;
-    const int64_t deadline_ms = job->deadline != 0 && job->schedule != NULL
-                                    ? deadline_time(job->deadline, schedule_zone(job->schedule), run->round.due_ms)
-                                    : NEVER;
+    const struct zone *zone = forecast_job_zone(job, run->round.source);
+    const int64_t deadline_ms =
+        job->deadline != 0 && zone != NULL ? deadline_time(job->deadline, zone, run->round.due_ms) : NEVER;
     if (deadline_ms != NEVER && (run->round.deadline_of == NULL || deadline_ms < run->round.deadline_ms)) {
         run->round.deadline_of = job;
         run->round.deadline_ms = deadline_ms;
@@ -174,7 +174,7 @@ static bool is_in_excluded_hours(const struct forecast_simulation *s, const stru
 {
     int64_t ignored;
     return !forecast_job_is_paused(run->event.job, s->now_ms, &ignored) &&
-           forecast_job_is_held(run->event.job, run->round.due_ms, s->now_ms, &ignored);
+           forecast_job_is_held(run->event.job, run->round.source, run->round.due_ms, s->now_ms, &ignored);
 }
 
 /* Returns when a run that excluded hours hold ends without a start, as in classify_end (scheduler/calendars/hours.c).
@@ -187,7 +187,8 @@ static int64_t held_run_expires_ms(const struct forecast_simulation *s, const st
         return s->now_ms;
 
     int64_t until_ms;
-    const bool is_held = forecast_job_is_held(run->event.job, run->round.due_ms, s->now_ms, &until_ms);
+    const bool is_held =
+        forecast_job_is_held(run->event.job, run->round.source, run->round.due_ms, s->now_ms, &until_ms);
     if (is_held && hours_allow_no_start(until_ms, job->end_ms))
         return s->now_ms;
 
@@ -207,7 +208,8 @@ void forecast_run_advance(struct forecast_simulation *s, struct forecast_run *ru
     struct forecast_job *job = run->event.job;
     const bool awaits_round = has_turns(job) && (job->round_runs > 0 || run != job->first_run);
     int64_t until_ms = awaits_round ? NEVER : run->not_before_ms; /* the end of the round advances it */
-    const bool is_held = until_ms > s->now_ms || forecast_job_is_held(job, run->round.due_ms, s->now_ms, &until_ms);
+    const bool is_held =
+        until_ms > s->now_ms || forecast_job_is_held(job, run->round.source, run->round.due_ms, s->now_ms, &until_ms);
     if (!is_held && job->lock_count == 0) {
         forecast_run_start(s, run, s->now_ms);
         return;

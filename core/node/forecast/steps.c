@@ -73,7 +73,7 @@ static void begin_step(struct forecast_simulation *s, struct forecast_job *job, 
                        enum forecast_end end)
 {
     int64_t ignored;
-    if (end == END_SUCCEEDED && forecast_job_leaves_out(job, round->due_ms, &ignored))
+    if (end == END_SUCCEEDED && forecast_job_leaves_out(job, round->source, round->due_ms, &ignored))
         end = END_NOT_PLANNED;
     const bool was_paused = forecast_job_is_paused(job, s->now_ms, &ignored) && paused_since(s, job) <= round->due_ms;
     if (end == END_SUCCEEDED && (!job->is_enabled || (was_paused && !job->counts_each_run))) {

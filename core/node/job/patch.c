@@ -158,6 +158,14 @@ static void drop_default_day_match(cJSON *base, const cJSON *patch)
         cJSON_DeleteItemFromObjectCaseSensitive(base, "day_match");
 }
 
+/* The stored zone of a step may stand for none. The same zone in a patch is a choice. False: out of memory. */
+static bool state_own_zone(cJSON *base, const cJSON *patch)
+{
+    if (json_get_string(patch, "timezone") == NULL || json_get(base, "own_timezone") != NULL)
+        return true;
+    return cJSON_AddTrueToObject(base, "own_timezone") != NULL;
+}
+
 static bool read_interval(const cJSON *policy, const char *name, int64_t *ret_ms)
 {
     const char *text = json_get_string(policy, name);
@@ -212,7 +220,7 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     keep_rules(base, patch, "approval");
     keep_rules(base, patch, "hook");
     hook_drop_implied(base, patch);
-    cJSON *input = config_merge(base, patch);
+    cJSON *input = state_own_zone(base, patch) ? config_merge(base, patch) : NULL;
     cJSON_Delete(base);
     return input;
 }

@@ -13,6 +13,7 @@
 #include "node/runner/runner_internal.h"
 #include "node/runner/variables.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/zone.h"
 #include "state/rows/members.h"
 
 enum { OUTPUT_BYTES = 4096 };
@@ -25,7 +26,7 @@ enum status check_job_new(const struct job_spec *spec, struct bytes document, st
     job->references = 1;
     job->key.serial = spec->serial;
     job->key.version = spec->version;
-    job->has_schedule = spec_has_schedule(spec);
+    job->is_step = spec_is_step(spec);
 
     const enum status status = job_read_document(job, document, spec, err);
     if (status != STATUS_OK) {

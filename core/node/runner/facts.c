@@ -14,6 +14,8 @@
 #include "state/hosts/read.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/read.h"
+#include "state/rounds/zone.h"
+#include "state/rows/default_zones.h"
 #include "state/scheduler/scheduler.h"
 
 enum { HISTORY_READ_MAX = 512 }; /* runs that one search for the last success reads */
@@ -27,24 +29,22 @@ struct collector {
 
 /* --- the time zone --- */
 
-/* People set the time zone where the schedule is, and expect the same date in all steps of the pipeline. */
-static enum status inherit_timezone(struct collector *c)
+static enum status inherit_timezone(struct collector *c, const struct runner *runner)
 {
-    struct step_row step;
-    TRY(state_get_step(&c->view, run_round(c->run), c->run->serial, &step, c->err));
+    struct job_spec spec;
+    TRY(state_get_spec(&c->view, c->run->serial, &spec, c->err));
 
-    struct job_spec first;
-    const int64_t serial = step.source != 0 ? step.source : step.origin;
-    TRY(state_get_spec(&c->view, (uint64_t)serial, &first, c->err));
+    uint32_t level = 0;
+    bool uses_round_zone = false;
+    TRY(state_get_feature_level(&c->view, &level, c->err));
+    TRY(state_uses_round_zone(&c->view, &spec, &uses_round_zone, c->err));
 
-    memcpy(c->facts->timezone, first.timezone, sizeof c->facts->timezone);
-    return STATUS_OK;
-}
-
-static bool has_own_timezone(const struct runner *runner, const struct job *job)
-{
-    const char *usual = runner->config.default_timezone != NULL ? *runner->config.default_timezone : NULL;
-    return job->has_schedule || (usual != NULL && strcmp(job->timezone, usual) != 0);
+    /* During a rolling upgrade, the cluster has not noted its default zone yet. */
+    if (level < LEVEL_DEFAULT_ZONES && runner->config.default_timezone != NULL)
+        uses_round_zone = strcmp(spec.timezone, *runner->config.default_timezone) == 0;
+    if (!uses_round_zone)
+        return STATUS_OK;
+    return state_find_round_zone(&c->view, &spec, run_round(c->run), c->facts->timezone, c->err);
 }
 
 static void set_utc_offset(const struct runner *runner, int64_t due_ms, struct run_facts *facts)
@@ -207,13 +207,13 @@ static enum status find_failed_step(struct collector *c)
 static enum status read_facts(struct collector *c, const struct runner *runner, const struct job *job)
 {
     TRY(or_absent(find_last_success(c, job)));
+    if (job->is_step)
+        TRY(or_absent(inherit_timezone(c, runner)));
 
     const bool begins_round = id_compare(run_round(c->run), &c->run->execution) == 0;
     if (begins_round && c->run->extras.parents.size == 0)
         return STATUS_OK;
 
-    if (!has_own_timezone(runner, job))
-        TRY(or_absent(inherit_timezone(c)));
     return find_failed_step(c);
 }
 

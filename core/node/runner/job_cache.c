@@ -10,6 +10,7 @@
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/zone.h"
 #include "state/sources/jobs_file.h"
 
 void job_cache_init(struct job_cache *cache)
@@ -157,7 +158,7 @@ static enum status read_version(struct state_view *view, struct job *job, struct
     enum status status = state_get_spec(view, job->key.serial, &spec, err);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return status;
-    job->has_schedule = spec_has_schedule(&spec);
+    job->is_step = spec_is_step(&spec);
 
     if (status == STATUS_OK && spec.version == job->key.version) { /* state_get_version would read the spec again */
         TRY(state_get_job(view, &spec.id, &row, err));

@@ -19,7 +19,7 @@ void job_cache_deinit(struct job_cache *cache);
  * invalid one. */
 must_use enum status job_cache_get(struct job_cache *cache, const struct state *state, uint64_t serial,
                                    uint32_t version, struct job **ret, struct error *err);
-/* Fills a new job that is in no cache, except for `has_schedule`. It follows no pointer of `spec`. */
+/* Fills a new job that is in no cache, except for `is_step`. It follows no pointer of `spec`. */
 must_use enum status job_read_document(struct job *job, struct bytes text, const struct job_spec *spec,
                                        struct error *err);
 

@@ -369,6 +369,7 @@ static enum status open_membership(struct cluster *cluster, struct error *err)
         .superseded = config->superseded,
         .second = config->second,
         .invited = config->invited,
+        .find_zones = config->find_zones,
         .superseded_arg = config->superseded_arg,
     };
     return membership_open(&membership, &cluster->membership, err);

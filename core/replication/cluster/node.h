@@ -8,6 +8,7 @@
 #include "replication/cluster/cluster.h"
 #include "replication/consensus/job_callbacks.h"
 
+struct default_zones;
 struct cluster_config {
     uv_loop_t *loop;
     const struct clock *clock;
@@ -43,7 +44,9 @@ struct cluster_config {
     /* Another cluster invites this node, and leaving its own one loses no data: the owner does the same as for
      * `superseded`. NULL: the node keeps its cluster. Loop thread. */
     void (*invited)(void *arg);
-    void *superseded_arg; /* for these three callbacks */
+    /* Supplies both zones when this node raises the feature level. NULL: the cluster notes none. Loop thread. */
+    void (*find_zones)(void *arg, struct default_zones *ret);
+    void *superseded_arg; /* for these four callbacks */
     int64_t heartbeat_timeout_ms, election_timeout_ms;
     const struct tls_files *tls; /* NULL: no TLS; borrowed until cluster_free */
     int64_t lease_timeout_ms;    /* 0: no leases and no beats */

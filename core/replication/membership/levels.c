@@ -5,6 +5,7 @@
 #include "lib/base/logging.h"
 #include "replication/membership/membership_internal.h"
 #include "state/level.h"
+#include "state/rows/default_zones.h"
 
 /* --- levels of other nodes --- */
 
@@ -110,6 +111,11 @@ static void raise_to(struct membership *membership, uint32_t level)
     struct error err;
     buffer_init(&command, ENTRY_SIZE_MAX);
     feature_level_encode(level, &command);
+    if (level >= LEVEL_DEFAULT_ZONES && membership->config.find_zones != NULL) {
+        struct default_zones zones;
+        membership->config.find_zones(membership->config.superseded_arg, &zones);
+        default_zones_encode(&zones, &command);
+    }
     if (command.failed == STATUS_OK)
         membership->levels.is_rising =
             consensus_propose(membership->config.consensus, PROPOSE_REPORT, buffer_bytes(&command),

@@ -8,6 +8,7 @@
 #include "replication/consensus/job_callbacks.h"
 #include "replication/forward/forward.h"
 
+struct default_zones;
 struct membership;
 
 struct membership_config {
@@ -32,7 +33,8 @@ struct membership_config {
     void (*superseded)(void *arg, const char *address);
     void (*second)(void *arg);
     void (*invited)(void *arg);
-    void *superseded_arg; /* for these three callbacks */
+    void (*find_zones)(void *arg, struct default_zones *ret);
+    void *superseded_arg; /* for these four callbacks */
 };
 
 must_use enum status membership_open(const struct membership_config *config, struct membership **ret,

@@ -5,6 +5,7 @@
 #include "state/level.h"
 #include "state/nodes/settings.h"
 #include "state/restore/apply_internal.h"
+#include "state/rows/default_zones.h"
 
 enum status raise_feature_level(struct apply *a, uint32_t level)
 {
@@ -29,15 +30,36 @@ enum status raise_feature_level(struct apply *a, uint32_t level)
     return apply_put(a, META_KEY(META_FEATURE_LEVEL), &(struct bytes){row, sizeof row});
 }
 
+/* A cluster is new if this is its first level, and it has never had a job. */
+static enum status note_default_zones(struct apply *a, struct default_zones *zones)
+{
+    const struct state_meta *work = &a->state->work;
+    if (work->feature_level == 1 && work->next_serial == 1)
+        zones->before_upgrade[0] = '\0';
+    else
+        zones->first_node[0] = '\0';
+
+    a->changes->settings = true;
+    return apply_put(a, KEY(&default_zones_table), zones);
+}
+
 /* FEATURE_LEVEL: from this entry on, entries may use the level. A node that does not support it stops here. */
 enum status apply_feature_level(struct apply *a)
 {
     uint32_t level = take_u32(&a->body);
+    struct default_zones zones = {.first_node = ""};
+    const bool has_zones = level >= LEVEL_DEFAULT_ZONES && a->body.at < a->body.end;
+    if (has_zones) {
+        take_string(&a->body, zones.first_node, sizeof zones.first_node);
+        take_string(&a->body, zones.before_upgrade, sizeof zones.before_upgrade);
+    }
     if (!reader_done(&a->body))
         return apply_malformed(a);
     if (level <= a->state->work.feature_level)
         return apply_refuse(a, STATUS_STALE);
 
+    if (has_zones && a->state->work.feature_level < LEVEL_DEFAULT_ZONES)
+        TRY(note_default_zones(a, &zones));
     TRY(raise_feature_level(a, level));
     if (has_rule(a, RULE_SYSTEM_PROBLEMS) || !level_has_rule(level, RULE_SYSTEM_PROBLEMS))
         return STATUS_OK;

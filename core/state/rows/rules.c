@@ -92,6 +92,7 @@ static const struct member_field rule_fields[] = {
     BYTES(192, job_rules, list),
     INT(193, job_rules, gathers),
     INT(200, job_rules, program),
+    INT(220, job_rules, step_zone),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),

@@ -30,6 +30,9 @@ static inline bool failover_is_never(struct failover_after value)
     return value.is_set != 0 && value.ms == FAILOVER_NEVER;
 }
 
+/* Level 10: whose time zone a step uses (state/rounds/zone.h). Numbers are on disk. */
+enum step_zone { STEP_ZONE_UNSTATED, STEP_ZONE_OF_ROUND, STEP_ZONE_OWN };
+
 /* Part of struct job_spec. 0 or empty: not used. Lists (members.h) are borrowed from the row. */
 struct job_rules {
     int64_t start_ms, end_ms;   /* due times lie in [start, end) */
@@ -112,6 +115,7 @@ struct job_rules {
     int64_t gathers;          /* 1: `gather` */
     int64_t on_excluded;      /* level 9: enum on_excluded */
     int64_t program;          /* level 9: enum program_kind of its executor (state/homes/programs.h) */
+    int64_t step_zone;        /* level 10: enum step_zone */
 };
 bool job_rules_are_used(const struct job_rules *rules);
 /* Whether the job's runs need locks or the turn of their round. The leader gives both to the oldest run first. */

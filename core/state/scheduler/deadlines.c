@@ -13,6 +13,7 @@
 #include "state/problems/problems.h"
 #include "state/restore/rows.h"
 #include "state/rounds/read.h"
+#include "state/rounds/zone.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/sets/sets.h"
 #include "state/tables.h"
@@ -305,9 +306,10 @@ static enum status judge(struct scheduler *s, struct open_deadline *open, struct
         return STATUS_OK;
     if ((status = state_get_spec(r->view, job->serial, &spec, r->err)) || spec.rules.deadline == 0)
         return status;
-    if ((status = scheduler_zone(s, spec.timezone, &look->zone, r->err)) ||
-        (status = outlook_of_steps(r, &open->key, true, &look->outlook)))
-        return status;
+    char zone[ZONE_TEXT_SIZE];
+    TRY(state_find_job_zone(r->view, &spec, &open->key.round, zone, r->err));
+    TRY(scheduler_zone(s, zone, &look->zone, r->err));
+    TRY(outlook_of_steps(r, &open->key, true, &look->outlook));
     const bool is_owed = look->row.is_owed != 0;
     ret->at_ms = is_owed ? look->row.at_ms : deadline_time(spec.rules.deadline, look->zone, look->row.due_ms);
     ret->state = outlook_judge(&look->outlook, ret->at_ms, is_owed || r->now_ms > ret->at_ms);
@@ -393,7 +395,9 @@ static enum status read_missed(struct scheduler *s, uint64_t serial, struct look
     struct outlook_reader *r = &look->reader;
     struct job_spec spec;
     TRY(state_get_spec(r->view, serial, &spec, r->err));
-    TRY(scheduler_zone(s, spec.timezone, &look->zone, r->err));
+    char zone[ZONE_TEXT_SIZE];
+    TRY(state_find_job_zone(r->view, &spec, NULL, zone, r->err));
+    TRY(scheduler_zone(s, zone, &look->zone, r->err));
 
     struct problem missed;
     TRY(row_get_or_zeros(r->view, KEY(&problems_table, serial, 0, PROBLEM_DEADLINE, DEADLINE_PROBLEM_IS_MISSED),
@@ -432,7 +436,8 @@ static bool look_at_stopped(struct scheduler *s, struct open_deadline *open, str
             next_ms = missed.at_ms < next_ms ? missed.at_ms + 1 : next_ms;
             break;
         }
-        if ((job->rules == NULL || !job_leaves_out(s, job, due_ms)) && spare(s, &missed, r) == DEADLINE_MISSED)
+        if ((job->rules == NULL || !job_leaves_out(s, job, schedule_zone(job->schedule), due_ms)) &&
+            spare(s, &missed, r) == DEADLINE_MISSED)
             *note = missed;
         else if (note->stopped_due_ms == 0)
             open->passed_ms = due_ms;

@@ -80,7 +80,7 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
                                     .source = (uint64_t)row->source,
                                     .notifier = (uint64_t)row->notifier,
                                     .job = row->job,
-                                    .is_of_round = !id_is_zero(&row->round),
+                                    .round = row->round,
                                     .names_problem = !id_is_zero(&row->problem),
                                     .is_of_lost_line = row->kind == EVENT_UNUSUAL && row->reason == REASON_NO_LINE,
                                     .is_notice = event_is_notice(row),
@@ -162,15 +162,16 @@ static void add_homes(struct scheduler *s, struct job *job, struct trigger_run *
         command->homes[command->home_count++] = (struct trigger_home){.execution = command->execution};
 }
 
-bool step_can_be_judged(const struct job *job)
+bool step_can_be_judged(struct scheduler *s, const struct job *job, const struct id *round)
 {
-    return job->schedule != NULL || job->rules->given.exclude.size + job->rules->given.only.size == 0;
+    return !job_rules_have_calendars(&job->rules->given) || job_calendar_zone(s, job, round) != NULL;
 }
 
-enum reason step_refusal(struct scheduler *s, struct job *job, int64_t scheduled_ms, int64_t now_ms)
+enum reason step_refusal(struct scheduler *s, struct job *job, const struct id *round, int64_t scheduled_ms,
+                         int64_t now_ms)
 {
     int64_t ignored;
-    if (job_leaves_out(s, job, scheduled_ms))
+    if (job_leaves_out(s, job, job_calendar_zone(s, job, round), scheduled_ms))
         return REASON_CALENDAR;
     return job_is_paused(s, job->serial, now_ms, &ignored) ? REASON_PAUSED : REASON_NONE;
 }
@@ -205,8 +206,8 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
             break; /* what is missing there is tried again: apply takes the events once */
         events[i]->in_flight = true;
     }
-    if (cause->trigger == TRIGGER_DEPENDENCY && events[0]->is_of_round)
-        command.reason = step_refusal(s, job, cause->scheduled_ms, now_ms);
+    if (cause->trigger == TRIGGER_DEPENDENCY && !id_is_zero(&events[0]->round))
+        command.reason = step_refusal(s, job, &events[0]->round, cause->scheduled_ms, now_ms);
     else if (cause->trigger == TRIGGER_DEPENDENCY && job_is_paused(s, job->serial, now_ms, &ignored))
         command.reason = REASON_PAUSED;
     if (demand_is_for_all(job->demand))
@@ -306,11 +307,12 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
     const bool is_resumed = event->kind == EVENT_START && job != NULL && !job->deleted && !id_is_zero(&event->job);
     const bool is_start = event->kind == EVENT_START && has_rules;
     /* Apply knows whether a pause or a disable came after the round began. */
-    const bool asks_apply = is_start && event->is_of_round;
-    if (is_resumed || (is_start && job->enabled) || (asks_apply && !job->deleted && step_can_be_judged(job))) {
+    const bool asks_apply = is_start && !id_is_zero(&event->round);
+    if (is_resumed || (is_start && job->enabled) ||
+        (asks_apply && !job->deleted && step_can_be_judged(s, job, &event->round))) {
         cause.trigger = is_resumed ? TRIGGER_REPLAY : TRIGGER_DEPENDENCY;
         struct caused_event item = {.key = event->key, .is_last = true};
-        if (!is_resumed && !step_can_be_judged(job))
+        if (!is_resumed && !step_can_be_judged(s, job, &event->round))
             return true;
         cause.events = &item;
         if (asks_apply && !is_resumed && s->pauses != NULL)

@@ -103,13 +103,13 @@ static bool has_earlier_event(const struct scheduler *s, uint64_t serial)
     return false;
 }
 
-/* An offer cannot say when a pause began, and has no list of items. */
+/* An offer cannot say when a pause began, has no list of items, and does not know the zone of its round. */
 static bool takes_offer(struct scheduler *s, struct job *job, int64_t now_ms)
 {
     int64_t ignored;
-    return job != NULL && job->rules != NULL && job->enabled && step_can_be_judged(job) &&
-           !job->rules->given.fans_out && !demand_is_for_all(job->demand) && !has_earlier_event(s, job->serial) &&
-           !job_is_paused(s, job->serial, now_ms, &ignored);
+    return job != NULL && job->rules != NULL && job->enabled && !job_may_use_round_zone(job) &&
+           step_can_be_judged(s, job, NULL) && !job->rules->given.fans_out && !demand_is_for_all(job->demand) &&
+           !has_earlier_event(s, job->serial) && !job_is_paused(s, job->serial, now_ms, &ignored);
 }
 
 /* Otherwise its run takes the usual way, through the gate and the queues. */
@@ -149,7 +149,7 @@ static void complete(struct scheduler *s, struct flight *flight, struct job *job
 {
     offer->job_version = job->version;
     offer->execution = id_next(&s->ids, now_ms);
-    offer->reason = step_refusal(s, job, offer->scheduled_ms, now_ms);
+    offer->reason = step_refusal(s, job, NULL, offer->scheduled_ms, now_ms);
     const int reporter = node_find(s, offer->node.name);
     offer->node.name[0] = '\0';
     const bool may_start = offer->may_run && offer->reason == REASON_NONE && starts_at_once(s, job);

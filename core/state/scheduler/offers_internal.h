@@ -9,7 +9,10 @@ void offers_propose(struct scheduler *s, int64_t now_ms);
 void offers_forget(struct scheduler *s);
 
 /* events.c: the rules for a step, which TRIGGER and offer share. */
-bool step_can_be_judged(const struct job *job); /* false: its calendars need the time zone for which it is held */
-enum reason step_refusal(struct scheduler *s, struct job *job, int64_t scheduled_ms, int64_t now_ms); /* or NONE */
+/* `round` may be NULL in both. */
+bool step_can_be_judged(struct scheduler *s, const struct job *job,
+                        const struct id *round); /* false: its calendars need a zone that this node lacks */
+enum reason step_refusal(struct scheduler *s, struct job *job, const struct id *round, int64_t scheduled_ms,
+                         int64_t now_ms); /* or NONE */
 
 #endif

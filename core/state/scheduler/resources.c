@@ -4,6 +4,7 @@
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "state/rounds/zone.h"
 #include "state/scheduler/index/named_calendar.h"
 #include "state/scheduler/pause_table.h"
 #include "state/scheduler/scheduler_internal.h"
@@ -191,14 +192,50 @@ enum reason job_refuses(struct scheduler *s, struct job *job, int64_t at_ms, int
     return is_paused ? REASON_PAUSED : REASON_NONE;
 }
 
-bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms)
+static enum status find_zone(struct scheduler *s, struct state_view *view, uint64_t serial, const struct id *round,
+                             const struct zone **ret, struct error *err)
+{
+    struct job_spec spec;
+    char name[ZONE_TEXT_SIZE];
+    TRY(state_get_spec(view, serial, &spec, err));
+    TRY(state_find_job_zone(view, &spec, round, name, err));
+    return scheduler_zone(s, name, ret, err);
+}
+
+const struct zone *job_calendar_zone(struct scheduler *s, const struct job *job, const struct id *round)
+{
+    if (job->schedule == NULL)
+        return NULL;
+    if (!job_may_use_round_zone(job) || s->config.begin_view == NULL)
+        return schedule_zone(job->schedule);
+
+    struct state_view view;
+    if (!s->config.begin_view(s->config.arg, &view))
+        return NULL;
+
+    const struct zone *zone = NULL;
+    struct error ignored; /* the first job is held for a missing zone, and other reads report a damaged row */
+    const enum status status = find_zone(s, &view, job->serial, round, &zone, &ignored);
+    state_view_end(&view);
+    return status == STATUS_OK ? zone : NULL;
+}
+
+bool job_may_use_round_zone(const struct job *job)
+{
+    const struct job_rules *rules = job->rules != NULL ? &job->rules->given : NULL;
+    if (rules == NULL || job->schedule == NULL || !job_rules_have_calendars(rules))
+        return false;
+    return rules->depends_count > 0 && rules->step_zone != STEP_ZONE_OWN && schedule_is_manual(job->schedule);
+}
+
+bool job_leaves_out(struct scheduler *s, struct job *job, const struct zone *zone, int64_t at_ms)
 {
     const struct job_rules *given = &job->rules->given;
     int64_t ignored;
     if (at_ms < given->start_ms || (given->end_ms > 0 && at_ms >= given->end_ms))
         return true;
     return given->exclude.size + given->only.size > 0 &&
-           calendar_rules_refuse(job_calendars(s, job->rules), schedule_zone(job->schedule), at_ms, &ignored) >= 0;
+           calendar_rules_refuse(job_calendars(s, job->rules), zone, at_ms, &ignored) >= 0;
 }
 
 void job_aim(struct scheduler *s, struct job *job)

@@ -627,7 +627,11 @@ bool job_is_filtered(const struct scheduler *s, const struct job *job);
 /* PAUSED, CALENDAR or NONE; the answer holds until *ret_until_ms. */
 enum reason job_refuses(struct scheduler *s, struct job *job, int64_t at_ms, int64_t *ret_until_ms);
 /* Whether a calendar, start_at or end_at leaves the time out. The job has a schedule. */
-bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms);
+bool job_leaves_out(struct scheduler *s, struct job *job, const struct zone *zone, int64_t at_ms);
+/* The zone of the job's calendars in this round (state/rounds/zone.h); `round` may be NULL. NULL: this node lacks it.
+ */
+const struct zone *job_calendar_zone(struct scheduler *s, const struct job *job, const struct id *round);
+bool job_may_use_round_zone(const struct job *job); /* for its calendars */
 bool job_is_paused(struct scheduler *s, uint64_t serial, int64_t at_ms, int64_t *ret_until_ms);
 int64_t job_paused_ms(struct scheduler *s, uint64_t serial, int64_t from_ms, int64_t to_ms); /* how long of that time */
 void pauses_follow(struct scheduler *s, int64_t now_ms);              /* one may have begun or ended */
@@ -706,7 +710,8 @@ struct pending_event {
     int64_t at_ms, scheduled_ms, count;
     uint64_t source, notifier; /* as in event_row */
     struct id job;             /* likewise */
-    bool in_flight, is_refused, is_repeat, is_of_round, names_problem;
+    struct id round;           /* likewise */
+    bool in_flight, is_refused, is_repeat, names_problem;
     bool is_of_lost_line;         /* a host has left an adopted job */
     bool is_notice;               /* state/notices/notices.h */
     int64_t closes, remains;      /* as in event_row */

@@ -98,6 +98,19 @@ class SameResultsTest(ClusterCase):
         self.assertIn("job chronos:backup needs chronos-3, and ends if you remove", ctl(self.first, "cluster", "status")[1])
 
 
+class DefaultZoneTest(ClusterCase):
+    def test_all_nodes_use_the_zone_of_the_first(self):
+        self.first.environment["TZ"] = "America/Los_Angeles"
+        self.second.environment["TZ"] = "Asia/Tokyo"
+        self.start()
+        await_setting(self.nodes, "scheduler.timezone", "America/Los_Angeles", "default", None)
+        for number, node in enumerate(self.nodes):
+            self.assertEqual(node.create(name=f"job-{number}", schedule="@daily", command="true")["timezone"], "America/Los_Angeles")
+            self.assertRegex(node.log(), "default time zone of new jobs.* timezone=America/Los_Angeles")
+            self.assertNotRegex(node.log(), "default time zone of new jobs.* timezone=(UTC|Asia)")
+        self.assertEqual(self.problems(), {})
+
+
 class DifferenceTest(ClusterCase):
     def test_values_follow_the_files(self):
         self.third.environment["CHRONOS_SCHEDULER_CATCHUP_LIMIT"] = "7"

@@ -15,6 +15,7 @@
 #include "ctl/terminal/sentence.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 #include "lib/base/messages/warnings.h"
 
@@ -65,7 +66,7 @@ static bool tell_of_loss(const struct invocation *invocation, const char *refere
 static void warn_of_deletion(const struct invocation *invocation, const char *reference, const cJSON *job,
                              const cJSON *runs, const cJSON *answer)
 {
-    const struct sentence_zone zone = {.name = json_get_string(job, "timezone")};
+    const struct sentence_zone zone = {.name = job_file_zone(job)};
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     for (struct warning_reader reader = warnings_of(answer); warnings_next(&reader);)
         if (!tell_of_loss(invocation, reference, &reader.warning, runs))

@@ -8,6 +8,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/clock.h"
+#include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 
 enum { LINE_MAX_SIZE = 64 * 1024 };
@@ -16,12 +17,12 @@ int job_zone_open(struct invocation *invocation, const char *reference, struct w
 {
     struct buffer path;
     cJSON *job;
-    api_path(&path, "jobs", reference, "?fields=timezone");
+    api_path(&path, "jobs", reference, "?fields=" JOB_ZONE_FIELDS);
     int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &job, NULL);
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    const char *name = json_get_string(job, "timezone");
+    const char *name = job_file_zone(job);
     when_zone_open(name != NULL ? name : "UTC", ret);
     cJSON_Delete(job);
     return EXIT_CODE_OK;

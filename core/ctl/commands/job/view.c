@@ -408,7 +408,7 @@ void job_view_begin(struct invocation *invocation, struct card *card, const cJSO
     buffer_appendf(&name, "%s: ", json_get_text(job, "name"));
     say_state(invocation, name.size > 0 ? name.data : "", shown.style, shown.word, NULL);
 
-    card_begin(invocation, card, json_get_string(job, "timezone"));
+    card_begin(invocation, card, job_file_zone(job));
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     const cJSON *health = json_get(job, "health");
     const char *reason = shown.reason;
@@ -484,12 +484,12 @@ void job_view_change(struct invocation *invocation, const cJSON *job, const char
         buffer_appendf(&text, " %s", what);
     if (schedule != NULL && strncmp(json_get_text(job, "schedule"), "@at ", strlen("@at ")) == 0)
         schedule = "once"; /* The node's words have the time in UTC, and the next line has it in the job's zone. */
-    if (schedule != NULL)
-        buffer_appendf(&text, ": %s (%s)", schedule, json_get_text(job, "timezone"));
+    if (schedule != NULL && job_file_zone(job) != NULL)
+        buffer_appendf(&text, ": %s (%s)", schedule, job_file_zone(job));
     say_state(invocation, "", CELL_PLAIN, is_verb ? what : "job", text.data);
 
     struct card card;
-    card_begin(invocation, &card, json_get_string(job, "timezone"));
+    card_begin(invocation, &card, job_file_zone(job));
     card.has_named_zone = schedule != NULL;
     if (overview != NULL && cJSON_GetArraySize(json_get(job, "depends_on")) > 0) {
         buffer_clear(&text);

@@ -12,6 +12,7 @@
 #include "ctl/terminal/card.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/jobs/job_file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "ctl/arguments/when.h"
@@ -131,8 +132,8 @@ static void begin_card(struct invocation *invocation, struct card *card, const c
 {
     auto_json cJSON *job = NULL;
     if (json_get_string(problem, "job_id") != NULL)
-        job = rest_peek(invocation, "jobs", json_get_text(problem, "job_id"), "?fields=timezone");
-    card_begin(invocation, card, json_get_string(job, "timezone"));
+        job = rest_peek(invocation, "jobs", json_get_text(problem, "job_id"), "?fields=" JOB_ZONE_FIELDS);
+    card_begin(invocation, card, job_file_zone(job));
 
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
     say_line(invocation, "%s", problem_words(invocation, problem, "subject", &room));

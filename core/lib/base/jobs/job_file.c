@@ -159,6 +159,12 @@ const char *job_file_new_url(const cJSON *answer, const char *before)
     return url != NULL && (before == NULL || strcmp(key_of(url), key_of(before)) != 0) ? url : NULL;
 }
 
+const char *job_file_zone(const cJSON *job)
+{
+    const char *of_round = json_get_string(job, "round_timezone");
+    return of_round != NULL ? of_round : json_get_string(job, "timezone");
+}
+
 bool job_file_is_exported(const cJSON *job)
 {
     static const char *const defaults[] = {"dst_gap", "day_match", "catchup_limit", "max_concurrent"};

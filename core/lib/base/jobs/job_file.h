@@ -36,6 +36,10 @@ bool job_file_is_cycle(const cJSON *problem);
 /* Released exports have no mark, but each of their jobs spells out its defaults. People and `migrate` do not. */
 bool job_file_is_exported(const cJSON *job);
 
+/* The time zone that applies to a job as the API returns it. NULL: `job` is NULL, or has neither of the fields. */
+#define JOB_ZONE_FIELDS "timezone,round_timezone"
+const char *job_file_zone(const cJSON *job);
+
 const char *job_file_url(const cJSON *job);       /* its ping_url or hook_url; NULL: it has neither */
 const char *job_file_url_member(const char *url); /* "hook_url" or "ping_url", by the path */
 /* job_file_url of `answer`, if `before` (may be NULL) has none with this key; otherwise NULL. */

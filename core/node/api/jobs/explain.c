@@ -16,6 +16,7 @@
 #include "node/views/host_runs.h"
 #include "node/views/private_params.h"
 #include "lib/base/messages/cause.h"
+#include "state/rounds/zone.h"
 
 enum { KEY_SIZE = 32 };
 #define MINUTE_MS INT64_C(60000)
@@ -280,16 +281,18 @@ static enum status answer(struct explaining *e, const char *at)
     bool is_local = false;
     int64_t at_ms = 0, length_ms = 0;
     enum status status = parse_at(at, &is_local, &at_ms, &length_ms, e->context.err);
+    char zone[ZONE_TEXT_SIZE];
     if (status == STATUS_OK)
-        status = zone_table_get(e->context.timetable.zones, e->context.timetable.spec.timezone, &e->context.zone,
-                                e->context.err);
+        status = state_find_job_zone(e->context.timetable.view, &e->context.timetable.spec, NULL, zone, e->context.err);
+    if (status == STATUS_OK)
+        status = zone_table_get(e->context.timetable.zones, zone, &e->context.zone, e->context.err);
     if (status != STATUS_OK)
         return status;
     id_format(JOB_ID_PREFIX, &e->context.timetable.spec.id, id);
     json_object_begin(&e->w);
     json_member_string(&e->w, "job_id", id);
     json_member_string(&e->w, "job_name", e->context.timetable.spec.name);
-    json_member_string(&e->w, "timezone", e->context.timetable.spec.timezone);
+    json_member_string(&e->w, "timezone", zone);
     json_key(&e->w, "answers");
     json_array_begin(&e->w);
     if (is_local) {

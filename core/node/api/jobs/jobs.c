@@ -24,6 +24,7 @@
 #include "node/views/quarantine.h"
 #include "node/views/recent_skips.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/zone.h"
 #include "state/scheduler/calls.h"
 #include "state/tables.h"
 #include "lib/base/messages/cause.h"
@@ -236,6 +237,22 @@ static bool says_autonomous(struct bytes document)
            document_member(document, "autonomous").size > 0;
 }
 
+static enum status append_round_zone(struct state_view *view, const struct job_spec *spec, struct buffer *out,
+                                     struct error *err)
+{
+    bool uses_round_zone = false;
+    TRY(state_uses_round_zone(view, spec, &uses_round_zone, err));
+    if (!uses_round_zone)
+        return STATUS_OK;
+
+    char zone[ZONE_TEXT_SIZE];
+    TRY(state_find_round_zone(view, spec, NULL, zone, err));
+    struct json_writer w = json_writer_on(out);
+    buffer_append_string(out, ",\"round_timezone\":");
+    json_string(&w, zone);
+    return STATUS_OK;
+}
+
 static enum status write_for(struct api *api, const struct caller *caller, struct state_view *view, const struct id *id,
                              const struct job_row *row, enum plugin_reader reader, struct buffer *out,
                              struct error *err)
@@ -255,6 +272,8 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
         status = state_get_spec(view, serial, &spec, err);
     if (status == STATUS_OK && has_health && view != NULL)
         status = home_append_kept_of(view, &spec, out, err);
+    if (status == STATUS_OK && has_health && view != NULL)
+        status = append_round_zone(view, &spec, out, err);
     if (status == STATUS_OK && has_health)
         append_open_runs(api, serial, out);
     if (status == STATUS_OK && has_health)

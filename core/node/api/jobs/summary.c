@@ -19,6 +19,7 @@
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
+#include "state/rounds/zone.h"
 #include "state/tables.h"
 #include "state/words/placement.h"
 
@@ -79,7 +80,9 @@ static enum status describe_place(const struct api *api, struct state_view *view
         buffer_appendf(out, ", as %s", user != NULL ? user : default_user(api, view, spec));
     }
 
-    buffer_appendf(out, "; its time zone is %s", spec->timezone);
+    char zone[ZONE_TEXT_SIZE];
+    TRY(state_find_job_zone(view, spec, NULL, zone, err));
+    buffer_appendf(out, "; its time zone is %s", zone);
     return STATUS_OK;
 }
 

@@ -12,6 +12,7 @@
 #include "model/document.h"
 #include "model/rules.h"
 #include "model/schedule.h"
+#include "state/rounds/zone.h"
 
 enum { UPCOMING_DEFAULT = 10, UPCOMING_MAX = 512 * 1024 };
 
@@ -159,6 +160,8 @@ static enum status search(struct api *api, struct state_view *view, struct upcom
     enum status status = state_get_spec_by_id(view, &u->job, &spec, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, status, "the job was deleted during this request");
+    if (status == STATUS_OK)
+        status = state_find_job_zone(view, &spec, NULL, spec.timezone, err);
     if (status == STATUS_OK)
         status = job_spec_compile(&spec, api->config.scheduler, &schedule, err);
     if (status != STATUS_OK)

@@ -3516,6 +3516,7 @@ job_answers:
   ping_url: text
   stays_on: KeptHome
   hook_url: text
+  round_timezone: text
   held: text
   health: JobHealth
   join: list of Join

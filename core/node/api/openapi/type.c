@@ -350,8 +350,7 @@ static void write_job_fields(struct openapi *o, const char *table)
 /* The answer to a dry run lacks the members that the node adds, such as `id`. */
 static void require_answer_fields(struct json_writer *w)
 {
-    static const char *const names[] = {"name",    "description", "schedule",    "timezone",
-                                        "enabled", "timeout",     "concurrency", "tags"};
+    static const char *const names[] = {"name", "description", "schedule", "enabled", "timeout", "concurrency", "tags"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         json_string(w, names[i]);
 }

@@ -92,9 +92,9 @@ static enum status check_unchanged(const char *option, const cJSON *document, co
 static const char *const open_fields[] = {
     "name", "description", "tags", "enabled", "watched", "cron_entry",
     /* When it runs: */
-    "schedule", "timezone", "dst_gap", "dst_overlap", "day_match", "start_at", "end_at", "max_runs", "after_last",
-    "jitter", "exclude", "only", "on_excluded", "missed_run_policy", "catchup_window", "catchup_limit", "autonomous",
-    "ping",
+    "schedule", "timezone", "own_timezone", "dst_gap", "dst_overlap", "day_match", "start_at", "end_at", "max_runs",
+    "after_last", "jitter", "exclude", "only", "on_excluded", "missed_run_policy", "catchup_window", "catchup_limit",
+    "autonomous", "ping",
     /* Overlaps and pipelines; protection.h has further rules for some of them: */
     "concurrency", "max_concurrent", "locks", "rollout", "calls", "depends_on", "depends_match", "outputs", "approval",
     "one_round_at_a_time",

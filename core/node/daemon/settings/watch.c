@@ -10,12 +10,16 @@
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 #include "lib/base/system_clock.h"
+#include "lib/base/zoneinfo.h"
+#include "lib/crontab/standalone/process.h"
 #include "lib/plugin/descriptions.h"
 #include "node/config/sharing.h"
 #include "node/daemon/node_internal.h"
 #include "node/trust/sign_in_entries.h"
 #include "replication/cluster/members.h"
 #include "state/homes/programs.h"
+#include "state/level.h"
+#include "state/rows/default_zones.h"
 #include "state/rows/members.h"
 #include "state/scheduler/nodes/absences.h"
 #include "state/tables.h"
@@ -95,6 +99,15 @@ static enum status read_rows(struct look *look)
 
     memcpy(look->watch->learned, hashes, sizeof hashes);
     return STATUS_OK;
+}
+
+static enum status read_first_zone(struct look *look)
+{
+    struct default_zones zones;
+    TRY(state_get_default_zones(&look->view, &zones, look->err));
+    if (zones.first_node[0] == '\0' || strcmp(zones.first_node, built_in_settings.timezone) == 0)
+        return STATUS_OK;
+    return statements_set_default(look->statements, "scheduler.timezone", zones.first_node, look->err);
 }
 
 /* Nodes that create a cluster together all have a say, even if the first job is quicker than their statements. */
@@ -206,6 +219,35 @@ static enum status put_in_force(struct look *look)
     return STATUS_OK;
 }
 
+/* Names the default zone once the cluster has one, and after each change. */
+static void log_timezone(struct settings_watch *watch)
+{
+    const bool is_logged = watch->logged_timezone != NULL && strcmp(watch->logged_timezone, watch->timezone) == 0;
+    if (is_logged || cluster_feature_level(watch->node->cluster) < LEVEL_FLOOR)
+        return;
+
+    watch->logged_timezone = watch->timezone;
+    LOG_INFO("default time zone of new jobs", LOG_STRING("timezone", watch->logged_timezone),
+             LOG_STRING("setting", "scheduler.timezone"));
+}
+
+void settings_watch_find_zones(void *node, struct default_zones *ret)
+{
+    char name[CRON_ZONE_MAX + 1];
+    const char *warning = cron_process_zone(name);
+    const bool has_name = strcmp(name, ZONEINFO_LOCAL) != 0;
+    const struct node *own = node;
+    const bool is_new = cluster_feature_level(own->cluster) < LEVEL_FLOOR;
+    const bool needs_zone = is_new && config_inherits(own->config, "scheduler.timezone");
+    if (needs_zone && (warning != NULL || !has_name))
+        LOG_WARN("TZ or /etc/localtime names no installed time zone",
+                 LOG_HINT("set scheduler.timezone to a zone such as Europe/Berlin, and install tzdata"));
+
+    /* Other nodes could not load rules that have no name. */
+    (void)snprintf(ret->first_node, sizeof ret->first_node, "%s", has_name ? name : "UTC");
+    (void)snprintf(ret->before_upgrade, sizeof ret->before_upgrade, "%s", own->settings.timezone);
+}
+
 /* --- proposals --- */
 
 static void on_proposed(void *arg, uint64_t token, const struct outcome *outcome)
@@ -303,7 +345,7 @@ static enum status drop_redundant_row(struct look *look)
 {
     const cJSON *statement;
     cJSON_ArrayForEach(statement, look->statements)
-        if (!json_has_true(statement, "is_member") && statement_is_redundant(look->statements, statement))
+        if (statement_is_former(statement) && statement_is_redundant(look->statements, statement))
             return propose(look, statement->string, (struct bytes){NULL, 0}, (struct bytes){NULL, 0});
     return STATUS_OK;
 }
@@ -344,8 +386,10 @@ static enum status follow(struct settings_watch *watch, struct error *err)
 
     cJSON *own = NULL;
     TRY(read_rows(&look));
+    TRY(read_first_zone(&look));
     TRY(renew_own_statement(&look, &own));
     TRY(put_in_force(&look));
+    log_timezone(watch);
     TRY(add_backup_and_users(&look, own));
     const enum status status = or_absent(propose_changes(&look, own));
 

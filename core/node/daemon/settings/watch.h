@@ -6,6 +6,7 @@
 #include "node/config/config.h"
 #include "state/nodes/settings.h"
 
+struct default_zones;
 struct node;
 
 struct settings_watch {
@@ -17,6 +18,7 @@ struct settings_watch {
     int64_t began_ms;                                  /* wall clock */
     const char *_Atomic timezone, *_Atomic public_url; /* in force, for the runner */
     uint64_t learned[NODE_SETTINGS_MAX];               /* hashes of the descriptions that the registry has */
+    const char *logged_timezone;                       /* NULL: the log has not named the default zone yet */
     bool is_in_flight;
     bool is_unsettled; /* a proposal is still needed */
 };
@@ -25,6 +27,8 @@ void settings_watch_init(struct settings_watch *watch, const struct config *conf
 void settings_watch_start(struct settings_watch *watch, struct node *node); /* once all parts are open */
 /* After a change of the rows, the members, this node's file or its users. */
 void settings_watch_look(struct settings_watch *watch);
+/* Supplies the zone of this machine and the default zone in force. `node` is a struct node. */
+void settings_watch_find_zones(void *node, struct default_zones *ret);
 void settings_watch_deinit(struct settings_watch *watch);
 
 #endif

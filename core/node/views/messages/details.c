@@ -16,6 +16,7 @@
 #include "state/hosts/read.h"
 #include "state/jobs/selection.h"
 #include "state/problems/classes.h"
+#include "state/rounds/zone.h"
 #include "state/runs/ended.h"
 #include "state/tables.h"
 #include "state/health/outages.h"
@@ -89,7 +90,7 @@ static void add_hang_commands(cJSON *event, const cJSON *job)
 
 static enum status add_job(const struct message_reader *r, cJSON *event)
 {
-    static const char *const needed[] = {"description", "tags", "timezone", "timeout", "warn_after", NULL};
+    static const char *const needed[] = {"description", "tags", "timeout", "warn_after", NULL};
     const char *name = json_get_text(event, "job");
     struct id id;
     if (!read_id(event, "alert_key", JOB_ID_PREFIX, &id))
@@ -117,7 +118,11 @@ static enum status add_job(const struct message_reader *r, cJSON *event)
         if (bytes <= TAGS_BYTES_MAX)
             (void)cJSON_AddStringToObject(tags, tag->string, value);
     }
-    return add_local_time(r, event, json_get_text(job, "timezone"));
+
+    struct job_spec spec;
+    TRY(state_get_spec_by_id(r->view, &id, &spec, r->err));
+    TRY(state_find_job_zone(r->view, &spec, NULL, spec.timezone, r->err));
+    return add_local_time(r, event, spec.timezone);
 }
 
 static enum status add_place(const struct message_reader *r, cJSON *event)

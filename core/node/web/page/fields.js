@@ -1,7 +1,7 @@
 // Job fields (core/model/fields.c), notifier forms (core/lib/options/forms.c) and events (core/state/rows/events.c).
 
 // tables: begin (generated: CHRONOS_TEST_WRITE_DOCS=1 ctest -R _docs)
-export const READ_ONLY = ["id", "version", "disabled_reason", "quarantined", "created_at", "updated_at", "updated_by", "next_run", "last_run", "last_status", "running", "open_runs", "call_counts", "ping_url", "hook_url", "stays_on", "held", "health", "join", "copies", "former_job", "next_job", "handover", "managed_by", "warnings", "warning_details"];
+export const READ_ONLY = ["id", "version", "disabled_reason", "quarantined", "created_at", "updated_at", "updated_by", "next_run", "last_run", "last_status", "running", "open_runs", "call_counts", "ping_url", "hook_url", "stays_on", "round_timezone", "held", "health", "join", "copies", "former_job", "next_job", "handover", "managed_by", "warnings", "warning_details"];
 export const NAME_LISTS = ["exclude", "only", "locks", "notify"];
 export const FORMS = [
   {"name":"slack","label":"Slack","url":"","member":"url","addressLabel":"URL of the incoming webhook"},

@@ -231,8 +231,12 @@ static struct verdict classify(struct scheduler *s, const struct ruled_run *rule
         return verdict;
 
     const struct run *run = ruled->run;
-    const bool is_excluded = calendar_rules_hold(job_calendars(s, run->job->rules), schedule_zone(run->job->schedule),
-                                                 run->scheduled_ms, earliest_start_ms(s, run), &verdict.next_ms);
+    const struct zone *zone = job_calendar_zone(s, run->job, &run->round);
+    if (zone == NULL)
+        return (struct verdict){.holds = true, .next_ms = s->wall_ms + POLL_INTERVAL_MS};
+
+    const bool is_excluded = calendar_rules_hold(job_calendars(s, run->job->rules), zone, run->scheduled_ms,
+                                                 earliest_start_ms(s, run), &verdict.next_ms);
     verdict.until_ms = is_excluded ? verdict.next_ms : 0;
     if (belongs_to_agent(run))
         return verdict;

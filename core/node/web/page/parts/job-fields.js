@@ -13,7 +13,7 @@ const ELSEWHERE = [
   ...ALERTS,
   ...RETRIES,
   ...PIPELINE_FIELDS,
-  ...["name", "description", "schedule", "timezone", "executor", "config", "timeout", "concurrency", "notify", "tags"],
+  ...["name", "description", "schedule", "timezone", "own_timezone", "executor", "config", "timeout", "concurrency", "notify", "tags"],
   ...[
     "placement",
     "rollout",

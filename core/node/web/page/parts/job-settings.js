@@ -52,14 +52,14 @@ function expectations({min_duration: least = "", output_contains: wanted = [], o
 const TagLink = ([key, text]) => h("a", {href: `#/jobs?${new URLSearchParams({[`tag.${key}`]: text})}`}, `${key}=${text}`);
 
 /** `settings` or another part of the job's view has its own words for these. */
-const WORDED = ["name", "description", "schedule", "timezone", "enabled", "executor", "cron_entry", "watched", "deadline", "autonomous", "depends_match", "placement", "timeout", "concurrency", "each", "gather"];
+const WORDED = ["name", "description", "schedule", "timezone", "own_timezone", "enabled", "executor", "cron_entry", "watched", "deadline", "autonomous", "depends_match", "placement", "timeout", "concurrency", "each", "gather"];
 
 /** The fields that a person looks for, then all others that have a single value, each with its JSON pointer. */
-function settings(job, {timezone, home, placement_description: place}) {
+function settings(job, {timezone, round_timezone: roundZone, home, placement_description: place}) {
   const {retry_policy: retry} = job;
   return [
     job.ping && ["/ping/grace", job.ping.grace],
-    job.deadline && ["/deadline", job.deadline.includes(":") ? `${job.deadline} ${zoneName(timezone)}` : `${job.deadline} after the due time`],
+    job.deadline && ["/deadline", job.deadline.includes(":") ? `${job.deadline} ${zoneName(roundZone ?? timezone)}` : `${job.deadline} after the due time`],
     ...expectations(job.expect),
     (job.placement || home) && ["/placement", place],
     job.autonomous && ["/autonomous", "The host runs it, also without the cluster"],

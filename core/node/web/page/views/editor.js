@@ -173,7 +173,7 @@ function Schedule({job, set, onLine, meaning, errorOf, notes, now}) {
     notes,
     h(Field, {label: "Time zone", error: zoneError}, (common) =>
       h(Fragment, null,
-        h("input", {...common, list: "zones", value: job.timezone, onChange: (event) => set("timezone", event.target.value)}),
+        h("input", {...common, list: "zones", value: job.timezone ?? "", placeholder: job.depends_on?.length > 0 ? "That of the first job" : undefined, onChange: (event) => set("timezone", event.target.value || undefined)}),
         h("datalist", {id: "zones"}, ZONES.map((one) => h("option", {key: one, value: one}))),
       ),
     ),
@@ -241,11 +241,13 @@ function Expectations({job, set, errorOf}) {
   );
 }
 
-/** A job that gets parents drops the schedule that the form has suggested, and gets it back without them. */
+/** A job that gets parents drops the schedule and the time zone that the form has suggested, and gets them back without parents. */
 function withParents(job, parents, isSuggested) {
-  const [from, to] = parents.length > 0 ? [PRESET, "@manually"] : ["@manually", PRESET];
-  const hasTurned = parents.length > 0 !== job.depends_on?.length > 0;
-  return {...job, depends_on: parents, ...(isSuggested && hasTurned && job.schedule === from && {schedule: to})};
+  const isStep = parents.length > 0;
+  const [from, to] = isStep ? [PRESET, "@manually"] : ["@manually", PRESET];
+  const [fromZone, toZone] = isStep ? [zone(), undefined] : [undefined, zone()];
+  const follows = isSuggested && isStep !== job.depends_on?.length > 0 && job.schedule === from;
+  return {...job, depends_on: parents, ...(follows && {schedule: to}), ...(follows && job.timezone === fromZone && {timezone: toZone})};
 }
 
 const MORE = ["tags", "placement", "autonomous", "rollout", "exclude", "only", "on_excluded", "locks", "depends_on"];
