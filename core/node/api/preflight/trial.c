@@ -310,7 +310,8 @@ static enum status build_trial(struct edit *edit, const struct job_current *save
         return error_set(err, STATUS_INVALID, "the trial lacks a value; add the query parameter %s",
                          choice.missing.data);
 
-    const struct job_defaults defaults = edit_defaults(edit);
+    struct job_defaults defaults = edit_defaults(edit);
+    defaults.keeps_mistakes = true; /* The definition has passed that check. */
     struct job_document job;
     enum status status = STATUS_NO_MEMORY;
     if (!job_document_parse(input, NULL, &defaults, &job, &status, edit->change.body.errors))

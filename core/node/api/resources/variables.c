@@ -152,8 +152,8 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
 
 static enum status write_unset(struct resource_edit *edit)
 {
-
-    warnings_add(&edit->warnings, "secret_not_set", "/value",
+    /* A file declares a secret before anybody can set it, so this must not fail a CI job. */
+    warnings_put(&edit->warnings, &(struct warning){.code = "secret_not_set", .field = "/value", .is_advice = true},
                  "is not set yet, so jobs that use it fail; set it: chronosctl variable set %s --secret", edit->name);
     variable_write_unset(edit->name, &edit->written);
     resource_append_tags(edit);
