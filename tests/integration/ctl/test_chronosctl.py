@@ -88,7 +88,7 @@ class Jobs(CtlCase):
         self.node.create(name="x", schedule="@daily", command="true")
         for words, code, message in ((["job", "get", "y"], NOT_FOUND, "chronosctl job list shows all"),
                                      (["job", "upcoming", "x", "--count", "5000"], USAGE, ": --count is a number"),
-                                     (["job", "upcoming", "x", "--since", "now"], USAGE, ": --since is an RFC 3339 time"),
+                                     (["job", "upcoming", "x", "--since", "soon"], USAGE, "--since: "),
                                      (["execution", "list", "--status", "ok"], USAGE, ": --status is one of"),
                                      (["execution", "list", "--since", "1h", "--until", "2h"], USAGE, "later than --until"),
                                      (["execution", "output", "x"], NOT_FOUND, "chronosctl run list")):
@@ -198,6 +198,12 @@ class Jobs(CtlCase):
         self.assertIn("nope", err)
         self.assertEqual(self.out("job", "list", "-o", "name"), "c\n")
 
+    def test_the_name_of_an_export_chooses_its_format(self):
+        self.node.create(name="x", schedule="@daily", command="true")
+        path = self.node.work / "export.json"
+        self.ctl("job", "export", "-f", str(path))
+        self.assertEqual([job["name"] for job in json.loads(path.read_text())["jobs"]], ["x"])
+
     def test_upcoming(self):
         self.node.create(name="x", schedule="0 0 * * *", command="true")
         out = self.out("job", "upcoming", "x", "--count", "3", "--since", "2030-01-01T00:00:00Z")
@@ -207,6 +213,7 @@ class Jobs(CtlCase):
         out = self.out("job", "upcoming", "b", "--count", "2", "--since", "2026-10-24T12:00:00Z")
         self.assertRegex(out, r"^  2026-10-25T00:00:00\.000Z  2026-10-25 02:00:00 \+02:00 Europe/Berlin  \w[^\n]*\n"
                               r"  2026-10-26T01:00:00\.000Z  2026-10-26 02:00:00 \+01:00 Europe/Berlin  \w[^\n]*\n$")
+        self.assertIn("2030-02-03 02:00:00 +01:00", self.out("job", "upcoming", "b", "--count", "1", "--since", "2030-02-03"))
         self.node.create(name="m", schedule="@manually", command="true")
         self.assertIn("has no further due times", self.err("job", "upcoming", "m"))
 

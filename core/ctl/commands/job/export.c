@@ -419,8 +419,10 @@ static int run_job_export(struct invocation *invocation)
     cJSON *answer;
     if (invocation->format == FORMAT_NAME)
         return complain_usage("job export writes whole jobs: -o yaml (the default) or -o json");
+    const char *path = arguments_text(&invocation->arguments, "file");
+    const char *extension = path != NULL ? strrchr(path, '.') : NULL;
     if (invocation->format == FORMAT_TABLE)
-        invocation->format = FORMAT_YAML;
+        invocation->format = extension != NULL && strcmp(extension, ".json") == 0 ? FORMAT_JSON : FORMAT_YAML;
     int code = get_jobs(invocation, &answer);
     if (code != EXIT_CODE_OK)
         return code;
@@ -452,7 +454,8 @@ const struct command command_job_export = {
     .examples = "chronosctl job export -f jobs-backup.yaml\n"
                 "chronosctl job export --tag team=backend -o json > backend.json\n",
     .details =
-        "The format is YAML, or JSON with -o json. The server masks secrets: the file and standard error list them; fill\n"
+        "The format is YAML, or JSON with -o json or -f NAME.json.\n"
+        "The server masks secrets: the file and standard error list them; fill\n"
         "them in before an import. The file also has calendars, locks, variables and notifiers; with a filter, only those that\n"
         "the jobs use. Exports need a leader; without one, use job list -o yaml.\n",
 };

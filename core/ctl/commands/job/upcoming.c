@@ -10,21 +10,47 @@
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/card.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
 enum { UPCOMING_SHOWN = 5 };
 
+/* Reads --since on the clock of the job. Returns an exit code. */
+static int read_since(struct invocation *invocation, const char *job, char ret[TIME_TEXT_SIZE])
+{
+    struct when_zone zone;
+    const int code = job_zone_open(invocation, job, &zone);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    struct when when;
+    struct error err;
+    const char *text = arguments_text(&invocation->arguments, "since");
+    const enum status status = when_parse(text, zone.zone, invocation->now_ms, WHEN_FUTURE, &when, &err);
+    when_zone_close(&zone);
+    if (status != STATUS_OK)
+        return complain_usage("--since: %s", err.message);
+
+    time_format(when.at_ms, ret);
+    return EXIT_CODE_OK;
+}
+
 static int get_upcoming(struct invocation *invocation, const char *job, int64_t count, cJSON **ret)
 {
+    char since[TIME_TEXT_SIZE] = "";
+    int code = arguments_has(&invocation->arguments, "since") ? read_since(invocation, job, since) : EXIT_CODE_OK;
+    if (code != EXIT_CODE_OK)
+        return code;
+
     struct buffer path;
     char number[24];
     (void)snprintf(number, sizeof number, "%" PRId64, count);
     api_path(&path, "jobs", job, "/upcoming");
     query_append(&path, "count", number);
-    if (arguments_has(&invocation->arguments, "since"))
-        query_append(&path, "from", arguments_text(&invocation->arguments, "since"));
-    int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, ret, NULL);
+    if (since[0] != '\0')
+        query_append(&path, "from", since);
+    code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, ret, NULL);
     buffer_deinit(&path);
     return code;
 }
@@ -182,7 +208,7 @@ static int run_validate_schedule(struct invocation *invocation)
 
 static const struct flag upcoming_flags[] = {
     {"count", 0, FLAG_NUMBER, "N", "number of due times to show (default 10)"},
-    {"since", 0, FLAG_TEXT, "TIME", "show due times after this time, such as 2027-01-01T00:00:00Z (default: now)"},
+    {"since", 0, FLAG_TEXT, "TIME", "show due times after this time in the job's time zone, such as 2027-02-03"},
     END_OF_FLAGS,
 };
 
