@@ -10,6 +10,7 @@
 #include <chronos/secret_reference.h>
 
 #include "../run_params.h"
+#include "../template.h"
 #include "mail.h"
 #include "server_name.h"
 
@@ -308,17 +309,32 @@ static void set_server(struct smtp_job *job, const struct view *view, const char
     (void)snprintf(job->url, sizeof(job->url), "%s://%s/%s", implicit ? "smtps" : "smtp", job->server, helo);
 }
 
+/* Returns the text with its placeholders replaced, which the caller frees. NULL: out of memory. */
+static char *expand(const char *text, const struct chronos_run *run)
+{
+    struct chronos_error ignored = {.struct_size = sizeof(ignored)};
+    char *expanded = NULL;
+    size_t size = 0;
+
+    /* mail_write encodes the subject and the body, so no value can add a header. */
+    (void)template_expand(text, strlen(text), run, ESCAPE_NONE, &expanded, &size, &ignored);
+    return expanded;
+}
+
 static bool write_mail(struct smtp_job *job, const struct view *view, const struct chronos_run *run, int64_t now_s)
 {
     struct mail_head head = {.from = job->from,
                              .to = job->to,
-                             .subject = view->subject,
                              .id = run->execution_id,
                              .unix_s = now_s,
                              .names_chronos = job->is_notification};
 
     if (!job->is_notification) {
-        job->mail = mail_write(&head, view->body != NULL ? view->body : "", &job->mail_size);
+        char *subject = expand(view->subject, run), *body = expand(view->body != NULL ? view->body : "", run);
+        head.subject = subject;
+        job->mail = subject != NULL && body != NULL ? mail_write(&head, body, &job->mail_size) : NULL;
+        free(subject);
+        free(body);
         return job->mail != NULL;
     }
 

@@ -96,6 +96,13 @@ class Values(MailCase):
         self.assertEqual(mail["Subject"].split(), f"Total 42 {text}".split())
         self.assertEqual(mail.get_content().replace("\r\n", "\n"), f"Sum: 42\n{text}\n")
 
+    def test_placeholders_count_in_the_subject_and_the_body_but_not_in_values(self):
+        texts = {"subject": "{{.JobName}} of {{ .ScheduledTime }}", "body": "{{.ExecutionID}} {{'{{'}}.Attempt}} {{other}} ${param:text}"}
+        run = self.send("statement", "client@example.com", config=texts, params={"text": {"default": "{{'{{'}}"}})
+        mail = self.box.mails[0][1]
+        self.assertRegex(mail["Subject"], f"^statement of {run['scheduled_time'][:19]}")
+        self.assertEqual(mail.get_content().strip(), run["id"] + " {{.Attempt}} {{other}} {{'{{'}}")
+
     def test_a_value_gives_exactly_one_address(self):
         self.node.create(**self.job("greet", "finance@example.com", "${param:who}@example.com", params={"who": {}}))
         for who in ("", "a@example.org, b", "a@example.org>\r\nRCPT TO:<b", "Ann <a", "a%example.org", "example.org!a", "${env:HOME}"):
