@@ -8,6 +8,7 @@
 #include <chronos/plugin_values.h>
 
 #include "byte_order_mark.h"
+#include "run_params.h"
 
 bool run_outputs_init(struct run_outputs *outputs, const struct chronos_run *run)
 {
@@ -26,6 +27,7 @@ bool run_outputs_init(struct run_outputs *outputs, const struct chronos_run *run
         item->name = strdup(run->outputs[i].key.data);
         item->is_optional = source[0] == '?';
         item->source = strdup(source + item->is_optional);
+        item->is_list = words_have(run_param_text(run, "$lists"), run->outputs[i].key.data);
         ok = item->name != NULL && item->source != NULL;
     }
     return ok;
@@ -335,12 +337,30 @@ static void warn_of_value(struct reading *r, const struct entry *entry)
     }
 }
 
+/* Returns the first output that is a list, or NULL. */
+static const struct run_output_value *find_list(const struct run_outputs *outputs)
+{
+    for (size_t i = 0; i < outputs->count; i++) {
+        if (outputs->items[i].is_list) {
+            return &outputs->items[i];
+        }
+    }
+    return NULL;
+}
+
 /* NULL, or what is wrong with the entry. A second value may come from a line end in another one. Version 0.3.0 ignores
  * loose entries, so a plain one wins over them. */
 static const char *take_entry(struct reading *r, const struct entry *entry)
 {
     struct run_output_value *item = find_declared(r->outputs, entry->name);
 
+    /* echo "list=$(PROGRAM)" hides a failure of the program, and makes entries of its further lines. */
+    if (item == NULL && find_list(r->outputs) != NULL) {
+        return "sets no output that the job declares, so it may be a lost item of the list";
+    }
+    if (item != NULL && item->is_list && !entry->is_block && trim(entry->value).size == 0) {
+        return "gives the list no value, as after a failed program; an empty list is [] or an empty block";
+    }
     if (item == NULL) {
         warn(r, entry, "is ignored, because the job declares no such output");
         return NULL;
@@ -372,6 +392,26 @@ static const char *judge_file(const char *text, size_t size)
     return size > 0 && memchr(text, '\0', size) != NULL ? "is UTF-16 or has a NUL byte; write UTF-8" : NULL;
 }
 
+/* Says what is wrong with the entry that begins with `line`. A command that gives a list learns the form for that. */
+static void write_problem(const struct reading *r, const struct entry *entry, struct span line, const char *why,
+                          char problem[OUTPUTS_PROBLEM_SIZE])
+{
+    char quoted[QUOTED_MAX + 8];
+    const int size = snprintf(problem, OUTPUTS_PROBLEM_SIZE, "line %u of $" OUTPUTS_VARIABLE " %s. The line is %s",
+                              entry->number, why, quote(line, quoted));
+
+    const struct run_output_value *list = find_declared(r->outputs, entry->name);
+    if (list == NULL) {
+        list = find_list(r->outputs);
+    }
+    if (list != NULL && list->is_list && size < OUTPUTS_PROBLEM_SIZE) {
+        (void)snprintf(problem + size, (size_t)(OUTPUTS_PROBLEM_SIZE - size),
+                       ". Write the list as a block: { echo \"%s<<END\"; PROGRAM; echo END; } >>\"$" OUTPUTS_VARIABLE
+                       "\"",
+                       list->name);
+    }
+}
+
 bool run_outputs_read(struct run_outputs *outputs, const char *text, size_t size, char problem[OUTPUTS_PROBLEM_SIZE])
 {
     struct reading r = {.outputs = outputs, .lines = {.next = skip_byte_order_mark(text, size), .end = text + size}};
@@ -383,14 +423,12 @@ bool run_outputs_read(struct run_outputs *outputs, const char *text, size_t size
     }
     while (next_line(&r.lines)) {
         const struct span line = trim(r.lines.line);
-        char quoted[QUOTED_MAX + 8];
         struct entry entry;
         if (line.size == 0 || line.text[0] == '#') {
             continue;
         }
         if ((why = read_entry(&r, &entry)) != NULL || (why = take_entry(&r, &entry)) != NULL) {
-            (void)snprintf(problem, OUTPUTS_PROBLEM_SIZE, "line %u of $" OUTPUTS_VARIABLE " %s. The line is %s",
-                           entry.number, why, quote(line, quoted));
+            write_problem(&r, &entry, line, why, problem);
             return false;
         }
     }

@@ -8,13 +8,14 @@
 #include <chronos/executor.h>
 
 #define OUTPUTS_VARIABLE "CHRONOS_OUTPUTS"
-enum { OUTPUTS_FILE_MAX = 64 * 1024, OUTPUTS_PROBLEM_SIZE = 280 };
+enum { OUTPUTS_FILE_MAX = 64 * 1024, OUTPUTS_PROBLEM_SIZE = 400 };
 
 struct run_output_value {
     char *name, *source; /* see chronos_run.outputs */
     char *value;         /* NULL: not set */
     size_t size;
     bool is_optional;
+    bool is_list;  /* the command is strict, and a step takes its items from this output */
     bool is_loose; /* its line in the file was indented, or had `export` or a space before "=" */
 };
 
@@ -34,7 +35,8 @@ void run_outputs_deinit(struct run_outputs *outputs); /* accepts a zeroed one */
 void run_outputs_set(struct run_outputs *outputs, const char *name, size_t name_size, const char *value, size_t size);
 /* Reads the file $CHRONOS_OUTPUTS: lines "name=value", and "name<<END" before several lines that end at the line "END".
  * Accepts a byte order mark, CRLF, empty lines, comments, indentation, `export`, and a name twice with one value. Notes
- * a warning of undeclared names, and of quotes or spaces around a value. False: `problem` quotes the wrong line. */
+ * a warning of undeclared names, and of quotes or spaces around a value. False: `problem` quotes the wrong line.
+ * With a list among the outputs, an undeclared name and a list that is only "name=" are wrong, too. */
 bool run_outputs_read(struct run_outputs *outputs, const char *text, size_t size, char problem[OUTPUTS_PROBLEM_SIZE]);
 /* Unsets all values. Call it after a file that could not be read, because a value from there may be incomplete. */
 void run_outputs_clear(struct run_outputs *outputs);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include <chronos/executor.h>
 #include <chronos/plugin_error.h>
@@ -52,6 +53,19 @@ static inline const char *run_param_text(const struct chronos_run *run, const ch
     const struct chronos_param *param = run_param(run, name);
 
     return param != NULL ? param_text(param) : NULL;
+}
+
+/* Whether a text of the host, in which a blank follows each word, has this word in any case. `words` may be NULL. */
+static inline bool words_have(const char *words, const char *word)
+{
+    const size_t size = strlen(word);
+
+    for (const char *end; words != NULL && (end = strchr(words, ' ')) != NULL; words = end + 1) {
+        if ((size_t)(end - words) == size && strncasecmp(words, word, size) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 enum { FENCING_TEXT_SIZE = 24 };

@@ -40,9 +40,6 @@ static bool check_new(struct work *w)
     if (!volumes_exist(w)) {
         return false;
     }
-    if (!volumes_check_directories(w)) {
-        return false;
-    }
     return check_image(w);
 }
 

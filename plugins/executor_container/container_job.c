@@ -12,6 +12,7 @@
 #include <chronos/plugin_values.h>
 #include <chronos/secret_reference.h>
 
+#include "../accepted_warnings.h"
 #include "../run_params.h"
 #include "archive.h"
 #include "owner.h"
@@ -341,7 +342,7 @@ static bool copy_options(struct container_job *job, const struct chronos_run *ru
     if (job->request == NULL || job->image == NULL) {
         return false;
     }
-    return copy_sources(job, run);
+    return copy_sources(job, run) && accepted_warnings_copy(&job->accepted_warnings, run);
 }
 
 int32_t container_job_new(const struct chronos_run *run, void **ret, struct chronos_error *err)
@@ -381,6 +382,7 @@ void container_job_free(void *given)
     text_free_secret(job->direct_request);
     free(job->image);
     free(job->existing);
+    free(job->accepted_warnings);
     for (size_t i = 0; i < job->source_count; i++) {
         free(job->sources[i]);
     }

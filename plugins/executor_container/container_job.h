@@ -22,6 +22,7 @@ struct container_job {
     char *direct_request;       /* of `exec`, for a container without a shell */
     char *sources[VOLUMES_MAX]; /* of `volumes`: an absolute path, or the name of a volume */
     size_t source_count;
+    char *accepted_warnings; /* NULL: none */
     enum container_pull pull;
 };
 

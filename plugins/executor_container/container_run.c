@@ -211,9 +211,13 @@ bool work_keep_id(struct work *w, const char *body)
 static bool create(struct work *w, bool may_pull)
 {
     struct engine_call call = {.easy = NULL};
+    char *request = volumes_write_request(w);
+    if (request == NULL) {
+        return run_ends(w->end, CHRONOS_OUTCOME_FAILED, "no memory for a request");
+    }
+
     /* Not ended by a cancel: the engine might make a container whose id the plugin never gets. */
-    bool is_good =
-        work_begin(w, &call, "POST", "/containers/create", w->job->request) && work_finish_call(w, &call, false);
+    bool is_good = work_begin(w, &call, "POST", "/containers/create", request) && work_finish_call(w, &call, false);
 
     if (is_good && call.status != 201) {
         is_good = may_pull && call.status == 404 ? false : work_fails(w, &call, "the container cannot be created");
@@ -221,6 +225,7 @@ static bool create(struct work *w, bool may_pull)
         is_good = work_keep_id(w, call.body != NULL ? call.body : "");
     }
     engine_end(&w->engine, &call);
+    text_free_secret(request);
     return is_good;
 }
 
@@ -516,12 +521,8 @@ static void remove_container(struct work *w)
 /* Gets the image, starts a new container, passes its output on, and removes it. */
 static void run_new(struct work *w)
 {
-    struct missing_directories missing;
-
-    volumes_find_missing(w->job, &missing);
     if (prepare(w) && put_outputs_file(w)) {
         start_and_follow(w);
-        volumes_warn_of_created(w, &missing);
     }
     if (w->id[0] != '\0') {
         remove_container(w);

@@ -46,6 +46,10 @@ static bool has_false_success(const cJSON *json)
 
 bool body_denies_success(const char *data, size_t size)
 {
+    if (memmem(data, size, "false", strlen("false")) == NULL) {
+        return false; /* Most responses need no parsing. */
+    }
+
     cJSON *json = cJSON_ParseWithLength(data, size);
     const bool denies_success = has_false_success(json);
     cJSON_Delete(json);
@@ -200,7 +204,7 @@ const char *doubt_of_body(const char *data, size_t size, char room[DOUBT_SIZE])
     }
 
     if (data[0] == '{' && json_reports_failure(data, size)) {
-        return "the status is good, but the JSON body reports a failure; with assert.json, such a run fails";
+        return DOUBT_OF_REPORTED_FAILURE;
     }
     if (data[0] == '<' && has_any(data, size, needs_browser)) {
         return "the response is a page that needs JavaScript, such as a bot check, so the work may not have run; use assert to check the body";

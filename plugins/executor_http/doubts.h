@@ -1,13 +1,16 @@
-/* Signs that a response with a good status did not come from the work that the job asks for. They give a job's run a
- * warning, and never change its result. Pure. */
+/* Signs that a response with a good status did not come from the work that the job asks for. A certain sign fails the
+ * attempt (outcome.c), and a guess gives it a warning. Pure. */
 #ifndef EXECUTOR_HTTP_DOUBTS_H
 #define EXECUTOR_HTTP_DOUBTS_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* True if the body is a JSON object whose `ok` or `success` is false. This fails a notification. */
+/* True if the body is a JSON object whose `ok` or `success` is false. That sign is certain. */
 bool body_denies_success(const char *data, size_t size);
+/* The warning of such a body, and of one whose `status` is "error" or "failed", which may be about something else. */
+#define DOUBT_OF_REPORTED_FAILURE                                                                                      \
+    "the status is good, but the JSON body reports a failure; with assert.json, such a run fails"
 
 /* The last bytes of a body, because PHP writes its error after all that the page has printed. It begins empty. */
 enum { BODY_END_SIZE = 4096 };
@@ -23,6 +26,7 @@ enum { DOUBT_SIZE = 128 };
 
 /* `data` is the first part of the body. */
 const char *doubt_of_body(const char *data, size_t size, char room[DOUBT_SIZE]);
+/* Finds a fatal error of PHP. That sign is certain. */
 const char *doubt_of_body_end(const struct body_end *end, char room[DOUBT_SIZE]);
 /* `value` is that of the header Age. */
 const char *doubt_of_age(const char *value);

@@ -11,6 +11,7 @@
 
 #include "headers.h"
 #include "job_view.h"
+#include "../accepted_warnings.h"
 #include "../run_params.h"
 #include "../template.h"
 #include "short_forms.h"
@@ -296,7 +297,7 @@ static int32_t fill(struct http_job *job, const struct job_view *view, struct ch
         return status;
     }
     if (!copy_texts(job, view) || !copy_assertions(job, view) || !make_headers(job, view) ||
-        !run_outputs_init(&job->outputs, view->run)) {
+        !run_outputs_init(&job->outputs, view->run) || !accepted_warnings_copy(&job->accepted_warnings, view->run)) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
     }
     set_limits(job, view);
@@ -360,6 +361,7 @@ void http_job_deinit(struct http_job *job)
     free(job->message_id);
     assertions_deinit(&job->assertions);
     run_outputs_deinit(&job->outputs);
+    free(job->accepted_warnings);
     free(job->ca_file);
     free(job->client_cert);
     free(job->client_key);

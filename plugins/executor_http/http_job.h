@@ -44,7 +44,8 @@ struct http_job {
     char *message_id;                 /* webhook-id of signed requests */
     struct assertions assertions;
     struct run_outputs outputs;
-    const char *caveat; /* see form_caveat */
+    char *accepted_warnings; /* NULL: none */
+    const char *caveat;      /* see form_caveat */
 };
 
 /* Checks a job's parameters alone, without any other data. INVALID with a message. [pool] */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../accepted_warnings.h"
 #include "../system_authorities.h"
 #include "answer_outputs.h"
 #include "doubts.h"
@@ -283,15 +284,54 @@ void outcome_of_status(struct transfer *t, long status, struct chronos_result *r
                    status_advice(t, status));
 }
 
-/* False: `why` says what is wrong with the body. Slack's API, for example, refuses a message with the status 200. */
-static bool is_good_body(const struct transfer *t, const char *body, char *why, size_t size)
+#define REPORTS_FAILURE "its body reports a failure (ok or success is false); the output has the response"
+
+/* Returns whether the job has accepted the warning, and otherwise writes the error. */
+static bool accepts_failure(const struct transfer *t, const char *warning, const char *failure, char *why, size_t size)
 {
-    const bool has_default_check = t->is_notification && !assertions_exist(&t->job.assertions);
-    if (has_default_check && body_denies_success(body, t->answer_size)) {
-        (void)snprintf(why, size, "its body reports a failure (ok or success is false); the output has the response");
+    char id[EXECUTOR_WARNING_ID_SIZE];
+
+    if (warning_is_accepted(t->job.accepted_warnings, warning)) {
+        return true;
+    }
+    (void)snprintf(why, size, "%s" ACCEPT_ADVICE ", or describe a good response in assert", failure,
+                   executor_warning_id(warning, id));
+    return false;
+}
+
+/* The check of a job without `assert`. */
+static bool is_free_of_failure(const struct transfer *t, const char *body, char *why, size_t size)
+{
+    char room[DOUBT_SIZE];
+    const char *php_error = doubt_of_body_end(&t->body_end, room);
+    if (php_error != NULL) {
+        return accepts_failure(t, php_error, "its body ends with a fatal error of PHP; the output has the response",
+                               why, size);
+    }
+
+    /* A long body has the warning about its field `error` instead. */
+    const bool accepts_error = t->doubt == t->doubt_room && warning_is_accepted(t->job.accepted_warnings, t->doubt);
+    if (accepts_error || !body_denies_success(body, t->answer_size)) {
+        return true;
+    }
+    return accepts_failure(t, DOUBT_OF_REPORTED_FAILURE, REPORTS_FAILURE, why, size);
+}
+
+/* False: `why` says what is wrong with the body. Slack's API, for example, refuses a message with the status 200. */
+static bool is_good_body(const struct transfer *t, long status, const char *body, char *why, size_t size)
+{
+    if (assertions_exist(&t->job.assertions)) {
+        return assertions_hold(&t->job.assertions, body, t->answer_size, why, size);
+    }
+    if (!t->is_notification) {
+        /* A job that lists a status such as 409 in success_codes expects the body of an error. */
+        return status >= 300 || is_free_of_failure(t, body, why, size);
+    }
+    if (body_denies_success(body, t->answer_size)) {
+        (void)snprintf(why, size, REPORTS_FAILURE);
         return false;
     }
-    return assertions_hold(&t->job.assertions, body, t->answer_size, why, size);
+    return true;
 }
 
 void outcome_of_content(struct transfer *t, long status, struct chronos_result *result, char *message)
@@ -302,7 +342,7 @@ void outcome_of_content(struct transfer *t, long status, struct chronos_result *
     if (result->outcome != CHRONOS_OUTCOME_SUCCESS) {
         return;
     }
-    const bool holds = !t->answer_lost && is_good_body(t, answer, why, sizeof(why));
+    const bool holds = !t->answer_lost && is_good_body(t, status, answer, why, sizeof(why));
     const bool has_outputs =
         !t->answer_lost && answer_outputs_take(&t->job.outputs, answer, t->answer_size, why, holds ? sizeof(why) : 0);
     run_outputs_give(&t->job.outputs, result);

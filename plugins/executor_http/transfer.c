@@ -15,9 +15,10 @@
 
 enum {
     STATUS_BAD_REQUEST = 400,
-    SHARED_REPEATS = 2,   /* later repeats open a connection, whose first request a working server accepts */
-    KEEPALIVE_S = 60,     /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
-    DRAIN_BYTES = 8 << 20 /* read beyond the output limit, so that the connection can be reused */
+    SHARED_REPEATS = 2, /* later repeats open a connection, whose first request a working server accepts */
+    KEEPALIVE_S = 60,   /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
+    FAILURE_BYTES_MAX = 64 << 10, /* of a body that may report a failure, with a stack trace */
+    DRAIN_BYTES = 8 << 20         /* read beyond the output limit, so that the connection can be reused */
 };
 #define RETRY_AFTER_MAX_MS (INT64_C(24) * 3600 * 1000)
 
@@ -103,14 +104,15 @@ static bool will_redirect(const struct transfer *t, long status)
     return t->job.follow_redirects && t->has_location && is_redirect_status(status) && t->redirects < REDIRECTS_MAX;
 }
 
-/* Keeps the beginning of the content for assertions, for outputs, and for the check of a notification. */
+/* Keeps the beginning of the content for assertions, for outputs, and to find a reported failure. */
 static void keep_answer(struct transfer *t, const char *data, size_t size)
 {
     size_t room = t->answer_room == 0 ? 4096 : t->answer_room;
+    const bool needs_all = assertions_exist(&t->job.assertions) || t->job.outputs.count > 0 || t->is_notification;
+    const size_t limit = needs_all ? (size_t)ANSWER_CHECKED_MAX : (size_t)FAILURE_BYTES_MAX;
 
-    size = size < ANSWER_CHECKED_MAX - t->answer_size ? size : ANSWER_CHECKED_MAX - t->answer_size;
-    const bool is_needed = assertions_exist(&t->job.assertions) || t->job.outputs.count > 0 || t->is_notification;
-    if (!is_needed || t->answer_lost) {
+    size = size < limit - t->answer_size ? size : limit - t->answer_size;
+    if (t->answer_lost) {
         return;
     }
     while (room <= t->answer_size + size) {

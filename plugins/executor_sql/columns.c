@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "../accepted_warnings.h"
+
 enum { VALUE_FRAME_SIZE = 3 /* what the node adds to a name and its value */ };
 
 static uint64_t bit_of(size_t index)
@@ -74,6 +76,28 @@ void columns_describe_lost_rows(const struct columns *columns, char ret[COLUMNS_
                        "combine the rows with string_agg or json_agg, or add LIMIT 1",
                        columns->several_count);
     }
+}
+
+bool columns_check_rows(const struct columns *columns, struct run_outputs *outputs, char problem[COLUMNS_PROBLEM_SIZE])
+{
+    const char *name = NULL;
+    for (size_t i = 0; i < outputs->count; i++) {
+        if ((columns->of_several_rows & bit_of(i)) != 0) {
+            name = outputs->items[i].name;
+            run_outputs_set(outputs, name, strlen(name), NULL, 0);
+        }
+    }
+    if (name == NULL) {
+        return true;
+    }
+
+    char warning[COLUMNS_PROBLEM_SIZE], id[EXECUTOR_WARNING_ID_SIZE];
+    columns_describe_lost_rows(columns, warning);
+    (void)snprintf(problem, COLUMNS_PROBLEM_SIZE,
+                   "the query has %" PRIu64 " rows, but the output %.64s holds one value; pass all rows with "
+                   "outputs: {list: /rows}, combine them with string_agg or json_agg, or add LIMIT 1" ACCEPT_ADVICE,
+                   columns->several_count, name, executor_warning_id(warning, id));
+    return false;
 }
 
 static const char *why_missing(const struct columns *columns, uint64_t bit)

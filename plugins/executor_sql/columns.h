@@ -6,7 +6,7 @@
 
 #include "../run_outputs.h"
 
-enum { TYPE_BOOLEAN = 16 /* its OID */, COLUMNS_NAMES_SIZE = 80, COLUMNS_PROBLEM_SIZE = 256 };
+enum { TYPE_BOOLEAN = 16 /* its OID */, COLUMNS_NAMES_SIZE = 80, COLUMNS_PROBLEM_SIZE = 384 };
 
 /* Begins zeroed. A job has at most 64 outputs, and each has a bit. */
 struct columns {
@@ -21,8 +21,11 @@ struct columns {
 void columns_take(struct columns *columns, struct run_outputs *outputs, const PGresult *result);
 /* Call it for each part of a result, after columns_take. */
 void columns_count_rows(struct columns *columns, const PGresult *result);
-/* Writes the run's warning if the outputs have left out rows, and otherwise "". */
+/* Writes the run's warning if the outputs have left out rows, and otherwise "". Jobs store a hash of its wording. */
 void columns_describe_lost_rows(const struct columns *columns, char ret[COLUMNS_PROBLEM_SIZE]);
+/* False: the outputs have left out rows, and `problem` says so. It then unsets those outputs, because a job with
+ * `on: failed` would take the first row for all. */
+bool columns_check_rows(const struct columns *columns, struct run_outputs *outputs, char problem[COLUMNS_PROBLEM_SIZE]);
 /* False: an output is missing, or they are too large together; `problem` says which and why. */
 bool columns_check(const struct columns *columns, const struct run_outputs *outputs,
                    char problem[COLUMNS_PROBLEM_SIZE]);

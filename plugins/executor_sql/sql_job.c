@@ -11,6 +11,7 @@
 #include <chronos/plugin_error.h>
 #include <chronos/plugin_time.h>
 
+#include "../accepted_warnings.h"
 #include "../run_params.h"
 #include "../template.h"
 #include "sql_texts.h"
@@ -114,7 +115,8 @@ static bool copy_all(struct sql_job *job, const struct chronos_run *run)
            text_copy(&job->statement, run_param_text(run, "statement")) && text_copy(&job->name, run->job_name) &&
            text_copy(&job->execution_id, run->execution_id) && text_copy(&job->idempotency_key, run->idempotency_key) &&
            text_copy(&job->scheduled_time, scheduled) &&
-           text_copy(&job->fencing_number, run_fencing_text(run, fencing)) && copy_values(job, run);
+           text_copy(&job->fencing_number, run_fencing_text(run, fencing)) &&
+           accepted_warnings_copy(&job->accepted_warnings, run) && copy_values(job, run);
 }
 
 int32_t sql_job_new(const struct chronos_run *run, void **ret, struct chronos_error *err)
@@ -154,5 +156,6 @@ void sql_job_free(void *given)
     free(job->idempotency_key);
     free(job->scheduled_time);
     free(job->fencing_number);
+    free(job->accepted_warnings);
     free(job);
 }

@@ -11,6 +11,7 @@ struct sql_job {
     char **values;                    /* of $1, $2 ...; NULL ends the list */
     int value_count, connect_timeout_ms;
     char *name, *execution_id, *idempotency_key, *scheduled_time, *fencing_number;
+    char *accepted_warnings; /* NULL: none */
 };
 
 /* Checks the parameters of a job that is being saved, when references to secrets are not resolved yet. Pure. */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "../accepted_warnings.h"
 #include "../run_params.h"
 #include "session.h"
 
@@ -306,6 +307,47 @@ static bool run_statement(struct session *s)
            is_closed(s);
 }
 
+/* Writes all warnings of a success as one text, or "". */
+static void write_warning(const struct session *s, char ret[RUN_MESSAGE_SIZE])
+{
+    char of_server[NOTICES_TEXT_SIZE], of_rows[COLUMNS_PROBLEM_SIZE];
+    notices_describe(&s->notices, of_server);
+    columns_describe_lost_rows(&s->columns, of_rows);
+    const bool changes_pool = s->is_pooled && s->statement.sets_session;
+    const char *const parts[] = {
+        of_server, of_rows,
+        changes_pool ? "behind a pool, SET also changes what other clients run; write SET LOCAL" : ""};
+
+    ret[0] = '\0';
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        const size_t used = strlen(ret);
+        if (parts[i][0] != '\0') {
+            (void)snprintf(ret + used, RUN_MESSAGE_SIZE - used, "%s%s", used > 0 ? "; " : "", parts[i]);
+        }
+    }
+}
+
+/* Whether the job has accepted that its outputs leave out rows: alone, or together with the run's other warnings. */
+static bool accepts_lost_rows(const struct session *s)
+{
+    char of_rows[COLUMNS_PROBLEM_SIZE], all[RUN_MESSAGE_SIZE];
+
+    columns_describe_lost_rows(&s->columns, of_rows);
+    write_warning(s, all);
+    return warning_is_accepted(s->job->accepted_warnings, of_rows) ||
+           warning_is_accepted(s->job->accepted_warnings, all);
+}
+
+static bool has_usable_outputs(struct session *s, char problem[COLUMNS_PROBLEM_SIZE])
+{
+    struct run_outputs *outputs = run_outputs_of(s->thread);
+
+    if (!accepts_lost_rows(s) && !columns_check_rows(&s->columns, outputs, problem)) {
+        return false;
+    }
+    return columns_check(&s->columns, outputs, problem);
+}
+
 /* Commits only if the outputs can be used. Otherwise the end of the connection rolls back. */
 static bool run_for_outputs(struct session *s)
 {
@@ -318,7 +360,7 @@ static bool run_for_outputs(struct session *s)
     if (is_routine || s->must_run_alone ? !run_statement(s) : s->has_own_transaction && !is_closed(s)) {
         return false;
     }
-    bool is_usable = columns_check(&s->columns, run_outputs_of(s->thread), problem);
+    bool is_usable = has_usable_outputs(s, problem);
     if (is_open(s) && !is_usable) {
         return run_ends(s->end, CHRONOS_OUTCOME_FAILED, "%s; the transaction is rolled back", problem);
     }
@@ -342,34 +384,15 @@ static bool run_job(struct session *s)
     return run_outputs_of(s->thread)->count > 0 ? run_for_outputs(s) : run_statement(s);
 }
 
-/* Returns all warnings of a success as one text, which the caller frees. NULL: there is none, or no memory. */
-static char *write_warning(const struct session *s)
-{
-    char of_server[NOTICES_TEXT_SIZE], of_rows[COLUMNS_PROBLEM_SIZE];
-    notices_describe(&s->notices, of_server);
-    columns_describe_lost_rows(&s->columns, of_rows);
-    const bool changes_pool = s->is_pooled && s->statement.sets_session;
-    const char *const parts[] = {
-        of_server, of_rows,
-        changes_pool ? "behind a pool, SET also changes what other clients run; write SET LOCAL" : ""};
-
-    char text[RUN_MESSAGE_SIZE] = "";
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        const size_t used = strlen(text);
-        if (parts[i][0] != '\0') {
-            (void)snprintf(text + used, sizeof(text) - used, "%s%s", used > 0 ? "; " : "", parts[i]);
-        }
-    }
-    return text[0] != '\0' ? strdup(text) : NULL;
-}
-
 void transactions_run(void *job, struct run_thread *thread, struct run_end *ret)
 {
     struct session s = {.job = job, .thread = thread, .end = ret};
 
     if (run_job(&s)) {
+        char warning[RUN_MESSAGE_SIZE];
+        write_warning(&s, warning);
         ret->outcome = CHRONOS_OUTCOME_SUCCESS;
-        run_outputs_of(thread)->warning = write_warning(&s);
+        run_outputs_of(thread)->warning = warning[0] != '\0' ? strdup(warning) : NULL; /* lost without memory */
     }
     session_close(&s);
 }

@@ -14,6 +14,8 @@ RESPONSES = {
     "/get-only": (405, {}, b""),
     "/refused": (200, {}, b'{"data": {}, "status": "error"}'),
     "/not-ok": (200, {}, b'{"ok": false}'),
+    "/long-not-ok": (200, {}, b'\n{"trace": "' + b"a" * 50000 + b'", "Success": false}'),
+    "/exists": (409, {}, b'{"ok": false}'),
     "/bots": (200, {}, b"<html><noscript>This site requires Javascript</noscript>"),
     "/locked": (200, {}, b'\n{"error": "database is locked"}'),
     "/nested": (200, {}, b'{"error": {"code": 5, "trace": "' + b"a" * 5000 + b'"}}'),
@@ -26,6 +28,18 @@ RESPONSES = {
     "/cached": (200, {"Age": "86400"}, b"done"),
     "/fine": (200, {"Age": "0"}, b'{"status": "ok", "errors": 0, "last": {"status": "error"}, "dry_run": false}'),
 }
+
+
+def advised_id(run):
+    return re.search(r"add (\S+) to accepted_warnings", run["error"])[1]
+
+
+class FleetWithWebhooks(Fleet):
+    def new_agent(self, name):
+        agent = super().new_agent(name)
+        with open(agent.data_dir / "agent.yaml", "a") as config:
+            config.write("executors: [shell, http]\n")
+        return agent
 
 
 class Hints(CtlCase):
@@ -199,15 +213,46 @@ class Hints(CtlCase):
 
         for path, hint in (("/private", "login page"), ("/done", "success_codes"), ("/get-only", "set method")):
             self.assertIn(hint, call(path)["error"])
-        for path, hint in (("/refused", "assert.json"), ("/not-ok", "assert.json"), ("/bots", "JavaScript"), ("/cached", "cache"), ("/private", "login page"),
-                           ("/locked", "has an error"), ("/nested", "has an error"), ("/php", "PHP"), ("/php-text", "PHP")):
+        for path, hint in (("/refused", "assert.json"), ("/bots", "JavaScript"), ("/cached", "cache"), ("/private", "login page"),
+                           ("/locked", "has an error"), ("/nested", "has an error")):
             run = call(path, method="GET", follow_redirects=True)
             self.assertEqual(run["status"], "success")
             self.assertIn(hint, run["warning"])
         for path in "/fine", *(path for path in RESPONSES if path.startswith("/empty")):
             self.assertNotIn("warning", call(path), path)
-        self.assertNotIn("warning", call("/php", **{"assert": {"contains": "row"}}))
-        self.assertNotIn("warning", call("/not-ok", **{"assert": {"contains": "false"}}))
+        for path, text in ("/php", "row"), ("/not-ok", "false"):
+            run = call(path, **{"assert": {"contains": text}})
+            self.assertEqual((run["status"], run.get("warning")), ("success", None))
+        self.assertEqual(call("/exists", success_codes=[200, 409])["status"], "success")
+
+    def test_a_certain_failure_of_a_webhook_fails_unless_the_job_has_accepted_it(self):
+        receiver = self.enterContext(Receiver(lambda path, nth: RESPONSES[path]))
+        self.fleet = self.enterContext(FleetWithWebhooks(self.node))
+        self.fleet.add("web-1")
+        for path, words in (("/not-ok", "reports a failure"), ("/long-not-ok", "reports a failure"), ("/php", "PHP"), ("/php-text", "PHP")):
+            for place in {}, {"placement": {"hosts": ["web-1"]}}:
+                with self.subTest(path, **place):
+                    url = receiver.url + path
+                    run = self.run_once(webhook=url, accepted_warnings=["output", "executor-00000000"], **place)
+                    self.assertEqual((run["status"], words in run["error"]), ("failed", True), run)
+                    self.out("job", "update", run["job_name"], "--add-accepted-warning", advised_id(run))
+                    self.assertEqual(self.fleet.run(run["job_name"])["status"], "success")
+                    self.assertEqual(self.run_once(webhook=url, accepted_warnings=["executor"], **place)["status"], "success")
+        self.assertEqual(self.node.get("/api/v1/attention").json.get("run_warnings", []), [])
+
+    def test_the_ids_that_jobs_have_stored_keep_their_results(self):
+        """These are the ids of the warnings of version 0.9.0."""
+        receiver = self.enterContext(Receiver(lambda path, nth: RESPONSES[path]))
+        for path, accepted in ("/not-ok", "executor-5d446d89"), ("/php-text", "executor-21eaf48e"):
+            self.assertEqual(self.run_once(webhook=receiver.url + path, accepted_warnings=[accepted])["status"], "success")
+        self.assertEqual(self.run_once(webhook=receiver.url + "/php", accepted_warnings=["executor-21eaf48e"])["status"], "failed")
+
+    def test_a_reported_failure_is_repeated_only_by_the_retry_policy(self):
+        receiver = self.enterContext(Receiver(lambda path, nth: RESPONSES["/not-ok"]))
+        for name, policy in ("once", {}), ("twice", {"retry_policy": {"max_attempts": 2}}):
+            self.node.create(name=name, schedule="@manually", webhook=f"{receiver.url}/{name}", **policy)
+            self.assertEqual(self.fleet.run(name)["status"], "failed")
+        self.assertEqual([path for _, path, _, _ in receiver.received], ["/once", "/twice", "/twice"])
 
     def test_an_accepted_error_of_a_webhook_hides_no_other(self):
         body = b""
@@ -216,8 +261,17 @@ class Hints(CtlCase):
         def ids_of(name):
             return set(re.findall(rf"{name}\s+--add-accepted-warning\s+(executor-\w+)", self.out("status")))
 
-        for form in (b'{"error": "%s"}', b'{"error": {"message": "%s"}}', b"<br />\n<b>Fatal error</b>:  %s in <b>a.php</b> on line <b>5</b>",
+        for form in (b"<br />\n<b>Fatal error</b>:  %s in <b>a.php</b> on line <b>5</b>",
                      b"page\nFatal error: Uncaught Exception: %s in a.php:5\nStack trace:\n#0 {main}\n  thrown in a.php on line 5"):
+            body = form % b"none of 12"
+            run = self.run_once(webhook=receiver.url)
+            self.out("job", "update", run["job_name"], "--add-accepted-warning", advised_id(run))
+            body = form % b"none of 345"
+            self.assertEqual(self.fleet.run(run["job_name"])["status"], "success")
+            body = form % b"database is locked"
+            self.assertNotIn("locked", self.fleet.run(run["job_name"])["error"])
+
+        for form in b'{"error": "%s"}', b'{"error": {"message": "%s"}}':
             with self.subTest(form):
                 body = form % b"none of 12"
                 name = self.run_once(webhook=receiver.url)["job_name"]

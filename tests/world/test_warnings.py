@@ -98,7 +98,7 @@ class Views(Case):
         self.assertEqual((self.warnings("job_name"), self.kinds("new"), self.kinds()), (["backup"], ["missing_command"], ["missing_command"]))
 
     def test_the_doubt_of_an_executor(self):
-        site = self.enterContext(Receiver(lambda path, nth: (200, {"Content-Type": "application/json"}, b'{"ok": false}')))
+        site = self.enterContext(Receiver(lambda path, nth: (200, {"Content-Type": "application/json"}, b'{"status": "error"}')))
         self.node.create(name="hook", schedule="@manually", webhook={"url": site.url})
         self.trigger("hook")
         self.assertEqual(self.kinds(), ["executor"])

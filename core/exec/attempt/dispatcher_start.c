@@ -147,6 +147,8 @@ static int32_t start_with_values(const struct dispatcher *dispatcher, struct att
     if (component->isolated == NULL && executor_takes_run_variables(component->id)) {
         if (!run_variables_give(variables, attempt, run))
             return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
+    } else if (!run_variables_give_rules(variables, attempt, run)) {
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
     }
     if (attempt->check != 0)
         return start_check(dispatcher, attempt, variables->file, run, err);

@@ -13,6 +13,7 @@ void job_unref(struct job *job)
     buffer_deinit(&job->outputs);
     buffer_deinit(&job->skip_exit_codes);
     buffer_deinit(&job->expect);
+    buffer_deinit(&job->accepted_warnings);
     params_free(job->params);
     free(job);
 }

@@ -20,6 +20,7 @@ struct job {
     struct buffer outputs, skip_exit_codes; /* as in struct run_values */
     struct buffer expect;                   /* likewise */
     bool is_guarded, observes_guards;       /* likewise */
+    struct buffer accepted_warnings;        /* likewise */
     bool gathers;                           /* the field `gather` */
     bool has_references;                    /* to parameters or outputs, live or not */
     /* On a host: an object with the names in config.env that come from the login session. Borrowed; NULL: none. */

@@ -37,6 +37,11 @@ static bool put_as_required(struct bytes declared, struct buffer *out)
     return marks > 0;
 }
 
+static void put_words(struct buffer *out, const char *words)
+{
+    put_blob(out, words, words != NULL ? strlen(words) + 1 : 0);
+}
+
 void run_values_encode(const struct run_values *values, struct buffer *out)
 {
     put_blob(out, values->params.data, values->params.size);
@@ -46,8 +51,9 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
             values_set_distinct(out, &value, false);
     }
     put_blob(out, values->used.data, values->used.size);
+    const bool has_words = values->accepted_warnings != NULL || values->lists != NULL;
     const bool has_guards = values->is_guarded || values->observes_guards;
-    const bool has_more = put_as_required(values->declared, out) || has_guards;
+    const bool has_more = put_as_required(values->declared, out) || has_guards || has_words;
     put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);
     put_u8(out, values->are_references_live);
     if (values->params_digest != 0 || values->expect.size > 0 || has_more)
@@ -56,10 +62,21 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
         put_blob(out, values->expect.data, values->expect.size);
     if (has_more)
         put_blob(out, values->declared.data, values->declared.size);
-    if (has_guards)
+    if (has_guards || has_words)
         put_u8(out, values->is_guarded);
-    if (values->observes_guards)
-        put_u8(out, 1);
+    if (values->observes_guards || has_words)
+        put_u8(out, values->observes_guards);
+    if (has_words) {
+        put_words(out, values->accepted_warnings);
+        put_words(out, values->lists);
+    }
+}
+
+static const char *take_words(struct reader *r)
+{
+    const struct bytes blob = reader_done(r) ? (struct bytes){NULL, 0} : take_blob(r);
+    const char *words = blob.data;
+    return blob.size > 0 && words[blob.size - 1] == '\0' ? words : NULL;
 }
 
 static bool decode(struct bytes encoded, struct run_values *ret)
@@ -80,6 +97,8 @@ static bool decode(struct bytes encoded, struct run_values *ret)
         ret->declared = take_blob(&r);
     ret->is_guarded = !reader_done(&r) && take_u8(&r) != 0;
     ret->observes_guards = !reader_done(&r) && take_u8(&r) != 0;
+    ret->accepted_warnings = take_words(&r);
+    ret->lists = take_words(&r);
     return !r.failed;
 }
 

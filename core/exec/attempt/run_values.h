@@ -22,6 +22,9 @@ struct run_values {
     struct bytes expect;    /* rules (expectation.h) */
     bool is_guarded;        /* exit code 1 without output is one of skip_exit_codes */
     bool observes_guards;   /* the same, but only if a guard has caused it; agents before 0.7.0 ignore it */
+    /* A blank follows each word of these. Agents before 0.10.0 ignore them. NULL: there is none. */
+    const char *accepted_warnings; /* the ids and the kind of the executor's warnings that the job has accepted */
+    const char *lists;             /* the job's outputs from which a step takes its items */
 };
 
 void run_values_encode(const struct run_values *values, struct buffer *out); /* check out->failed */

@@ -8,8 +8,11 @@
 #include <chronos/plugin.h>
 
 #include "exec/attempt/check/check.h"
+#include "exec/attempt/dispatcher.h"
 #include "exec/attempt/job.h"
 #include "exec/attempt/jobs_file/inherited.h"
+#include "exec/attempt/run_values.h"
+#include "exec/attempt/strict_run.h"
 #include "lib/options/line_user.h"
 #include "lib/base/json_get.h"
 #include "lib/shell/command_uses.h"
@@ -17,8 +20,11 @@
 /* No option can have these names. plugins/run_params.h knows the first, and executors ignore the second. */
 #define PARAM_VARIABLE "$variable"
 #define PARAM_HANDLED "$handled"
+/* For plugins/accepted_warnings.h and plugins/run_outputs.c. */
+#define PARAM_ACCEPTED_WARNINGS "$accepted_warnings"
+#define PARAM_LISTS "$lists"
 
-enum { FACTS_MAX = 5, MARKS_MAX = 2 };
+enum { FACTS_MAX = 5, MARKS_MAX = 2, RULES_MAX = 2 };
 
 bool executor_takes_run_variables(const char *executor)
 {
@@ -125,11 +131,11 @@ static void add_marks(struct run_variables *variables, const struct attempt *att
 
 /* --- the list --- */
 
-bool run_variables_give(struct run_variables *variables, const struct attempt *attempt, struct chronos_run *run)
+/* Gives the run a copy of its parameters, with the job's rules behind them, and with room for `more`. */
+static bool begin_list(struct run_variables *variables, const struct attempt *attempt, size_t more,
+                       struct chronos_run *run)
 {
-    size_t capacity = (size_t)run->n_params + FACTS_MAX + MARKS_MAX + inherited_of(attempt->job)->count + 1;
-    if (variables->file != NULL)
-        capacity += variables->file->count;
+    const size_t capacity = (size_t)run->n_params + RULES_MAX + more;
     variables->params = malloc(capacity * sizeof *variables->params + capacity);
     if (variables->params == NULL)
         return false;
@@ -144,6 +150,32 @@ bool run_variables_give(struct run_variables *variables, const struct attempt *a
         run->holds_secret = holds_secret;
     }
 
+    const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
+    if (values.accepted_warnings != NULL)
+        variables->params[variables->count++] = make_param(PARAM_ACCEPTED_WARNINGS, NULL, values.accepted_warnings);
+    if (values.lists != NULL && strict_run_is_wanted(dispatcher_component(attempt->dispatcher)->id, run))
+        variables->params[variables->count++] = make_param(PARAM_LISTS, NULL, values.lists);
+
+    run->params = variables->params;
+    run->n_params = variables->count;
+    return true;
+}
+
+bool run_variables_give_rules(struct run_variables *variables, const struct attempt *attempt, struct chronos_run *run)
+{
+    if (run_values_of(buffer_bytes(&attempt->values)).accepted_warnings == NULL)
+        return true;
+    return begin_list(variables, attempt, 0, run);
+}
+
+bool run_variables_give(struct run_variables *variables, const struct attempt *attempt, struct chronos_run *run)
+{
+    size_t more = (size_t)FACTS_MAX + MARKS_MAX + inherited_of(attempt->job)->count + 1;
+    if (variables->file != NULL)
+        more += variables->file->count;
+    if (!begin_list(variables, attempt, more, run))
+        return false;
+
     if (variables->file != NULL)
         add_file(variables, attempt->job);
     add_inherited(variables, attempt->job);
@@ -153,7 +185,6 @@ bool run_variables_give(struct run_variables *variables, const struct attempt *a
     if (attempt->outside_user[0] != '\0')
         add_marks(variables, attempt);
 
-    run->params = variables->params;
     run->n_params = variables->count;
     return true;
 }

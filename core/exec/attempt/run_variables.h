@@ -1,5 +1,6 @@
 /* Gives a command the variables that are not in its job's config: those of `env_file`, and the facts of the run. They
- * reach the bundled executors as further parameters, behind the job's options. Dispatcher thread. */
+ * reach the bundled executors as further parameters, behind the job's options, and so do the job's accepted warnings
+ * and lists (run_values.h). Dispatcher thread. */
 #ifndef CHRONOS_EXEC_ATTEMPT_RUN_VARIABLES_H
 #define CHRONOS_EXEC_ATTEMPT_RUN_VARIABLES_H
 
@@ -20,6 +21,9 @@ bool executor_takes_run_variables(const char *executor);
  * out of memory. */
 must_use bool run_variables_give(struct run_variables *variables, const struct attempt *attempt,
                                  struct chronos_run *run);
+/* The same for an executor that takes no variables: it gets only the accepted warnings. */
+must_use bool run_variables_give_rules(struct run_variables *variables, const struct attempt *attempt,
+                                       struct chronos_run *run);
 void run_variables_deinit(struct run_variables *variables);
 
 #endif

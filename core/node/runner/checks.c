@@ -11,6 +11,7 @@
 #include "lib/options/value_places.h"
 #include "lib/shell/command_uses.h"
 #include "node/runner/runner_internal.h"
+#include "node/runner/values.h"
 #include "node/runner/variables.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/zone.h"
@@ -68,7 +69,8 @@ static void write_values(const struct job_check *check, struct buffer *out)
     const struct job *job = check->job;
     const struct run_values values = {.used = check->screened,
                                       .skip_exit_codes = buffer_bytes(&job->skip_exit_codes),
-                                      .is_guarded = job->is_guarded || job->observes_guards};
+                                      .is_guarded = job->is_guarded || job->observes_guards,
+                                      .accepted_warnings = values_words(&job->accepted_warnings)};
     run_values_encode(&values, out);
 }
 

@@ -125,7 +125,8 @@ enum status job_read_document(struct job *job, struct bytes text, const struct j
 {
     static const char *const needed[] = {
         "name",   "tags",          "executor",        "config",  "timeout",        "params", "outputs",
-        "expect", "on_lease_loss", "skip_exit_codes", "guarded", "observe_guards", "gather", NULL};
+        "expect", "on_lease_loss", "skip_exit_codes", "guarded", "observe_guards", "gather", "accepted_warnings",
+        NULL};
     enum status status = document_parse_members(text, needed, &job->document, err);
     if (status != STATUS_OK)
         return status == STATUS_NO_MEMORY ? status : error_set(err, STATUS_CORRUPT, "the job's document is not JSON");

@@ -6,10 +6,13 @@
 #include "exec/attempt/expectation.h"
 #include "exec/attempt/params.h"
 #include "exec/attempt/run_values.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "lib/options/value_places.h"
+#include "lib/shell/command_uses.h"
+#include "model/lineage.h"
 #include "node/runner/runner_internal.h"
 #include "state/rounds/read.h"
 #include "state/rounds/shared.h"
@@ -19,6 +22,7 @@
 #include "state/values/outputs.h"
 #include "state/values/params.h"
 #include "state/tables.h"
+#include "state/warnings/kinds.h"
 
 /* --- the job --- */
 
@@ -29,6 +33,20 @@ static void add_declared(const cJSON *item, struct buffer *out)
     (void)snprintf(source, sizeof source, "%s%s", is_optional ? "?" : "",
                    item->string != NULL ? item->valuestring : "");
     values_add(out, name, VALUE_TEXT, source);
+}
+
+/* Only these executors fail an attempt for a sign that a job can accept (plugins/accepted_warnings.h). */
+static enum status read_accepted_warnings(struct job *job, struct error *err)
+{
+    buffer_init(&job->accepted_warnings, RUN_VALUES_MAX);
+    if (!command_is_among(job->executor, " http sql container "))
+        return STATUS_OK;
+
+    const cJSON *item;
+    cJSON_ArrayForEach(item, json_get(job->document, ACCEPTED_WARNINGS))
+        if (cJSON_IsString(item) && warning_id_kind(item->valuestring) == WARNING_EXECUTOR)
+            buffer_appendf(&job->accepted_warnings, "%s ", item->valuestring);
+    return job->accepted_warnings.failed ? error_no_memory(err) : STATUS_OK;
 }
 
 enum status values_read_job(struct job *job, struct bytes document, struct error *err)
@@ -49,6 +67,7 @@ enum status values_read_job(struct job *job, struct bytes document, struct error
     job->has_references = value_reference_is_in(document);
     if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK || job->expect.failed != STATUS_OK)
         return error_no_memory(err);
+    TRY(read_accepted_warnings(job, err));
     return params != NULL ? params_compile_stored(params, &job->params, err) : STATUS_OK;
 }
 
@@ -280,13 +299,51 @@ static enum status follow_references(const struct state *state, const struct job
     return status;
 }
 
+/* --- outputs that are lists --- */
+
+static enum status add_lists(struct state_view *view, const struct open_run *run, struct buffer *words,
+                             struct error *err)
+{
+    char id[ID_TEXT_SIZE];
+    id_format(JOB_ID_PREFIX, &run->job, id);
+    const size_t size = strlen(id);
+
+    __attribute__((cleanup(lineage_deinit))) struct lineage below;
+    lineage_init(&below, view, &children_table);
+    lineage_add_links(&below, run->serial);
+    for (const struct relative *at = lineage_next(&below, NULL); at != NULL; at = lineage_next(&below, at)) {
+        struct job_spec step;
+        const char *use = lineage_read(&below, at->serial, &step) ? texts_next(step.rules.list_output, NULL) : NULL;
+        if (use != NULL && strncmp(use, id, size) == 0)
+            buffer_appendf(words, "%s ", use + size + strlen("."));
+    }
+
+    if (below.status && below.status != STATUS_TOO_MANY)
+        return lineage_error(&below, err);
+    return words->failed ? error_no_memory(err) : STATUS_OK;
+}
+
+/* Finds the outputs of a command from which a step below it takes its items. */
+static enum status find_lists(const struct runner *runner, const struct job *job, const struct open_run *run,
+                              struct buffer *words, struct error *err)
+{
+    if (job->outputs.size == 0 || !command_is_among(job->executor, " shell kubernetes "))
+        return STATUS_OK;
+
+    struct state_view view;
+    TRY(state_view_begin(cluster_state(runner->cluster), &view, err));
+    const enum status status = add_lists(&view, run, words, err);
+    state_view_end(&view);
+    return status;
+}
+
 /* --- all values of a run --- */
 
 static enum status encode(const struct run_values *values, enum status used, struct buffer *out, struct error *err)
 {
     const bool has_flags = values->are_references_live || values->is_guarded || values->observes_guards;
     if (values->params.size + values->declared.size + values->skip_exit_codes.size + values->expect.size > 0 ||
-        has_flags)
+        has_flags || values->accepted_warnings != NULL)
         run_values_encode(values, out);
     if (used == STATUS_TOO_LARGE || out->failed == STATUS_TOO_LARGE)
         return error_set(err, STATUS_TOO_LARGE,
@@ -368,7 +425,9 @@ enum status values_take(const struct runner *runner, const struct job *job, cons
                                 .skip_exit_codes = buffer_bytes(&job->skip_exit_codes),
                                 .expect = buffer_bytes(&job->expect),
                                 .is_guarded = job->is_guarded,
-                                .observes_guards = job->observes_guards};
+                                .observes_guards = job->observes_guards,
+                                .accepted_warnings = values_words(&job->accepted_warnings)};
+    auto_buffer struct buffer lists = {.limit = RUN_VALUES_MAX};
     buffer_init(out, RUN_VALUES_MAX);
     buffer_init(&t.used, RUN_VALUES_MAX);
     buffer_init(&shared, RUN_PARAMS_BYTES_MAX);
@@ -386,6 +445,9 @@ enum status values_take(const struct runner *runner, const struct job *job, cons
         status = error_no_memory(err);
     if (status == STATUS_OK && (job->has_references || value_reference_is_in(run->overrides)))
         status = follow_references(cluster_state(runner->cluster), job, &t, &values);
+    if (status == STATUS_OK)
+        status = find_lists(runner, job, run, &lists, err);
+    values.lists = values_words(&lists);
     if (status == STATUS_OK)
         status = encode(&values, t.used.failed, out, err);
     buffer_deinit(&shared);

@@ -10,6 +10,12 @@ struct runner;
 /* Reads what a job's document says about values, before the cache drops those members. CORRUPT, NO_MEMORY. */
 must_use enum status values_read_job(struct job *job, struct bytes document, struct error *err);
 
+/* Returns the text of a buffer in the form of the words of struct run_values. */
+static inline const char *values_words(const struct buffer *words)
+{
+    return words->size > 0 ? words->data : NULL;
+}
+
 /* Initialises `out`, and writes the values of the run to it (exec/attempt/run_values.h). INVALID names a parameter that
  * the job refuses or lacks, or an output that the round lacks; TOO_LARGE; errors of the state. */
 must_use enum status values_take(const struct runner *runner, const struct job *job, const struct open_run *run,

@@ -259,7 +259,7 @@ class Log(Case):
         self.assertNotIn("/good ", notes + node.log())
 
     def test_the_error_and_the_warning_of_a_webhook(self):
-        receiver = self.enterContext(Receiver(lambda path, nth: (200, {"Content-Type": "application/json"}, b'{"ok":false}')))
+        receiver = self.enterContext(Receiver(lambda path, nth: (200, {"Content-Type": "application/json"}, b'{"status":"error"}')))
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         webhooks = {"refused": 'url: "http://127.0.0.1:9/hush?key=hush"', "doubted": f'url: "{receiver.url}"',
                     "hangs": f'url: "https://127.0.0.1:{silent.getsockname()[1]}/hush", connect_timeout: 100ms'}

@@ -20,7 +20,7 @@ PAIR = base64.b64encode(f"puller:{PASSWORD}".encode()).decode()
 
 
 class Engine(http.server.BaseHTTPRequestHandler):
-    """The server has `versions` (oldest, newest), `containers` and `pull`, which answers a pull. It notes `requests` and `pulls`."""
+    """The server has `versions` (oldest, newest), `containers` and `pull`, which answers a pull. It notes `requests`, `pulls` and `created`."""
 
     def answer(self, status, *lines):
         self.send_response(status)
@@ -31,13 +31,17 @@ class Engine(http.server.BaseHTTPRequestHandler):
         self.wfile.write("".join(json.dumps(line) + "\r\n" for line in lines).encode())
 
     def do_GET(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.requests.append(f"{self.command} {self.path}")
         if self.path == "/_ping":
             return self.answer(200)
         _, version, path = urlsplit(self.path).path.split("/", 2)
         if not self.server.versions[0] <= int(version[3:]) <= self.server.versions[1]:
             return self.answer(400, {"message": f"client version {version[1:]} is not supported"})
+        if path == "info":
+            return self.answer(200, {"DockerRootDir": self.server.root})
+        if path == "containers/create":
+            self.server.created.append(json.loads(body)["HostConfig"])
         if path == "images/create":
             login = self.headers["X-Registry-Auth"]
             self.server.pulls.append((parse_qs(urlsplit(self.path).query)["fromImage"][0], login and json.loads(base64.b64decode(
@@ -82,7 +86,7 @@ class PullsTest(TestCase):
     @classmethod
     def reset(cls):
         vars(cls.engine).update(versions=(44, 52), is_podman=False, containers=[], pull=lambda login: (200, {"status": "done"}), requests=[], pulls=[],
-                                killed=None, frames=None, started=threading.Semaphore(0))
+                                root=str(cls.home), created=[], killed=None, frames=None, started=threading.Semaphore(0))
 
     def setUp(self):
         self.reset()
@@ -106,6 +110,24 @@ class PullsTest(TestCase):
     def login_for(self, image, node=None):
         self.assertEqual(self.pull(image, node)["error"], self.PULLED)
         return self.engine.pulls[-1][1]
+
+    def test_a_missing_directory_fails_before_the_engine_creates_it(self):
+        self.engine.frames, volumes = b"", [f"{self.home}:/here", f"{self.home}/a:/a", f"{self.home}/b:/b"]
+        for self.engine.is_podman in False, True:
+            self.engine.created.clear()
+            run = self.pull(volumes=volumes)
+            self.assertEqual((run["status"], self.engine.created), ("failed", []))
+            advised = re.fullmatch(f"no such directory: {self.home}/a;.* add (.*) to accepted_warnings", run["error"])[1]
+            for accepted in advised, "executor":
+                self.assertEqual(self.pull(volumes=volumes, accepted_warnings=[accepted])["status"], "success")
+                self.assertEqual(self.engine.created[-1]["Binds"], volumes)
+
+    def test_docker_looks_for_the_directories_that_the_node_cannot_see(self):
+        self.engine.frames, self.engine.root = b"", f"{self.home}/elsewhere"
+        volumes = [f"{self.home}/a:/a", f"{self.home}/b:/b:ro", f"{self.home}/c:/c:ro,z"]
+        self.assertEqual(self.pull(volumes=volumes)["status"], "success")
+        self.assertEqual((self.engine.created[0]["Binds"], self.engine.created[0]["Mounts"]), (volumes[2:], [
+            {"Type": "bind", "Source": f"{self.home}/{name}", "Target": f"/{name}", "ReadOnly": name == "b"} for name in "ab"]))
 
     def test_without_an_engine(self):
         node = self.enterContext(Node("executors: {container: {socket: /nowhere/engine.sock}}\n"))

@@ -86,14 +86,25 @@ class SqlTest(TestCase):
         with self.assertRaisesRegex(AssertionError, "/rows} for all rows"):
             steps.create("sql", {**login, "statement": "SELECT 1"}, outputs={"list": "/rows/0"})
 
-    def test_further_rows_give_a_warning(self):
+    def test_further_rows_fail_the_run_unless_the_job_has_accepted_them(self):
         steps, rows = Steps(self.node), "SELECT generate_series(1, 4) AS"
+
+        def run(statement, url=self.database.url, **fields):
+            return steps.run("sql", {"url": url, "password": "${env:DATABASE_PASSWORD}", "statement": statement}, outputs=["a"],
+                             name=f"rows.{len(steps.given)}", **fields)
+
         for url in self.database.url, self.pool.url:
-            for statement, warns in ((f"{rows} a", True), (f"{rows} a; SELECT 1 AS b", True), (f"{rows} a LIMIT 1", False),
-                                     (f"SELECT 1 AS a; {rows} b", False), (f"{rows} a; SELECT 1 AS a", False)):
-                run = steps.run("sql", {"url": url, "password": "${env:DATABASE_PASSWORD}", "statement": statement}, outputs=["a"],
-                                name=f"rows.{len(steps.given)}")
-                self.assertEqual((run["outputs"], "has 4 rows, and only the first" in run.get("warning", "")), ({"a": "1"}, warns), statement)
+            for statement in f"{rows} a LIMIT 1", f"SELECT 1 AS a; {rows} b", f"{rows} a; SELECT 1 AS a":
+                done = run(statement, url)
+                self.assertEqual((done["outputs"], done.get("warning")), ({"a": "1"}, None), statement)
+            for statement in f"{rows} a", f"{rows} a; SELECT 1 AS b":
+                failed = run(statement, url)
+                self.assertEqual((failed["status"], failed.get("outputs")), ("failed", None), statement)
+                self.assertRegex(failed["error"], "has 4 rows, but the output a holds one value.*add executor-fd56038c to accepted_warnings")
+        for accepted in "executor", "executor-fd56038c":  # the id of the warning of version 0.9.0
+            done = run(f"{rows} a", accepted_warnings=[accepted])
+            self.assertEqual((done["status"], done["outputs"]), ("success", {"a": "1"}))
+            self.assertFalse(self.node.get(f"/api/v1/jobs/{done['job_name']}/attention").json.get("run_warnings"))
         self.assertNotIn("warning", self.run_job("only-rows", f"{rows} a")[0])
 
     def test_a_warning_of_the_server_is_that_of_the_run(self):
@@ -118,6 +129,8 @@ class SqlTest(TestCase):
         cases = [(url, *case) for url in (direct, pool) for case in (  # statement, parameters, error, attempts, rows
             (f"{insert} t AS a", None, None, 1, 1),
             (f"{insert} t", None, undone, 2, 0),
+            (f"{insert} t; SELECT generate_series(1, 2) AS a", None, undone, 2, 0),
+            (f"BEGIN; {insert} t; COMMIT; SELECT generate_series(1, 2) AS a", None, stays, 1, 1),
             (f"{insert} $1::text AS a", ["x"], None, 1, 1),
             (f"{insert} $1::text AS b", ["x"], undone, 2, 0),
             (f"BEGIN; SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; {insert} t AS a; COMMIT", None, None, 1, 1),

@@ -285,11 +285,16 @@ class EngineCases:
         self.assertEqual(self.client("volume", "ls", "--quiet"), "shop_data")
 
         self.define("misspelt", mounting("/run/misspelt:/data", "true"))
-        self.assertRegex(self.check("misspelt"), "unknown.*the node finds no directory /run/misspelt")
+        self.assertRegex(self.check("misspelt"), "cannot start.*no such directory: /run/misspelt")
         run = self.perform("misspelt")
-        self.assertEqual(run["status"], "success", run)
-        self.assertIn("the directory /run/misspelt did not exist, so the engine created an empty one", run["warning"])
-        self.assertFalse(self.perform("existing", mounting("/run/misspelt:/data", "true")).get("warning"))
+        self.assertEqual((run["status"], os.path.exists("/run/misspelt")), ("failed", False), run)
+        self.assertRegex(run["error"], "^no such directory: /run/misspelt;.* add executor-8d8da770 to accepted_warnings")  # the id of version 0.9.0
+        self.define("meant", mounting("/run/misspelt:/data", "true"), accepted_warnings=["executor-8d8da770"])
+        self.assertIn("can start", self.check("meant"))
+        self.assertEqual(self.perform("meant")["status"], "success")
+        self.assertEqual(self.perform("existing", mounting("/run/misspelt:/data", "echo kept >/data/file"))["status"], "success")
+        run = self.perform("read-only", mounting("/run/misspelt:/data:ro", "cat /data/file; echo >/data/file"))
+        self.assertEqual((run["status"], "kept\n" in run["output"]), ("failed", True), run)
 
     def test_3_a_node_with_other_files_claims_nothing(self):
         class NodeWithOtherFiles(NodeInContainer):
