@@ -1,6 +1,7 @@
 # ctest: tier=ci
 """`each` on a step, and `gather`: each item's work happens once, and no gathering step takes a part of its list for the whole."""
 import json
+import re
 import subprocess
 import unittest
 from pathlib import Path
@@ -239,6 +240,23 @@ class Lists(ItemsCase):
             self.assertEqual(self.play()[0], "success")
             self.assertEqual((self.did(), self.gathered()), (["list", "report"], []))
 
+    def test_a_field_fills_the_parameter_that_it_spells_otherwise(self):
+        self.pipeline('[{"W_ho": "a"}, {"w-ho": "x", "who": "b"}]', extract={"params": {"who": {"default": "nobody"}}})
+        self.assertEqual((self.play()[0], self.did()[:3]), ("success", ["extract-a", "extract-b", "list"]))
+
+    def test_a_webhook_must_give_an_array(self):
+        value = None
+        source = self.enterContext(Receiver(lambda path, nth: (200, {}, json.dumps({"customers": value}).encode())))
+        self.node.create(name="list", schedule="@manually", webhook=source.url, outputs={"list": "/customers"})
+        self.step("extract", depends_on=["list"], params=["who"], each="${output:list.list}")
+        self.step("report", depends_on=["extract"], gather=True)
+        for value in "try again later", "", 7, False, {"who": "a"}:
+            self.assertEqual((self.play()[0], self.did()), ("failed", []), value)
+            self.assertIn("not a JSON array", self.node.executions("extract")[0]["error"])
+        value = []
+        self.resume(**{"from": ["list"]})
+        self.assertEqual((self.end()[0], self.did()), ("success", ["report"]))
+
     def test_an_item_stays_text(self):
         self.pipeline("$(touch x)\n`touch x`;touch x")
         self.assertEqual(self.play()[0], "success")
@@ -279,6 +297,117 @@ class Lists(ItemsCase):
         self.step("report", depends_on=["load"], gather=True, env={"GOT": "${output:load.count:-[]}"})
         self.assertEqual(self.play()[1]["report"], "failed")
         self.assertIn("128 KiB", self.node.executions("report")[0]["error"])
+
+
+class StrictLists(ItemsCase):
+    """`list=$(PROGRAM)` hides a failure, and loses lines."""
+
+    def setUp(self):
+        super().setUp()
+        self.lake = self.folder / "lake"
+        self.step("list", f'echo "parts=$(ls {self.lake})" >>"$CHRONOS_OUTPUTS"', outputs=["parts"])
+        self.step("between", depends_on=["list"])
+        self.step("load", depends_on=["between"], params=["who"], each="${output:list.parts}")
+        self.step("report", depends_on=["load"], gather=True)
+
+    def fill(self):
+        for day in "day=1", "day=2":
+            (self.lake / day).mkdir(parents=True)
+
+    def fails(self, words):
+        self.assertEqual((self.play()[0], set(self.did()) - {"list"}), ("failed", set()))
+        error = self.node.executions("list")[0]["error"]
+        self.assertIn(words, error)
+        return error
+
+    def test_the_form_in_the_error_gives_all_items_or_none_or_fails(self):
+        errors = [self.fails("gives the list no value")]
+        self.fill()
+        errors.append(self.fails('The line is "day=2"'))
+        [form] = {error.partition("as a block: ")[2] for error in errors}
+
+        self.edit("list", config={"command": form.replace("PROGRAM", f"ls {self.lake}")})
+        self.assertEqual((self.play()[0], self.did()), ("success", ["between", "load-day=1", "load-day=2", "report"]))
+        for day in self.lake.iterdir():
+            day.rmdir()
+        self.assertEqual((self.play()[0], self.did()), ("success", ["between", "report"]))
+        self.lake.rmdir()
+        self.fails("ls ")
+
+    def test_on_a_host(self):
+        self.enterContext(Fleet(self.node)).add("web-1")
+        self.edit("list", placement={"hosts": ["web-1"]})
+        self.fails("gives the list no value")
+
+    def test_a_command_that_is_not_strict_keeps_its_result(self):
+        self.edit("list", config={"strict": False})
+        self.assertEqual((self.play()[0], self.did()), ("success", ["between", "list", "report"]))
+
+    def test_an_output_that_is_no_list_may_be_empty(self):
+        self.edit("load", each=["a"])
+        self.assertEqual(self.play()[0], "success")
+
+
+class ChangedOutputs(ItemsCase):
+    """`load` gets the output `cents` after some items have succeeded without it."""
+
+    def add_output(self, written="cents"):
+        command = WORK.format(folder=self.folder, name="load") + COUNTS + '; echo cents=5 >>"$CHRONOS_OUTPUTS"'
+        self.edit("load", outputs=["count", written], config={"command": command})
+        self.edit("report", config={"env": {"GOT": "${output:load.cents:-[]}"}})
+
+    def break_an_item(self, written="cents"):
+        self.pipeline()
+        self.play("bad-load-b")
+        self.files()
+        self.add_output(written)
+
+    def follow(self, text):
+        words = re.search("chronosctl (.*)", text)[1].split()
+        subprocess.run([BUILD / "bin" / "chronosctl", "--server", f"http://{self.node.address()}", *words], check=True, capture_output=True)
+        self.node.clock.step(1)
+        self.assertEqual((self.end()[0], [value for _, _, value in self.gathered()], self.problems()), ("success", ["5"] * 3, []))
+
+    def the_gathering_step_fails(self, words):
+        self.assertEqual(self.end()[1]["report"], "failed")
+        self.assertNotIn("report", self.did())
+        error = self.node.executions("report")[0]["error"]
+        self.assertIn(words, error)
+        self.resume(status=409)
+        self.follow(error)
+
+    def test_a_retry_of_the_round_is_refused(self):
+        self.break_an_item()
+        self.resume(status=409, **{"from": ["load"]})
+        refusal = self.resume(status=409)["detail"]
+        self.assertIn("lacks the output load.cents in 2 of", refusal)
+        self.follow(refusal)
+
+    def test_a_new_list_is_not_refused(self):
+        self.break_an_item()
+        self.follow(f"chronosctl round retry {self.round} --from list")
+
+    def test_all_items_from_an_earlier_step_are_not_refused(self):
+        self.break_an_item()
+        self.follow(f"chronosctl round retry {self.round} --from extract --all")
+
+    def test_a_retry_of_the_item_fails_the_gathering_step(self):
+        self.break_an_item()
+        self.resume(self.item("b"))
+        self.the_gathering_step_fails("2 of 3 items have succeeded without the output load.cents")
+
+    def test_an_edit_during_the_round_fails_the_gathering_step(self):
+        self.pipeline()
+        self.files("slow-extract-b")
+        self.start()
+        self.files()
+        self.add_output()
+        self.the_gathering_step_fails("2 of 3 items")
+
+    def test_an_optional_output_may_be_missing(self):
+        self.break_an_item("cents?")
+        self.resume()
+        self.assertEqual((self.end()[0], [value for _, _, value in self.gathered()]), ("success", [None, "5", None]))
 
 
 class Failures(ItemsCase):

@@ -289,7 +289,7 @@ enum status state_find_referred_output(struct state_view *view, const struct id 
         return status;
     if (is_hidden || !values_find(outputs, name, ret))
         return STATUS_NOT_FOUND;
-    return output_is_too_large(ret) ? error_set(err, STATUS_TOO_LARGE, "%s", ret->text) : STATUS_OK;
+    return output_is_unusable(ret) ? error_set(err, STATUS_TOO_LARGE, "%s", ret->text) : STATUS_OK;
 }
 
 enum status state_round_was_asked_by(struct state_view *view, const struct round *round, const char *principal,

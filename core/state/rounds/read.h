@@ -51,7 +51,8 @@ must_use enum status state_find_output(struct state_view *view, const struct id 
                                        const char *name, struct value *ret, struct error *err);
 
 /* The output that a reference in the config of the job `reader` names. NOT_FOUND: the run cannot have it; then
- * *ret_serial is 0 if the job that it names is gone. TOO_LARGE: it is a gathered array beyond the limit. */
+ * *ret_serial is 0 if the job that it names is gone. TOO_LARGE: it is a gathered array that is beyond the limit, or
+ * that lacks the value of an item. */
 must_use enum status state_find_referred_output(struct state_view *view, const struct id *round, uint64_t reader,
                                                 const struct value_reference *reference, uint64_t *ret_serial,
                                                 struct value *ret, struct error *err);

@@ -1,7 +1,11 @@
 #include "state/sets/items.h"
 
+#include <stdio.h>
+
+#include "lib/base/value_reference.h"
 #include "state/problems/identity.h"
 #include "state/rounds/correction.h"
+#include "state/rows/members.h"
 #include "state/state_internal.h"
 
 /* --- jobs --- */
@@ -76,6 +80,19 @@ enum status state_expect_item_count(struct state_view *view, const struct job_sp
     struct job_tally tally;
     TRY(row_get_or_zeros(view, KEY(&tallies_table, spec->serial), &tally, err));
     *ret = id_is_zero(&tally.newest_list) ? -1 : tally.item_count;
+    return STATUS_OK;
+}
+
+enum status state_output_is_optional(struct state_view *view, const struct job_spec *spec, const char *name, bool *ret,
+                                     struct error *err)
+{
+    struct job_row row;
+    TRY(state_get_job(view, &spec->id, &row, err));
+
+    char written[sizeof "\"?\"" + VALUE_REFERENCE_NAME_MAX];
+    const struct bytes declared = document_member(row.document, "outputs");
+    (void)snprintf(written, sizeof written, "\"%.64s?\"", name);
+    *ret = declared.size > 0 && memmem(declared.data, declared.size, written, strlen(written)) != NULL;
     return STATUS_OK;
 }
 

@@ -47,6 +47,10 @@ must_use enum status state_list_item_jobs(struct state_view *view, uint64_t fan_
 must_use enum status state_expect_item_count(struct state_view *view, const struct job_spec *spec, int64_t *ret,
                                              struct error *err);
 
+/* Whether the job declares this output with a "?". */
+must_use enum status state_output_is_optional(struct state_view *view, const struct job_spec *spec, const char *name,
+                                              bool *ret, struct error *err);
+
 /* --- rounds --- */
 
 struct fan_out_row {
@@ -78,11 +82,17 @@ static inline bool summary_is_blocked(const struct step_end *end)
     return end->status == RUN_FAILED && end->cause == REASON_PARENT;
 }
 
-/* Whether this output of a summary stands for an array that is too large. Its text then says so. No other output is
- * marked as distinct. */
-static inline bool output_is_too_large(const struct value *output)
+/* Whether this output of a summary stands for an array that is too large, or that lacks the value of a successful
+ * item. Its text then says so. No other output is marked as distinct. */
+static inline bool output_is_unusable(const struct value *output)
 {
     return output->is_distinct;
+}
+
+/* Whether the step of an item has done its work, and so must have the outputs that its job requires. */
+static inline bool step_owes_outputs(const struct step_end *end)
+{
+    return end->status == RUN_SUCCESS && end->reason != REASON_SKIPS_REST;
 }
 
 /* Finds the row of the item that has this round. NOT_FOUND: it is no item, or its parent has a newer list. */

@@ -1,6 +1,7 @@
 #include "state/values/list.h"
 
 #include <stdlib.h>
+#include <strings.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/base/encoding.h"
@@ -41,6 +42,28 @@ static enum status add_member(cJSON *object, const char *name, const cJSON *valu
     return error_no_memory(err);
 }
 
+/* Whether the names are equal without their case, "_" and "-", as db_name and dbName are. */
+static bool is_same_word(const char *a, const char *b)
+{
+    for (;; a++, b++) {
+        a += strspn(a, "_-");
+        b += strspn(b, "_-");
+        if (*a == '\0' || strncasecmp(a, b, 1) != 0)
+            return *a == '\0' && *b == '\0';
+    }
+}
+
+/* Returns the parameter that the field of an item spells otherwise, if no other field fills it. NULL: there is none. */
+static const char *find_respelled(const struct params *params, const cJSON *item, const cJSON *given, const char *field)
+{
+    for (uint32_t i = 0; i < params->count; i++) {
+        const char *name = params->items[i].name;
+        if (is_same_word(name, field) && !cJSON_HasObjectItem(item, name) && !cJSON_HasObjectItem(given, name))
+            return name;
+    }
+    return NULL;
+}
+
 /* Fills the empty object `given` with the item's value for each parameter. */
 static enum status find_given(const struct reading *r, const cJSON *item, cJSON *given)
 {
@@ -51,9 +74,13 @@ static enum status find_given(const struct reading *r, const cJSON *item, cJSON 
         return add_member(given, name, item, r->err);
     }
 
-    for (const cJSON *member = item->child; member != NULL; member = member->next)
-        if (r->is_literal || params_declare(r->params, member->string))
-            TRY(add_member(given, member->string, member, r->err));
+    for (const cJSON *member = item->child; member != NULL; member = member->next) {
+        const char *name = member->string;
+        if (!r->is_literal && !params_declare(r->params, name))
+            name = find_respelled(r->params, item, given, name);
+        if (name != NULL)
+            TRY(add_member(given, name, member, r->err));
+    }
     return STATUS_OK;
 }
 
@@ -167,6 +194,12 @@ static enum status refuse_without_params(struct error *err)
     return error_set(err, STATUS_INVALID, "needs a parameter for the items to fill, such as params: [customer]");
 }
 
+bool list_is_array(const struct value *output)
+{
+    const char *text = string_without_mark(output->text);
+    return text[strspn(text, BLANKS)] == '[';
+}
+
 enum status list_read_output(const struct params *params, const struct value *output, struct buffer *sets,
                              struct error *err)
 {
@@ -175,7 +208,7 @@ enum status list_read_output(const struct params *params, const struct value *ou
         return refuse_without_params(err);
 
     const char *text = string_without_mark(output->text);
-    if (output->kind == VALUE_TEXT && text[strspn(text, BLANKS)] != '[')
+    if (output->kind == VALUE_TEXT && !list_is_array(output))
         return read_lines(&r, text);
 
     auto_json cJSON *list = NULL;

@@ -13,7 +13,9 @@
  * Appends the items to `sets` in the form of job_rules.sets. INVALID; NO_MEMORY. */
 must_use enum status list_read_output(const struct params *params, const struct value *output, struct buffer *sets,
                                       struct error *err);
-/* The same for a list in a job, whose objects may have no other members than parameters. */
+/* Whether the output begins like a JSON array. */
+bool list_is_array(const struct value *output);
+/* The same as list_read_output for a list in a job, whose objects may have no other members than parameters. */
 must_use enum status list_read_literal(const struct params *params, const cJSON *list, struct buffer *sets,
                                        struct error *err);
 

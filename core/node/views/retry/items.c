@@ -1,6 +1,7 @@
 /* Checks the resume of a fan-out; see items.h. */
 #include "node/views/retry/items.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "lib/base/cleanup.h"
@@ -115,18 +116,6 @@ enum status retry_check_replaced(struct round_reader *r, char ret_remedy[PROBLEM
 
 /* --- a marked step of an item --- */
 
-static enum status is_optional(struct round_reader *r, const struct job_spec *marked, const char *name, bool *ret)
-{
-    char written[sizeof "\"?\"" + VALUE_REFERENCE_NAME_MAX];
-    struct job_row row;
-    TRY(state_get_job(r->view, &marked->id, &row, r->err));
-
-    const struct bytes declared = document_member(row.document, "outputs");
-    (void)snprintf(written, sizeof written, "\"%.64s?\"", name);
-    *ret = declared.size > 0 && memmem(declared.data, declared.size, written, strlen(written)) != NULL;
-    return STATUS_OK;
-}
-
 /* Refuses the mark if the job `user` refers to an output that each successful item has, and the mark lacks. */
 static enum status check_user(struct round_reader *r, const struct resume_mark *mark, const struct job_spec *marked,
                               const struct job_spec *user)
@@ -140,7 +129,7 @@ static enum status check_user(struct round_reader *r, const struct resume_mark *
             continue;
 
         bool may_lack = false;
-        TRY(is_optional(r, marked, name, &may_lack));
+        TRY(state_output_is_optional(r->view, marked, name, &may_lack, r->err));
         if (!may_lack)
             return error_set(r->err, STATUS_CONFLICT,
                              "a later step gathers the output %s of all items; mark each item by its id from "
@@ -150,7 +139,7 @@ static enum status check_user(struct round_reader *r, const struct resume_mark *
     return STATUS_OK;
 }
 
-/* A missing output fails an ordinary step that needs it. In a gathered array it would be a null beside "success". */
+/* Refuses a mark that would fail the step that gathers the item. */
 static enum status check_mark(struct round_reader *r, const struct resume_mark *mark)
 {
     uint64_t fan_out = 0;
@@ -174,10 +163,111 @@ static enum status check_mark(struct round_reader *r, const struct resume_mark *
     return below.status && below.status != STATUS_TOO_MANY ? lineage_error(&below, r->err) : STATUS_OK;
 }
 
+/* --- items that have succeeded without an output --- */
+
+struct gathered_output {
+    struct job_spec job;
+    const char *name;
+    int64_t lacking; /* items */
+};
+
+static enum status count_if_lacking(struct round_reader *r, const struct id *item, struct gathered_output *output)
+{
+    struct step_row step;
+    const enum status status = state_get_step(r->view, item, output->job.serial, &step, r->err);
+    if (status || !step_owes_outputs(&step.end) || !step_has_result(&step))
+        return or_absent(status);
+
+    struct bytes outputs;
+    struct value ignored;
+    TRY(state_get_outputs(r->view, item, output->job.serial, &outputs, r->err));
+    output->lacking += !values_find(outputs, output->name, &ignored);
+    return STATUS_OK;
+}
+
+/* Whether the retry may run the job again in items in which it has succeeded. */
+static bool repeats_successes(const struct resume_request *request, const struct resume_step *planned)
+{
+    if (planned == NULL || planned->action == RESUME_KEEP)
+        return false;
+    return planned->action != RESUME_ITEMS || request->all_items;
+}
+
+/* Counts the items that the retry leaves as they are, although they lack the output. With `from`, an item that has
+ * failed later may repeat the job, so only the items without any failure count. */
+static enum status count_lacking(struct round_reader *r, const struct resume_request *request,
+                                 const struct resume_plan *plan, struct gathered_output *output)
+{
+    struct step_row summary;
+    TRY(state_get_step(r->view, &r->round.id, output->job.serial, &summary, r->err));
+    if (!step_has_items(&summary) || repeats_successes(request, resume_plan_find(plan, output->job.serial)))
+        return STATUS_OK;
+
+    struct rows rows = rows_of(r->view, KEY(&items_table, &r->round.id, summary.fan_out), r->err);
+    struct item_row item;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &item))
+        if (request->from_count == 0 || item.status == RUN_SUCCESS)
+            status = count_if_lacking(r, &item.round, output);
+    return rows_end(&rows, status);
+}
+
+/* Refuses the retry if successful items would still lack the output `use`, which is "JOBID.NAME". NOT_FOUND: it is no
+ * output of a step of this round. */
+static enum status check_gathered(struct round_reader *r, const struct resume_request *request,
+                                  const struct resume_plan *plan, const char *use, char remedy[PROBLEM_REMEDY_SIZE])
+{
+    const char *dot = strrchr(use, '.');
+    struct id id;
+    if (dot == NULL || !id_parse(JOB_ID_PREFIX, use, (size_t)(dot - use), &id))
+        return STATUS_NOT_FOUND;
+
+    struct job_row job;
+    struct gathered_output output = {.name = dot + 1};
+    bool is_optional = false;
+    TRY(state_get_job(r->view, &id, &job, r->err));
+    TRY(state_get_spec(r->view, job.serial, &output.job, r->err));
+    TRY(state_output_is_optional(r->view, &output.job, output.name, &is_optional, r->err));
+    if (!is_optional)
+        TRY(count_lacking(r, request, plan, &output));
+    if (output.lacking == 0)
+        return STATUS_OK;
+
+    char round[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &r->round.id, round);
+    (void)snprintf(remedy, PROBLEM_REMEDY_SIZE, "round retry %s --from %s --all", round, output.job.name);
+    return error_set_cause(r->err, STATUS_CONFLICT, "cannot_repeat", NO_SUBJECT,
+                           "a step would fail, because the round lacks the output %s.%s in %" PRId64
+                           " of its successful items; undo the edit of that output, or repeat all items: chronosctl %s",
+                           output.job.name, output.name, output.lacking, remedy);
+}
+
+/* Checks the outputs of items that the steps of the plan read. */
+static enum status check_readers(struct round_reader *r, const struct resume_request *request,
+                                 const struct resume_plan *plan, char remedy[PROBLEM_REMEDY_SIZE])
+{
+    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++) {
+        if (step->action != RESUME_RUN && step->action != RESUME_FOLLOW)
+            continue;
+
+        struct job_spec reader = {.serial = 0};
+        uint64_t fan_out = 0;
+        TRY(or_absent(state_get_spec(r->view, step->serial, &reader, r->err)));
+        TRY(state_find_fan_out(r->view, step->serial, &fan_out, r->err));
+        if (fan_out != 0 && fan_out != step->serial)
+            continue; /* It reads the outputs of its own item. */
+        for (const char *use = NULL; (use = texts_next(reader.rules.value_uses, use)) != NULL;)
+            TRY(or_absent(check_gathered(r, request, plan, use, remedy)));
+    }
+    return STATUS_OK;
+}
+
 enum status retry_check_items(struct round_reader *r, const struct resume_request *request,
                               const struct resume_plan *plan, char ret_remedy[PROBLEM_REMEDY_SIZE])
 {
     ret_remedy[0] = '\0';
+    if (r->round.row.has_summaries)
+        TRY(check_readers(r, request, plan, ret_remedy));
     if (request->mark_count == 0) /* a mark can supply another list */
         return check_list(r, plan, ret_remedy);
 

@@ -6,7 +6,8 @@
 #include "state/scheduler/scheduler_internal.h"
 #include "state/values/list.h"
 
-/* Copies the output that has the list to `ret`, as a list of one value. INVALID: the round lacks it. */
+/* Copies the output that has the list to `ret`, as a list of one value. INVALID: the round lacks it, or
+ * it is no list. */
 static enum status read_output(struct state_view *view, const struct id *round, const struct job_spec *spec,
                                struct buffer *ret, struct error *err)
 {
@@ -24,7 +25,20 @@ static enum status read_output(struct state_view *view, const struct id *round, 
     TRY(status);
 
     buffer_append(ret, output.name, value_as_list(&output).size);
-    return ret->failed ? error_no_memory(err) : STATUS_OK;
+    if (ret->failed)
+        return error_no_memory(err);
+    if (list_is_array(&output))
+        return STATUS_OK;
+
+    /* Only a program writes lines. In a response, any other value is no list, and may be the text of an error. */
+    struct job_spec giver;
+    TRY(state_get_spec(view, source, &giver, err));
+    if (strcmp(giver.executor, "http") != 0)
+        return STATUS_OK;
+    return error_set(
+        err, STATUS_INVALID,
+        "the output \"%s\" of the webhook is not a JSON array; check its response, and its pointer in outputs",
+        dot + 1);
 }
 
 enum status list_of_round(struct state_view *view, const struct id *round, const struct job_spec *spec,

@@ -170,6 +170,7 @@ struct sum {
     struct step *summary;
     struct bytes names;                    /* texts: the outputs of the job */
     struct buffer arrays[JOB_OUTPUTS_MAX]; /* one for each */
+    int64_t lacking[JOB_OUTPUTS_MAX];      /* likewise: the items that have done their work without it */
     int64_t counts[SHARE_COUNT];
     struct step_end ends[SHARE_COUNT]; /* of the first item with this share */
     int64_t count, unplanned, blocked; /* `blocked`: those of SHARE_FAILED that have not run */
@@ -195,8 +196,10 @@ static void add_element(struct buffer *array, const struct item_row *item, enum 
     json_object_end(&w);
 }
 
-static enum status add_outputs(struct apply *a, struct sum *sum, const struct item_row *item, enum run_status status)
+static enum status add_outputs(struct apply *a, struct sum *sum, const struct item_row *item,
+                               const struct step_end *end)
 {
+    const enum run_status status = (enum run_status)end->status;
     struct values_row outputs = {.list = NO_BYTES};
     if (status == RUN_SUCCESS && sum->names.size > 0)
         TRY(apply_get_or_zeros(a, KEY(&round_outputs_table, &item->round, sum->summary->serial), &outputs));
@@ -206,6 +209,7 @@ static enum status add_outputs(struct apply *a, struct sum *sum, const struct it
         struct value output;
         const bool has_value = !outputs.is_of_failure && values_find(outputs.list, name, &output);
         add_element(&sum->arrays[i], item, status, has_value ? &output : NULL);
+        sum->lacking[i] += !has_value && step_owes_outputs(end);
     }
     return STATUS_OK;
 }
@@ -240,7 +244,7 @@ static enum status add_item(struct apply *a, struct sum *sum, const struct item_
     row->frequency = later(row->frequency, step.row.frequency);
 
     TRY(add_people(a, sum->summary, &step));
-    return add_outputs(a, sum, item, (enum run_status)result.end.status);
+    return add_outputs(a, sum, item, &result.end);
 }
 
 static enum status add_items(struct apply *a, struct sum *sum)
@@ -356,7 +360,16 @@ static enum status decide(struct apply *a, const struct sum *sum, int64_t total)
     return STATUS_OK;
 }
 
-/* An array that is too large leaves a marker, so that its reader fails and takes no default. */
+/* Stands in for an array that cannot be used, so that its reader fails with `why` and takes no default. */
+static void add_marker(struct buffer *outputs, const char *name, const char *why)
+{
+    values_add(outputs, name, VALUE_TEXT, why);
+
+    struct value marker;
+    if (!outputs->failed && values_find(buffer_bytes(outputs), name, &marker))
+        values_set_distinct(outputs, &marker, true);
+}
+
 static void add_array(struct buffer *outputs, const char *job, const char *name, struct buffer *array)
 {
     buffer_append_string(array, array->size == 0 ? "[]" : "]");
@@ -370,11 +383,29 @@ static void add_array(struct buffer *outputs, const char *job, const char *name,
                    "the output %s.%s of all items is too large: it must stay below %d KiB, and all outputs of the job "
                    "below %d KiB; pass large results in files",
                    job, name, GATHERED_BYTES_MAX / 1024, ALL_GATHERED_BYTES_MAX / 1024);
-    values_add(outputs, name, VALUE_TEXT, why);
+    add_marker(outputs, name, why);
+}
 
-    struct value marker;
-    if (!outputs->failed && values_find(buffer_bytes(outputs), name, &marker))
-        values_set_distinct(outputs, &marker, true);
+/* Adds the job's output with this index. An item lacks a required one if an edit has added or renamed it since. */
+static enum status add_gathered(struct apply *a, struct sum *sum, const struct job_spec *spec, const char *name,
+                                int index, struct buffer *outputs)
+{
+    bool may_lack = sum->lacking[index] == 0 || !has_rule(a, RULE_GATHERED_OUTPUTS);
+    if (!may_lack)
+        TRY(state_output_is_optional(&a->view, spec, name, &may_lack, a->err));
+    if (may_lack) {
+        add_array(outputs, spec->name, name, &sum->arrays[index]);
+        return STATUS_OK;
+    }
+
+    char round[ID_TEXT_SIZE], why[2 * ERROR_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &sum->summary->round, round);
+    (void)snprintf(why, sizeof why,
+                   "%" PRId64 " of %" PRId64 " items have succeeded without the output %s.%.64s; "
+                   "to repeat all items: chronosctl round retry %s --from %s --all",
+                   sum->lacking[index], sum->count, spec->name, name, round, spec->name);
+    add_marker(outputs, name, why);
+    return STATUS_OK;
 }
 
 /* A list that lacks items gives no outputs. */
@@ -383,7 +414,7 @@ static enum status put_outputs(struct apply *a, struct sum *sum, const struct jo
     auto_buffer struct buffer outputs = {.limit = ENTRY_SIZE_MAX};
     const char *name = NULL;
     for (int i = 0; is_whole && i < JOB_OUTPUTS_MAX && (name = texts_next(sum->names, name)) != NULL; i++) {
-        add_array(&outputs, spec->name, name, &sum->arrays[i]);
+        TRY(add_gathered(a, sum, spec, name, i, &outputs));
         if (sum->arrays[i].failed == STATUS_NO_MEMORY)
             return error_no_memory(a->err);
     }
