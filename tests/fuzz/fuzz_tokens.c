@@ -30,7 +30,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(tokens == NULL && strncmp(err.message, "tokens:", 7) == 0);
         return 0;
     }
-    CHECK(tokens_count(tokens) > 0 && tokens_count(tokens) <= TOKENS_MAX);
+    const struct error *flaw = tokens_flaw(tokens);
+    CHECK(flaw != NULL ? strncmp(flaw->message, "tokens:", 7) == 0 : tokens_count(tokens) > 0);
+    CHECK(tokens_count(tokens) <= TOKENS_MAX);
     CHECK(count_found(tokens, (const char *)data, size) >= tokens_count(tokens));
     tokens_free(tokens);
     return 0;

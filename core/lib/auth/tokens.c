@@ -7,6 +7,7 @@
 
 #include <chronos/private_group.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/encoding.h"
 #include "lib/base/file.h"
 #include "lib/base/limits.h"
@@ -19,6 +20,8 @@ struct token {
 
 struct tokens {
     uint32_t count;
+    bool is_writable_by_others;
+    struct error flaw; /* code OK: there is none */
     struct token items[TOKENS_MAX];
 };
 
@@ -97,73 +100,85 @@ static enum status parse_line(struct tokens *tokens, const struct source *source
     return status == STATUS_OK ? add(tokens, source, &token, err) : status;
 }
 
-static enum status parse_all(const char *label, struct bytes text, struct tokens *tokens, struct error *err)
+static void parse_all(const char *label, struct bytes text, struct tokens *tokens)
 {
     struct source source = {.label = label};
-    enum status status = STATUS_OK;
     const char *at = text.data, *end = at + text.size;
-    while (at < end && status == STATUS_OK) {
+    while (at < end) {
         const char *newline = memchr(at, '\n', (size_t)(end - at));
         const char *stop = newline != NULL ? newline : end;
         source.line++;
-        status = parse_line(tokens, &source, (struct bytes){at, (size_t)(stop - at)}, err);
+
+        struct error flaw;
+        const enum status status = parse_line(tokens, &source, (struct bytes){at, (size_t)(stop - at)}, &flaw);
+        if (status != STATUS_OK && tokens->flaw.code == STATUS_OK)
+            tokens->flaw = flaw;
         at = newline != NULL ? newline + 1 : end;
     }
-    if (status == STATUS_OK && tokens->count == 0)
-        status = error_set(
-            err, STATUS_INVALID,
-            "%s: it contains no token, so the API would refuse every client; `chronosctl token generate NAME` "
-            "makes one",
-            label);
-    return status;
+
+    if (tokens->flaw.code == STATUS_OK && tokens->count == 0)
+        (void)error_set(&tokens->flaw, STATUS_INVALID,
+                        "%s: it contains no token; `chronosctl token generate NAME` makes one", label);
 }
 
 enum status tokens_parse(const char *label, struct bytes text, struct tokens **ret, struct error *err)
 {
     if (text.size > TOKENS_FILE_MAX)
         return error_set(err, STATUS_TOO_LARGE, "%s: larger than %d KiB", label, TOKENS_FILE_MAX / 1024);
-    struct tokens *tokens = calloc(1, sizeof *tokens);
+    struct tokens *tokens = tokens_none();
     if (tokens == NULL)
         return error_set(err, STATUS_NO_MEMORY, "%s: out of memory", label);
-    enum status status =
-        text.size > 0 ? parse_all(label, text, tokens, err) : parse_all(label, (struct bytes){"", 0}, tokens, err);
-    if (status == STATUS_OK)
-        *ret = tokens;
-    else
-        tokens_free(tokens);
-    return status;
+
+    parse_all(label, text.size > 0 ? text : (struct bytes){"", 0}, tokens);
+    *ret = tokens;
+    return STATUS_OK;
+}
+
+const struct error *tokens_flaw(const struct tokens *tokens)
+{
+    return tokens->flaw.code != STATUS_OK ? &tokens->flaw : NULL;
 }
 
 /* --- the file --- */
 
-/* Write access to the file allows adding tokens. Reading it is harmless: nobody can guess a token from its
- * digest. */
-static enum status check_file(const char *path, struct error *err)
+void tokens_keep_known(struct tokens *tokens, const struct tokens *before)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < tokens->count; i++) {
+        const char *name = tokens_find(before, tokens->items[i].digest);
+        if (name != NULL && strcmp(name, tokens->items[i].name) == 0)
+            tokens->items[kept++] = tokens->items[i];
+    }
+    tokens->count = kept;
+}
+
+enum status tokens_load(const char *path, struct tokens **ret, struct error *err)
 {
     struct stat file;
     if (stat(path, &file) != 0)
         return error_set_errno(err, errno == ENOENT ? STATUS_NOT_FOUND : STATUS_IO, errno, "%s", path);
     if (!S_ISREG(file.st_mode)) /* reading a pipe might never end */
         return error_set(err, STATUS_INVALID, "%s: not a regular file", path);
-    if (path_is_writable_by_others(path, &file))
-        return error_set(err, STATUS_INVALID,
-                         "%s: users other than its owner can write it (mode %04o) and give themselves access; "
-                         "chmod go-w it",
-                         path, (unsigned)(file.st_mode & 07777));
+
+    auto_buffer struct buffer text = {.limit = TOKENS_FILE_MAX};
+    TRY(file_read(path, &text, err));
+    TRY(tokens_parse(path, text_without_mark(text.data, text.size), ret, err));
+
+    /* Write access to the file allows adding tokens. Reading it is harmless: nobody can guess a token from its digest.
+     */
+    struct tokens *tokens = *ret;
+    tokens->is_writable_by_others = path_is_writable_by_others(path, &file);
+    if (tokens->is_writable_by_others)
+        (void)error_set(&tokens->flaw, STATUS_INVALID,
+                        "%s: users other than its owner can write it (mode %04o) and give themselves access; "
+                        "chmod go-w it",
+                        path, (unsigned)(file.st_mode & 07777));
     return STATUS_OK;
 }
 
-enum status tokens_load(const char *path, struct tokens **ret, struct error *err)
+bool tokens_are_trusted(const struct tokens *tokens)
 {
-    struct buffer text;
-    if (check_file(path, err) != STATUS_OK)
-        return err->code;
-    buffer_init(&text, TOKENS_FILE_MAX);
-    enum status status = file_read(path, &text, err);
-    if (status == STATUS_OK)
-        status = tokens_parse(path, text_without_mark(text.data, text.size), ret, err);
-    buffer_deinit(&text);
-    return status;
+    return !tokens->is_writable_by_others;
 }
 
 struct tokens *tokens_none(void)

@@ -5,6 +5,7 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
+#include "node/api/request/context.h"
 #include "node/daemon/startup_checks.h"
 #include "node/daemon/warnings.h"
 
@@ -71,14 +72,27 @@ void key_files_read(const struct config *config, enum key_files_kind kind, struc
         ret->status = read_tls(tls_files_of(config, kind), ret);
 }
 
+/* Takes `tokens`. Even without any token, the API keeps asking for one. */
+static void use_tokens(struct node *node, struct tokens *tokens)
+{
+    const struct error *flaw = tokens_flaw(tokens);
+    if (tokens_count(tokens) == 0 && flaw == NULL) { /* auth.first_sign_in allows it */
+        LOG_WARN("auth.tokens_file does not exist; the tokens stay as they are");
+        tokens_free(tokens);
+        return;
+    }
+
+    if (!tokens_are_trusted(tokens))
+        tokens_keep_known(tokens, node->api->tokens);
+    checks_warn_of_tokens(tokens);
+    LOG_INFO("tokens reloaded", LOG_INT("count", tokens_count(tokens)));
+    api_set_tokens(node->api, tokens);
+}
+
 void key_files_use(struct node *node, enum key_files_kind kind, struct key_files *read)
 {
-    if (kind == KEY_FILES_TOKENS && tokens_count(read->tokens) == 0) { /* auth.first_sign_in allows it */
-        LOG_WARN("auth.tokens_file does not exist; the tokens stay as they are");
-        tokens_free(read->tokens);
-    } else if (kind == KEY_FILES_TOKENS) {
-        LOG_INFO("tokens reloaded", LOG_INT("count", tokens_count(read->tokens)));
-        api_set_tokens(node->api, read->tokens);
+    if (kind == KEY_FILES_TOKENS) {
+        use_tokens(node, read->tokens);
     } else if (kind == KEY_FILES_SECRET_KEYS) {
         trust_set_own_keys(node->trust, read->keys);
         LOG_INFO("keys of secret variables reloaded");
@@ -97,7 +111,7 @@ void key_files_use(struct node *node, enum key_files_kind kind, struct key_files
 const char *key_files_failure(enum key_files_kind kind)
 {
     static const char *const messages[KEY_FILES_KINDS] = {
-        [KEY_FILES_TOKENS] = "the tokens cannot be reloaded; the old ones stay valid until the file is fixed",
+        [KEY_FILES_TOKENS] = "the tokens cannot be reloaded; the old ones stay valid until the file can be read",
         [KEY_FILES_SECRET_KEYS] = "secrets.key_file cannot be reloaded; the node keeps the old keys",
         [KEY_FILES_LINK_TLS] = "the certificate of the node links cannot be reloaded; the node keeps the old one",
         [KEY_FILES_HTTP_TLS] = "the certificate of the HTTP API cannot be reloaded; the node keeps the old one",

@@ -6,6 +6,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/data_dir.h"
 #include "lib/base/json_get.h"
+#include "lib/base/logging.h"
 #include "lib/base/system_clock.h"
 #include "lib/schedule/schedule.h"
 #include "node/daemon/plugins.h"
@@ -30,10 +31,37 @@ enum status checks_read_tokens(const struct config *config, struct tokens **ret,
     return *ret != NULL ? STATUS_OK : error_no_memory(err);
 }
 
+void checks_warn_of_tokens(const struct tokens *tokens)
+{
+    const struct error *flaw = tokens_flaw(tokens);
+    if (flaw != NULL)
+        LOG_WARN("auth.tokens_file may lock out some callers", LOG_ERROR_FIELD(flaw));
+}
+
+/* A node that has run with such a file must also restart with it. A new node refuses it, because somebody is watching.
+ */
+static enum status check_flaw_of_tokens(const struct config *config, struct tokens **tokens, struct error *err)
+{
+    const struct error *flaw = tokens_flaw(*tokens);
+    if (flaw == NULL)
+        return STATUS_OK;
+    if (tokens_are_trusted(*tokens) && data_dir_age(config->cluster.data_dir) != DATA_DIR_NONE) {
+        checks_warn_of_tokens(*tokens);
+        return STATUS_OK;
+    }
+
+    *err = *flaw;
+    tokens_free(*tokens);
+    *tokens = NULL;
+    return error_wrap(err, "auth.tokens_file");
+}
+
 enum status checks_tokens(const struct config *config, config_report report, void *arg, struct tokens **ret,
                           struct error *err)
 {
     enum status status = checks_read_tokens(config, ret, err);
+    if (status == STATUS_OK && *ret != NULL)
+        status = check_flaw_of_tokens(config, ret, err);
     if (status == STATUS_OK)
         return STATUS_OK;
     add_place(config, "auth.tokens_file", err);

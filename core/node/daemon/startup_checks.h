@@ -10,6 +10,8 @@
 
 /* Reports nothing. OK and NULL: no token is needed. Free the result with tokens_free. */
 must_use enum status checks_read_tokens(const struct config *config, struct tokens **ret, struct error *err);
+/* Logs the flaw of the file, if it has one. */
+void checks_warn_of_tokens(const struct tokens *tokens);
 /* The results are borrowed from the configuration. `cert_file` NULL: no TLS. */
 struct tls_files checks_tls_files(const struct config *config); /* of the node links */
 struct tls_files checks_http_tls_files(const struct config *config);

@@ -196,27 +196,39 @@ class File(AuthCase):
         self.refused(node.get("/api/v1/jobs", headers=bearer(2)), "does not know")
         self.assertEqual(node.get("/api/v1/jobs", headers=bearer(3)).status, 200)
 
-        kept = "the old ones stay valid"
-        for text, mode, says in (("", 0o600, "it contains no token"), ("ci:x\n", 0o600, "tokens:1: the text after the colon"),
-                                 (line("a", 4) + token(5) + "\n", 0o600, "tokens:2: not"),
-                                 (line("a", 4) + line("a", 5), 0o600, "tokens:2: the name of line 1"),
-                                 (line("a", 4) + "\0" * 100, 0o600, "tokens:2: a NUL byte"),
-                                 (line("a", 4), 0o620, "chmod go-w")):
+        def accepted():
+            return [n for n in (3, 4, 5) if node.get("/api/v1/jobs", headers=bearer(n)).status == 200]
+
+        for text, mode, says, left in (("", 0o600, "it contains no token", []), ("ci:x\n", 0o600, "tokens:1: the text after the colon", []),
+                                       (line("a", 4) + token(5) + "\n", 0o600, "tokens:2: not", [4]),
+                                       (line("a", 4) + line("a", 5), 0o600, "tokens:2: the name of line 1", [4]),
+                                       (line("a", 4) + "\0" * 100, 0o600, "tokens:2: a NUL byte", [4]),
+                                       (line("a", 4) + line("b", 5), 0o620, "chmod go-w", [5])):
             with self.subTest(says=says):
+                node.write(line("ci", 3) + line("b", 5))
+                node.hangup("tokens reloaded count=2")
                 node.write(text)
                 node.tokens.chmod(mode)
-                node.hangup(kept)
-                self.assertIn(says, "".join(node.log().splitlines()[-3:]))
-                self.assertEqual(node.get("/api/v1/jobs", headers=bearer(3)).status, 200)
-                self.refused(node.get("/api/v1/jobs", headers=bearer(4)), "does not know")
+                node.hangup(f"tokens reloaded count={len(left)}")
+                self.assertIn(says, node.log())
+                self.assertEqual(accepted(), left)
+                self.assertEqual(node.get("/api/v1/jobs").status, 401)
         node.tokens.unlink()
-        node.hangup(kept)
-        self.assertEqual(node.get("/api/v1/jobs", headers=bearer(3)).status, 200)
+        node.hangup("the old ones stay valid")
+        self.assertEqual(accepted(), [5])
         node.write(line("ci", 4))
         node.hangup("tokens reloaded count=1")
         self.assertEqual(node.get("/api/v1/jobs", headers=bearer(4)).status, 200)
         self.assertEqual(node.stop(), 0)
         self.assertNotRegex(node.log(), "chr_[0-9a-f]")
+
+    def test_a_restart_without_the_last_line(self):
+        node = self.node()
+        for text, status in ("", 401), ("broken\n" + line("ci", 1), 200):
+            self.assertEqual(node.stop(), 0)
+            node.write(text)
+            node.start()
+            self.assertEqual([node.get("/api/v1/jobs", headers=headers).status for headers in ({}, bearer(2), bearer(1))], [401, 401, status])
 
     def test_a_broken_file_at_start(self):
         for text, mode, says in ((None, 0, "No such file"), ("ci\n", 0o600, "tokens:1: not \"name:digest\""),

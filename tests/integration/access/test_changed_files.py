@@ -98,20 +98,20 @@ class ChangedFiles(HttpsCase):
         self.replace("tls.crt", pair["tls.crt"])
         self.replace("tokens", line("ci", 3)[:30])
         (self.secret / "keys").unlink()
-        self.logged(tokens=1, keys=1, certificates=1, refusals=4)
+        self.logged(tokens=2, keys=1, certificates=1, refusals=3)
         self.assertRegex(node.log(), r"(?i)warn.*server\.http\.tls\.key_file: .* is not the key of cert_file")
-        self.assertEqual((self.serials(), self.accepted()), ((12, 12), [2]))
+        self.assertEqual((self.serials(), self.accepted()), ((12, 12), []))
 
         # The other files stay broken meanwhile, and get no second warning.
         self.replace("tls.key", pair["tls.key"])
-        self.logged(tokens=1, keys=1, certificates=2, refusals=4)
+        self.logged(tokens=2, keys=1, certificates=2, refusals=3)
         self.assertEqual(self.serials(), (13, 13))
 
         # Half of a second authority. The API does not use that file.
         with open(self.secret / "ca.crt", "a") as file:
             file.write(self.ca[:200])
         self.replace("tokens", line("ci", 3))
-        self.logged(tokens=2, keys=1, certificates=2, refusals=5)
+        self.logged(tokens=3, keys=1, certificates=2, refusals=4)
         self.assertIn("cluster.raft.tls.ca_file", node.log())
         self.assertEqual((self.serials(), self.accepted()), ((13, 13), [3]))
 
@@ -122,7 +122,7 @@ class ChangedFiles(HttpsCase):
         node.process.send_signal(signal.SIGCONT)
         wait_for(lambda: "configuration reloaded" in node.log(), "the signal to arrive")
         (self.secret / "keys").symlink_to("..data/keys")
-        self.logged(tokens=3, keys=2, certificates=3, refusals=6)
+        self.logged(tokens=4, keys=2, certificates=3, refusals=5)
         self.assertEqual(node.stop(), 0)
 
 

@@ -79,8 +79,12 @@ static void refuse(struct bytes text, enum status code, const char *message)
 {
     struct tokens *tokens = NULL;
     struct error err;
-    assert_int_equal(tokens_parse("tokens", text, &tokens, &err), code);
-    assert_null(tokens);
+    if (tokens_parse("tokens", text, &tokens, &err) == STATUS_OK) {
+        assert_non_null(tokens_flaw(tokens));
+        err = *tokens_flaw(tokens);
+        tokens_free(tokens);
+    }
+    assert_int_equal(err.code, code);
     if (strncmp(err.message, message, strlen(message)) != 0)
         fail_msg("\"%s\" does not begin with \"%s\"", err.message, message);
     assert_null(strstr(err.message, "secret")); /* a line may contain a token */
@@ -113,6 +117,15 @@ static void test_refused(void **state)
         refuse(text_of(cases[i].text), STATUS_INVALID, cases[i].message);
     refuse((struct bytes){"ci:" A "\n#\0secret\n", 68 + 10}, STATUS_INVALID, "tokens:2: a NUL byte");
     refuse((struct bytes){"\0\0\0\0", 4}, STATUS_INVALID, "tokens:1: a NUL byte");
+}
+
+static void test_other_lines_count(void **state)
+{
+    struct tokens *tokens = parse(text_of("broken\nci:" A "\nci:" B "\n"));
+    (void)state;
+    assert_string_equal(find(tokens, 0xaa), "ci");
+    assert_null(find(tokens, 0xbb));
+    tokens_free(tokens);
 }
 
 static void test_limits(void **state)
@@ -182,8 +195,13 @@ static void refuse_file(const char *what, enum status code, const char *message)
 {
     struct tokens *tokens = NULL;
     struct error err;
-    assert_int_equal(tokens_load(what, &tokens, &err), code);
-    assert_null(tokens);
+    if (tokens_load(what, &tokens, &err) == STATUS_OK) {
+        assert_non_null(tokens_flaw(tokens));
+        err = *tokens_flaw(tokens);
+        assert_int_equal(tokens_are_trusted(tokens), strstr(err.message, "chmod") == NULL);
+        tokens_free(tokens);
+    }
+    assert_int_equal(err.code, code);
     assert_memory_equal(err.message, what, strlen(what));
     if (strstr(err.message, message) == NULL)
         fail_msg("\"%s\" does not say \"%s\"", err.message, message);
@@ -220,11 +238,9 @@ static void test_file(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_taken),
-        cmocka_unit_test(test_every_bit_counts),
-        cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_limits),
-        cmocka_unit_test_setup_teardown(test_file, make_directory, remove_directory),
+        cmocka_unit_test(test_taken),   cmocka_unit_test(test_every_bit_counts),
+        cmocka_unit_test(test_refused), cmocka_unit_test(test_other_lines_count),
+        cmocka_unit_test(test_limits),  cmocka_unit_test_setup_teardown(test_file, make_directory, remove_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
