@@ -1,12 +1,19 @@
 #include "command_file.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 enum { FOLDER_SIZE = 256 };
@@ -149,12 +156,78 @@ int command_file_fill(const char *path, const char *text)
 
 int command_file_make(const char *name, const char *text, char **ret_path)
 {
-    return make_file(name, text, 0555, ret_path);
+    return make_file(name, text, 0500, ret_path);
 }
 
 int command_file_make_private(const char *name, char **ret_path)
 {
     return make_file(name, "", 0600, ret_path);
+}
+
+static struct posix_acl_xattr_entry entry(uint16_t tag, unsigned rights, uint32_t id)
+{
+    return (struct posix_acl_xattr_entry){htole16(tag), htole16((uint16_t)rights), htole32(id)};
+}
+
+/* The service may change users but not owners, so it needs an access control list. */
+bool command_file_grant(const char *path, uid_t uid, unsigned rights)
+{
+    const uint32_t none = (uint32_t)ACL_UNDEFINED_ID;
+    const struct {
+        struct posix_acl_xattr_header header;
+        struct posix_acl_xattr_entry entries[5];
+    } list = {{htole32(POSIX_ACL_XATTR_VERSION)},
+              {entry(ACL_USER_OBJ, rights, none), entry(ACL_USER, rights, uid), entry(ACL_GROUP_OBJ, 0, none),
+               entry(ACL_MASK, rights, none), entry(ACL_OTHER, 0, none)}};
+
+    if (uid == geteuid() || setxattr(path, "system.posix_acl_access", &list, sizeof(list), 0) == 0) {
+        return true;
+    }
+    return geteuid() == 0 && chown(path, uid, (gid_t)-1) == 0;
+}
+
+/* Creates the script as the user in the directory `open_to_all`, and moves it to `path`. 0, or an errno. */
+static int replace_as_user(int open_to_all, const char *path, const char *text, uid_t uid)
+{
+    const int own = setfsuid(uid);
+    const int fd = openat(open_to_all, "script", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0500);
+    int failed = fd < 0 ? errno : 0;
+    (void)setfsuid((uid_t)own);
+    if (failed != 0) {
+        return failed;
+    }
+
+    failed = write_text(fd, text);
+    (void)close(fd);
+    if (failed == 0 && renameat(open_to_all, "script", AT_FDCWD, path) != 0) {
+        failed = errno;
+    }
+    (void)unlinkat(open_to_all, "script", 0);
+    return failed;
+}
+
+/* Without access control lists, the user must own the file, and so must create it. That takes a directory which the
+ * user can write. It lies within a private directory, so that no other process reaches it. */
+int command_file_grant_script(const char *path, const char *text, uid_t uid)
+{
+    if (command_file_grant(path, uid, S_IROTH | S_IXOTH)) {
+        return 0;
+    }
+
+    char outer[PATH_MAX], inner[PATH_MAX + sizeof("/open")];
+    (void)snprintf(outer, sizeof(outer), "%s.new", path); /* the names of this file are short */
+    (void)snprintf(inner, sizeof(inner), "%s/open", outer);
+    if (mkdir(outer, 0700) != 0) {
+        return errno;
+    }
+
+    const bool is_made = mkdir(inner, 0700) == 0 && chmod(inner, 0733) == 0;
+    const int directory = is_made ? open(inner, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    const int failed = directory < 0 ? errno : replace_as_user(directory, path, text, uid);
+    (void)close(directory); /* closing -1 does no harm */
+    (void)rmdir(inner);
+    (void)rmdir(outer);
+    return failed;
 }
 
 void command_file_remove(char *path)

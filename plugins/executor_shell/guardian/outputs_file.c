@@ -1,16 +1,11 @@
 #include "outputs_file.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/posix_acl.h>
-#include <linux/posix_acl_xattr.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "../../run_outputs.h"
@@ -40,28 +35,13 @@ int outputs_file_make(struct outputs_file *file, const char *name, int copy)
     return 0;
 }
 
-static struct posix_acl_xattr_entry entry(uint16_t tag, uint16_t rights, uint32_t id)
-{
-    return (struct posix_acl_xattr_entry){htole16(tag), htole16(rights), htole32(id)};
-}
-
-/* The service may change users but not owners, so it needs an access control list. On a file system without them, only
- * the random name keeps other users out. */
+/* On a file system without access control lists, only the random name keeps other users out. */
 int outputs_file_grant(const char *path, uid_t uid)
 {
-    const uint16_t both = ACL_READ | ACL_WRITE;
-    const uint32_t none = (uint32_t)ACL_UNDEFINED_ID;
-    const struct {
-        struct posix_acl_xattr_header header;
-        struct posix_acl_xattr_entry entries[5];
-    } list = {{htole32(POSIX_ACL_XATTR_VERSION)},
-              {entry(ACL_USER_OBJ, both, none), entry(ACL_USER, both, uid), entry(ACL_GROUP_OBJ, 0, none),
-               entry(ACL_MASK, both, none), entry(ACL_OTHER, 0, none)}};
-
-    return uid == geteuid() || setxattr(path, "system.posix_acl_access", &list, sizeof(list), 0) == 0 ||
-                   (geteuid() == 0 && chown(path, uid, (gid_t)-1) == 0) || chmod(path, 0666) == 0
-               ? 0
-               : errno;
+    if (command_file_grant(path, uid, S_IROTH | S_IWOTH)) {
+        return 0;
+    }
+    return chmod(path, 0666) == 0 ? 0 : errno;
 }
 
 void outputs_file_end(struct outputs_file *file)

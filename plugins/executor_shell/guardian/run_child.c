@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "../common/capabilities.h"
+#include "command_file.h"
 #include "outputs_file.h"
 
 enum { PATH_SIZE = 4096, SIGNALS_MAX = 64 };
@@ -162,6 +163,11 @@ _Noreturn void run_child_main(struct run_spec *spec, const struct run_start *sta
     int failed = spec->outputs != NULL && user != NULL ? outputs_file_grant(spec->outputs, user->uid) : 0;
     if (failed != 0) {
         run_child_fail(start, GUARDIAN_STAGE_OUTPUTS, failed);
+    }
+    failed =
+        spec->script != NULL && user != NULL ? command_file_grant_script(spec->script, spec->command, user->uid) : 0;
+    if (failed != 0) {
+        run_child_fail(start, GUARDIAN_STAGE_COMMAND, failed);
     }
     run_child_become_user(start, user);
     run_child_exec(spec, user, start);

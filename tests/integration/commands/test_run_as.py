@@ -181,9 +181,22 @@ class UserTest(RunAsCase):
                 self.assertRegex(run.get("outputs", {}).get("a", ""), "^6[06]0$", run)  # with an ACL, the group shows its mask
 
     def test_a_script(self):
-        """The user can read the file for the interpreter."""
-        node = self.service().start()
-        self.assertEqual(self.said(node, "#!/usr/bin/env python3\nimport os\nprint(os.getuid())", user="alice"), [str(ALICE)])
+        """Only the job's user can read the file for the interpreter, even on a file system without access control lists."""
+        hidden = "mount -t tmpfs -o mode=755 none /run && mkdir /run/chronos && mount -t %s -o mode=777 none /run/chronos &&"
+        for kind in "tmpfs", "ramfs":
+            node = self.service(wrapper=hidden % kind).start()
+            node.work.chmod(0o777)
+            script = f'#!/bin/sh\necho "$0" >{node.work}/path.new && mv {node.work}/path.new {node.work}/path\nuntil test -e {node.work}/gate; do sleep 0.05; done'
+            node.create(name="script", schedule="@manually", executor="shell", config={"command": script, "user": "alice"})
+            run = node.trigger("script")["id"]
+            wait_for((node.work / "path").exists, "the script to start")
+            path = (node.work / "path").read_text().strip()
+            self.assertTrue(path.startswith("/run/chronos/"), path)
+
+            enter = ["nsenter", "--mount", "--target", str(node.process.pid), "setpriv", "--regid", str(STAFF), "--clear-groups", "--reuid"]
+            readers = [uid for uid in (ALICE, BOB, JOBS.pw_uid) if subprocess.run([*enter, str(uid), "cat", path], capture_output=True).returncode == 0]
+            (node.work / "gate").touch()
+            self.assertEqual((readers, node.ended(run)["status"]), ([ALICE], "success"), kind)
 
     def test_a_daemon_that_allows_itself_more(self):
         """The keeper has read the list before the daemon started. Here its list is empty, and the daemon's is not."""

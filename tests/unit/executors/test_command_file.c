@@ -19,6 +19,10 @@ static char *make(const char *name)
 
     assert_int_equal(command_file_make(name, "echo", &path), 0);
     assert_int_equal(access(path, R_OK), 0);
+
+    struct stat file;
+    assert_int_equal(stat(path, &file), 0);
+    assert_int_equal(file.st_mode & 077, 0);
     return path;
 }
 
