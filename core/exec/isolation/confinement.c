@@ -11,13 +11,14 @@
 #include <unistd.h>
 
 #include "exec/isolation/landlock.h"
+#include "exec/isolation/mounts.h"
 #include "lib/base/array.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/system_clock.h"
 
 enum {
     LIST_BYTES_MAX = 1 << 20,
-    RESCAN_MS = 10000, /* a new mount, for example, changes no directory's time */
+    RESCAN_MS = 10000, /* not each change shows in the time of a directory */
 };
 
 /* Landlock ties a rule to the inode, whatever its name is. */
@@ -56,11 +57,12 @@ struct layout {
     struct buffer private_paths; /* resolved */
     struct inodes closed;        /* the private paths and all directories above them */
     int64_t read_ms;             /* monotonic */
-    bool has_failed;             /* out of memory */
+    bool has_failed;             /* out of memory or descriptors */
 };
 
 struct confinement {
     int ruleset;         /* -1: the system has no Landlock */
+    int mounts;          /* from mounts_watch */
     struct buffer named; /* the plugin's file, and the paths in its settings */
     struct layout layout;
     struct inodes allowed; /* sorted */
@@ -237,6 +239,64 @@ static void add_private(struct buffer *list, const char *path)
         list->failed = STATUS_NO_MEMORY;
 }
 
+static bool is_same_file(const char *one, const char *other)
+{
+    struct file_facts left, right;
+    if (!read_facts(AT_FDCWD, one, &left) || !read_facts(AT_FDCWD, other, &right))
+        return false;
+    return compare_inodes(&left.inode, &right.inode) == 0;
+}
+
+/* False if a later mount covers one of the paths. For a file that does not exist yet, the directories above it decide.
+ */
+static bool is_real_alias(const char *original, const char *alias)
+{
+    char left[PATH_MAX], right[PATH_MAX];
+    (void)snprintf(left, sizeof left, "%s", original); /* both are from mounts_find_aliases */
+    (void)snprintf(right, sizeof right, "%s", alias);
+
+    struct file_facts ignored;
+    while (!read_facts(AT_FDCWD, left, &ignored))
+        if (!go_up(left) || !go_up(right))
+            return false;
+    return is_same_file(left, right);
+}
+
+struct alias_search {
+    const char *path; /* private */
+    bool is_home;
+    struct bytes known;
+    struct buffer found;
+};
+
+static void add_alias(void *arg, const char *original, const char *alias)
+{
+    struct alias_search *search = arg;
+    const bool is_open_entry = search->is_home && strncmp(original + strlen(search->path), "/.", 2) == 0;
+    const bool is_known = is_within_any(alias, search->known) || is_within_any(alias, buffer_bytes(&search->found));
+    if (!is_open_entry && !is_known && is_real_alias(original, alias))
+        add_private(&search->found, alias);
+}
+
+/* Adds the paths under which other mounts show the private paths. With `has_home`, the first is the data directory. */
+static void add_aliases(struct buffer *list, bool has_home)
+{
+    struct alias_search search = {.known = buffer_bytes(list), .found = {.limit = LIST_BYTES_MAX}};
+    struct mounts mounts;
+    const bool is_read = mounts_read(&mounts);
+    for (const char *path = next_text(search.known, NULL); path != NULL; path = next_text(search.known, path)) {
+        search.path = path;
+        search.is_home = has_home && path == list->data;
+        mounts_find_aliases(&mounts, path, add_alias, &search);
+    }
+    mounts_deinit(&mounts);
+
+    buffer_append(list, search.found.data, search.found.size);
+    if (!is_read || search.found.failed != STATUS_OK)
+        list->failed = STATUS_NO_MEMORY;
+    buffer_deinit(&search.found);
+}
+
 /* Closes a private path and the directories above it, and makes places of those that are not private themselves. */
 static void close_path(struct layout *layout, const char *private_path, struct bytes all)
 {
@@ -260,6 +320,8 @@ static struct layout layout_read(struct bytes named)
     const struct bytes given = settings.private_paths;
     for (const char *path = next_text(given, NULL); path != NULL; path = next_text(given, path))
         add_private(&list, path);
+    if (list.size > 0)
+        add_aliases(&list, has_home);
 
     struct layout layout = {
         .private_paths = list, .read_ms = clock_monotonic_ms(), .has_failed = list.failed != STATUS_OK};
@@ -269,8 +331,9 @@ static struct layout layout_read(struct bytes named)
     inodes_sort(&layout.closed);
 
     /* First, so that a setting which names the whole data directory does not open it. */
-    if (has_home)
-        add_place(&layout, PLACE_HOME, list.data);
+    for (const char *path = next_text(all, NULL); has_home && path != NULL; path = next_text(all, path))
+        if (is_same_file(list.data, path))
+            add_place(&layout, PLACE_HOME, path);
     for (const char *path = next_text(named, NULL); path != NULL; path = next_text(named, path)) {
         char real[PATH_MAX];
         if (realpath(path, real) != NULL && is_within_any(real, all))
@@ -423,7 +486,7 @@ enum status confinement_new(const char *directory, const char *file, const struc
     struct confinement *confinement = calloc(1, sizeof *confinement);
     if (confinement == NULL)
         return error_no_memory(err);
-    *confinement = (struct confinement){.ruleset = -1, .named = {.limit = LIST_BYTES_MAX}};
+    *confinement = (struct confinement){.ruleset = -1, .mounts = mounts_watch(), .named = {.limit = LIST_BYTES_MAX}};
 
     /* A word without a slash is no path here, or `level: log` would open the directory log. */
     add_text(&confinement->named, path);
@@ -448,6 +511,8 @@ void confinement_free(struct confinement *confinement)
 
     if (confinement->ruleset >= 0)
         (void)close(confinement->ruleset);
+    if (confinement->mounts >= 0)
+        (void)close(confinement->mounts);
     buffer_deinit(&confinement->named);
     layout_deinit(&confinement->layout);
     free(confinement->allowed.items);
@@ -468,8 +533,11 @@ static bool is_allowed(struct confinement *confinement, int directory, const cha
     return inodes_have(&confinement->allowed, inode);
 }
 
-static bool needs_rescan(const struct layout *layout)
+static bool needs_rescan(const struct confinement *confinement)
 {
+    const struct layout *layout = &confinement->layout;
+    if (mounts_have_changed(confinement->mounts))
+        return true;
     if (layout->has_failed || clock_monotonic_ms() - layout->read_ms >= RESCAN_MS)
         return true;
 
@@ -479,15 +547,23 @@ static bool needs_rescan(const struct layout *layout)
     return false;
 }
 
-static bool has_new_entry(struct confinement *confinement)
+static void rescan(struct confinement *confinement)
 {
-    struct layout *layout = &confinement->layout;
-    layout_deinit(layout);
-    *layout = layout_read(buffer_bytes(&confinement->named));
+    layout_deinit(&confinement->layout);
+    confinement->layout = layout_read(buffer_bytes(&confinement->named));
+}
 
-    for (uint32_t i = 0; i < layout->count; i++)
-        if (!is_temporary(&layout->places[i]) && !visit_place(confinement, &layout->places[i], is_allowed))
+/* Whether an entry lacks its rule, or a new mount has put a private path below a directory that has one. */
+static bool needs_other_rules(struct confinement *confinement)
+{
+    const struct layout *layout = &confinement->layout;
+    for (uint32_t i = 0; i < layout->count; i++) {
+        const struct place *place = &layout->places[i];
+        if (place->kind == PLACE_ABOVE && inodes_have(&confinement->allowed, place->facts.inode))
             return true;
+        if (!is_temporary(place) && !visit_place(confinement, place, is_allowed))
+            return true;
+    }
     return false;
 }
 
@@ -514,8 +590,11 @@ bool confinement_is_outdated(struct confinement *confinement, const struct chron
 {
     if (confinement_ruleset(confinement) < 0)
         return false;
-    if (needs_rescan(&confinement->layout) && has_new_entry(confinement))
-        return true;
+    if (needs_rescan(confinement)) {
+        rescan(confinement);
+        if (needs_other_rules(confinement))
+            return true;
+    }
 
     for (uint64_t i = 0; i < run->n_params; i++)
         if (names_new_entry(confinement, run->params[i].value.data))
@@ -582,10 +661,12 @@ static bool rules_protect_all(const struct confinement *confinement)
     return confinement->ruleset >= 0;
 }
 
-const char *confinement_find_private_option(const struct confinement *confinement, const struct chronos_run *run)
+const char *confinement_find_private_option(struct confinement *confinement, const struct chronos_run *run)
 {
     if (confinement == NULL || rules_protect_all(confinement))
         return NULL;
+    if (confinement->ruleset < 0 && needs_rescan(confinement)) /* with rules, confinement_is_outdated does that */
+        rescan(confinement);
 
     for (uint64_t i = 0; i < run->n_params; i++) {
         const struct chronos_param *param = &run->params[i];

@@ -4,6 +4,8 @@
  * that lead to one. The rules of a process never change, so it cannot read an entry that appears in such a directory
  * later, such as a replaced /etc/resolv.conf. confinement_is_outdated tells when new runs need a new process.
  *
+ * A second mount can show a private path, or a part of it, elsewhere. Each such path is private too.
+ *
  * If the plugin's user can create files in a directory above a private path, the plugin keeps that right, and Landlock
  * extends it to everything below. For such paths, and for all paths without Landlock, there is only a weaker guard:
  * confinement_find_private_option. */
@@ -38,13 +40,13 @@ void confinement_free(struct confinement *confinement); /* accepts NULL */
 int confinement_ruleset(
     const struct confinement *confinement); /* for landlock_enforce; -1 for NULL, and without Landlock */
 
-/* Whether new rules would allow a file that these do not. Accepts NULL. One thread at a time.
+/* Whether new rules would allow other files than these do. Accepts NULL. One thread at a time.
  *
  * Directories such as /tmp change all the time, so a new entry there counts only if an option of `run` names it. */
 bool confinement_is_outdated(struct confinement *confinement, const struct chronos_run *run);
 
 /* Returns the name of an option of `run` that leads to a private path which the rules do not fully protect, or NULL.
  * Accepts NULL. One thread at a time. */
-const char *confinement_find_private_option(const struct confinement *confinement, const struct chronos_run *run);
+const char *confinement_find_private_option(struct confinement *confinement, const struct chronos_run *run);
 
 #endif

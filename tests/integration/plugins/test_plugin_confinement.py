@@ -61,6 +61,32 @@ class ConfinementCase(FaultyCase):
         for text in ("/", ".", "data", "data/topic", "/etc/passwd", node.work, f"{node.data_dir}2", node.data_dir / ".pgpass"):
             self.assertIsNone(self.act(path=text), text)
 
+    def check_second_mounts(self, node, error):
+        """The data directory, a part of it and the directory above it are also mounted elsewhere. One mount comes after the start."""
+        if subprocess.run([*OWN_MOUNTS, "true"], capture_output=True).returncode != 0:
+            self.skipTest("needs a mount namespace")
+        self.assertEqual(self.start(node).stop(), 0)
+        (node.data_dir / "keys").mkdir(exist_ok=True)
+        (node.data_dir / "keys/example.key").touch()
+        disk = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-test-"))) / "a disk"
+        for name in ("whole", "part", "above", "other/late"):
+            (disk / name).mkdir(parents=True)
+        (disk / "report").touch()
+        script = 'mount --bind "$1" "$2/whole" && mount --bind "$1/keys" "$2/part" && mount --bind "$1/.." "$2/above" && shift 2 && exec "$@"'
+        node.command = lambda command=node.command: [*OWN_MOUNTS, "sh", "-c", script, "sh", node.data_dir, disk, *command()]
+        self.begin_with(node)
+
+        def read(path):
+            return self.act(do="read", path=f"@{disk / path}" if error == DENIED else disk / path)
+
+        for path in ("whole/keys/example.key", "part/example.key", f"above/{node.data_dir.name}/keys/example.key", "above/chronos.yaml"):
+            self.assertEqual(read(path), error, path)
+        self.assertIsNone(read("report"))
+
+        enter = ["nsenter", "--user", "--mount", "--preserve-credentials", "--target", str(node.process.pid)]
+        subprocess.run([*enter, "mount", "--bind", node.data_dir, disk / "other/late"], check=True)
+        self.assertEqual(read("other/late/keys/example.key"), error)
+
     def notes(self):
         return [text for text in self.node.get("/api/v1/cluster/status").json.get("warnings", []) if "unconfined" in text]
 
@@ -122,6 +148,9 @@ class WithLandlock(ConfinementCase):
         node = self.begin_with(self.new_node())
         self.check_options(node)
         self.change_files_in(node.work)
+
+    def test_second_mounts(self):
+        self.check_second_mounts(self.new_node(), DENIED)
 
     def test_other_files(self):
         node = self.new_node()
@@ -199,6 +228,9 @@ class WithoutLandlock(ConfinementCase):
 
     def test_an_option_names_a_private_path(self):
         self.check_options(self.begin_with(self.filtered_node()))
+
+    def test_second_mounts(self):
+        self.check_second_mounts(self.filtered_node(), REFUSED)
 
     def test_a_refused_run_of_a_suspect_job_leaves_no_process(self):
         node = self.begin_with(self.filtered_node())
