@@ -29,12 +29,14 @@ struct node {
 struct planner {
     struct state_view *view;
     const struct round *round;
+    const struct resume_request *request;
     struct error *err;
     struct map by_serial;
     struct node *nodes; /* RESUME_STEPS_MAX */
     uint32_t count, links_read;
     struct node *first, *last;         /* the queue: all whose action is not KEEP */
     bool has_left_out;                 /* lost work */
+    bool has_hidden_work;              /* a step without a success is outside the caller's scope */
     uint64_t unpaired;                 /* serial of a join whose parents have different values; 0: none */
     uint64_t settled;                  /* serial of a step without a success whose hosts lack nothing; 0: none */
     uint64_t deleted;                  /* serial of a step without a success whose job is deleted; 0: none */
@@ -69,8 +71,21 @@ static enum status find_or_add(struct planner *p, uint64_t serial, struct node *
                : STATUS_OK;
 }
 
+static bool is_hidden(const struct planner *p, uint64_t serial)
+{
+    return p->request->sees_job != NULL && !p->request->sees_job(p->view, serial, p->request->scope);
+}
+
+static enum status refuse_for_scope(const struct planner *p)
+{
+    return error_set(p->err, STATUS_FORBIDDEN, "this work needs steps outside the scope of this token");
+}
+
 static enum status fail_at_job(const struct planner *p, enum status status, uint64_t serial, const char *why)
 {
+    if (is_hidden(p, serial))
+        return refuse_for_scope(p);
+
     struct job_label label;
     state_get_label(p->view, serial, &label);
     job_label_deinit(&label);
@@ -253,6 +268,10 @@ static enum status plan_if_broken(struct planner *p, struct node *node, enum rep
     if (node->planned.action != RESUME_KEEP || !has_result(node) || node->status == RUN_SUCCESS ||
         node->status == STEP_NOT_PLANNED)
         return STATUS_OK;
+    if (is_hidden(p, node->planned.serial)) {
+        p->has_hidden_work = true;
+        return STATUS_OK;
+    }
     if (node->fan_out != 0 && node->fan_out != node->planned.serial)
         return STATUS_OK; /* It follows the job with `each`. */
     if (node->is_of_items)
@@ -300,6 +319,8 @@ static enum status plan_beginning(struct planner *p, const struct resume_request
 static void plan_deleted(struct planner *p)
 {
     for (struct node *node = p->nodes; node < p->nodes + p->count; node++) {
+        if (node->is_deleted && is_hidden(p, node->planned.serial))
+            continue;
         if (node->is_deleted && p->deleted == 0 && p->round->row.active == 0)
             p->deleted = node->planned.serial;
         if (node->is_deleted && p->first != NULL && node->status == RUN_SKIPPED)
@@ -354,6 +375,8 @@ static enum status plan_partial(struct planner *p, const struct resume_request *
     }
     if (p->has_left_out)
         return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
+    if (p->has_hidden_work)
+        return refuse_for_scope(p);
     if (p->deleted != 0)
         return fail_at_job(p, STATUS_CONFLICT, p->deleted,
                            "was deleted, so its step cannot be repeated; trigger a new round");
@@ -532,6 +555,20 @@ static enum status plan_added_jobs(struct planner *p)
     return STATUS_OK;
 }
 
+/* As item_plans_make, whose refusals may name any job of the items. */
+static enum status make_item_plans(struct planner *p, struct item_plans *plans, bool has_hidden_job)
+{
+    const enum status status = item_plans_make(plans, p->view, p->err);
+    if (!has_hidden_job)
+        return status;
+
+    if (p->of_item.code != STATUS_OK) {
+        p->of_item = (struct error){.code = STATUS_OK};
+        p->has_hidden_work = true;
+    }
+    return status == STATUS_CONFLICT || status == STATUS_INVALID ? refuse_for_scope(p) : status;
+}
+
 /* Plans the items of one list, and gives RESUME_ITEMS to the summaries that they change. */
 static enum status plan_list(struct planner *p, const struct resume_request *request, uint64_t fan_out)
 {
@@ -541,9 +578,14 @@ static enum status plan_list(struct planner *p, const struct resume_request *req
                                .outputs = &p->item_outputs,
                                .left_out = &p->of_item};
     TRY(state_list_item_jobs(p->view, fan_out, &plans.jobs, p->err));
-    for (uint32_t i = 0; i < plans.jobs.count; i++)
+    uint32_t hidden = 0;
+    for (uint32_t i = 0; i < plans.jobs.count; i++) {
         plans.has_added_job |= !find(p, plans.jobs.serials[i])->has_items;
-    TRY(item_plans_make(&plans, p->view, p->err));
+        hidden += is_hidden(p, plans.jobs.serials[i]);
+    }
+    if (hidden > 0 && hidden == plans.jobs.count)
+        return STATUS_OK;
+    TRY(make_item_plans(p, &plans, hidden > 0));
 
     for (uint32_t i = 0; i < plans.jobs.count; i++) {
         struct node *node = find(p, plans.jobs.serials[i]);
@@ -587,6 +629,16 @@ static enum status plan_items(struct planner *p, const struct resume_request *re
 
 /* --- checks --- */
 
+static enum status check_scope(const struct planner *p)
+{
+    for (const struct node *node = p->nodes; node < p->nodes + p->count; node++) {
+        const bool changes = node->planned.action != RESUME_KEEP || node->planned.is_elsewhere;
+        if (changes && is_hidden(p, node->planned.serial))
+            return refuse_for_scope(p);
+    }
+    return STATUS_OK;
+}
+
 static enum status check_runs(const struct planner *p)
 {
     const bool is_of_call = p->round->row.trigger == TRIGGER_CALL && !round_is_item(&p->round->row);
@@ -608,6 +660,9 @@ static enum status check_runs(const struct planner *p)
 static enum status refuse_for_parent(const struct planner *p, uint64_t serial, uint64_t parent,
                                      const struct step_end *end)
 {
+    if (is_hidden(p, parent))
+        return refuse_for_scope(p);
+
     const bool can_mark = is_in_round(find(p, parent)) && end->status != RUN_SUCCESS;
     const char *advice =
         can_mark ? "repeat the parent too, or mark it as done (--mark-done)" : "repeat the parent, or trigger the job";
@@ -748,6 +803,7 @@ static enum status make_plan(struct planner *p, const struct resume_request *req
     plan_deleted(p);
     TRY(plan_partial(p, request));
 
+    TRY(check_scope(p));
     TRY(check_runs(p));
     return check_request(p, request);
 }
@@ -755,7 +811,7 @@ static enum status make_plan(struct planner *p, const struct resume_request *req
 enum status resume_plan_init_part(struct resume_plan *ret, struct state_view *view, const struct round *round,
                                   const struct resume_request *request, bool seeks_later, struct error *err)
 {
-    struct planner p = {.view = view, .round = round, .err = err};
+    struct planner p = {.view = view, .round = round, .request = request, .err = err};
     if (round->row.lost_parts)
         return error_set(err, STATUS_CONFLICT,
                          "retention has deleted runs of this round; trigger or replay its jobs instead");
@@ -799,7 +855,7 @@ enum status resume_plan_init(struct resume_plan *ret, struct state_view *view, c
     uint64_t gather = 0;
     TRY(state_parent_is_busy(view, round, &is_busy, &gather, err));
     if (gather != 0)
-        return fail_at_job(&(struct planner){.view = view, .err = err}, STATUS_CONFLICT, gather,
+        return fail_at_job(&(struct planner){.view = view, .request = request, .err = err}, STATUS_CONFLICT, gather,
                            "is gathering this item; wait until it has ended");
     if (is_busy)
         return error_set(err, STATUS_CONFLICT, "the round of all items is still open; wait until it has ended");

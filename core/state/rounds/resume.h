@@ -16,6 +16,7 @@ struct resume_mark {
     struct bytes outputs; /* values, which the caller has checked against the job's declaration */
     bool is_kept;         /* the step is not marked, and keeps its result: `outputs` only replaces its outputs */
 };
+struct scope;
 struct resume_request {
     const uint64_t *from; /* serials; none: all steps that failed, were cancelled, or were skipped for no parent */
     const struct resume_mark *marks; /* at most RESUME_MARKS_MAX */
@@ -23,6 +24,10 @@ struct resume_request {
     /* Level 4, without `from`. REPEAT_MISSING also leaves out the steps that were lost. */
     enum repeat repeat;
     bool all_items; /* level 9: `from` also repeats the items that have succeeded */
+    /* NULL: the caller sees all jobs. Otherwise the plan leaves the failures of other jobs alone, and is FORBIDDEN if
+     * it would change their steps or name them in a refusal. */
+    bool (*sees_job)(struct state_view *view, uint64_t serial, const struct scope *scope);
+    const struct scope *scope;
 };
 
 /* Numbers are on disk. */
@@ -55,8 +60,8 @@ struct resume_plan {
     struct buffer item_outputs; /* the value of COMMAND_FIELD_ITEM_OUTPUTS */
 };
 /* Reads up to some rows for each step, and for each host of a step that it repeats, so a large round belongs on the
- * thread pool. Refusals have a sentence for the user in `err`, which may name any job of the round: CONFLICT (open
- * steps, lost parts, nothing to resume, a step of `from` that its parents do not let run; with the field
+ * thread pool. Refusals have a sentence for the user in `err`, which may name any job that the caller sees: CONFLICT
+ * (open steps, lost parts, nothing to resume, a step of `from` that its parents do not let run; with the field
  * "/include_lost": only lost work is left), INVALID (a job of the request does not fit), TOO_MANY. */
 must_use enum status resume_plan_init(struct resume_plan *plan, struct state_view *view, const struct round *round,
                                       const struct resume_request *request, struct error *err);

@@ -157,9 +157,12 @@ class Pipelines(CtlCase):
         for path in (f"/rounds/{first}", "/rounds?job=top", "/jobs/top/pipeline"):
             self.api("GET", path, status=404, **c)
         self.api("POST", f"/rounds/{first}/resume", None, 404, **c)
-        for caller in (a, b, self.token("reader", "viewer")):
+        viewer = self.token("reader", "viewer")
+        for caller in (a, viewer):
             self.api("POST", f"/rounds/{first}/resume", None, 403, **caller)
+        for caller in (a, b, viewer):
             self.api("POST", f"/rounds/{first}/cancel", None, 403, **caller)
+        self.assertNotRegex(json.dumps(self.api("POST", f"/rounds/{first}/resume", None, 202, **b)), f'private|"top"|{self.jobs[0]}')
 
     # --- cancel and resume ---
 

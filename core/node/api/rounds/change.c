@@ -166,6 +166,8 @@ static enum status warn_of_superseded(struct round_change *change, struct round_
 
 static enum status prepare_cancel(struct round_change *change, struct round_reader *r, const struct graph *graph)
 {
+    TRY(round_check_scope(r, graph));
+
     enum status status = STATUS_OK;
     round_cancel_encode(&r->round.id, &change->command);
     for (uint32_t i = 0; i < graph->count && !r->round.row.is_cancelled && !status; i++) {
@@ -187,8 +189,6 @@ static enum status prepare_command(struct round_change *change, struct round_rea
     struct graph graph;
     graph_init(&graph, r->view, r->err);
     enum status status = round_survey(r, &graph);
-    if (status == STATUS_OK)
-        status = round_check_scope(r, &graph); /* before the body and the plan, whose refusals name jobs */
     if (status == STATUS_OK && change->change.type->variant == RESUMES)
         status = prepare_resume(change, r, &graph);
     else if (status == STATUS_OK)

@@ -4,6 +4,7 @@
 
 #include "node/api/rounds/rounds.h"
 #include "model/read_member.h"
+#include "model/scope.h"
 #include "state/rounds/late_success.h"
 #include "state/values/outputs.h"
 
@@ -162,7 +163,8 @@ enum status resume_body_mark_late_successes(struct resume_body *body, struct rou
         if (status != STATUS_OK)
             return or_absent(status);
 
-        TRY(or_absent(mark_late_success(body, serial, &step, r)));
+        if (scope_has_job(r->view, serial, r->scope))
+            TRY(or_absent(mark_late_success(body, serial, &step, r)));
     }
 }
 

@@ -2,6 +2,7 @@
 #include "node/views/rounds/round.h"
 
 #include "model/scope.h"
+#include "state/rounds/conditions.h"
 #include "state/sets/items.h"
 #include "state/tables.h"
 
@@ -17,6 +18,13 @@ bool round_is_visible(struct round_reader *r)
         if (scope_has_job(r->view, serial, r->scope))
             return true;
     return false;
+}
+
+bool round_other_is_visible(const struct round_reader *r, const struct id *id)
+{
+    struct error ignored; /* a damaged row is not visible */
+    struct round_reader other = {.view = r->view, .scope = r->scope, .err = &ignored};
+    return scope_sees_all(r->scope) || round_read(&other, id) == STATUS_OK;
 }
 
 enum status round_read(struct round_reader *r, const struct id *id)
@@ -49,6 +57,37 @@ enum status round_check_scope(struct round_reader *r, const struct graph *graph)
             (graph->is_truncated || !scope_has_job(r->view, graph->nodes[i]->serial, r->scope)))
             return error_set(r->err, STATUS_FORBIDDEN, "the round has steps outside the scope of this token");
     return round_is_item(&r->round.row) && !scope_sees_all(r->scope) ? check_scope_of_parent(r) : STATUS_OK;
+}
+
+/* The resume of an item decides the steps below all items again. */
+static enum status check_scope_below_items(const struct round_reader *r, struct error *err)
+{
+    const uint64_t first = (uint64_t)r->round.row.first;
+    struct item_jobs item_jobs;
+    TRY(state_list_item_jobs(r->view, first, &item_jobs, err));
+
+    struct link_walk below;
+    bool sees_all = true;
+    link_walk_init(&below, r->view, &children_table, first, err);
+    while (sees_all && link_walk_next(&below))
+        sees_all = item_jobs_have(&item_jobs, below.to) || scope_has_job(r->view, below.to, r->scope);
+    TRY(link_walk_end(&below, STATUS_OK));
+    if (sees_all)
+        return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN, "this item is followed by steps outside the scope of this token");
+}
+
+enum status round_plan_resume(const struct round_reader *r, const struct resume_request *request,
+                              struct resume_plan *ret, struct error *err)
+{
+    struct resume_request scoped = *request;
+    if (!scope_sees_all(r->scope)) {
+        scoped.sees_job = scope_has_job;
+        scoped.scope = r->scope;
+        if (round_is_item(&r->round.row))
+            TRY(check_scope_below_items(r, err));
+    }
+    return resume_plan_init(ret, r->view, &r->round, &scoped, err);
 }
 
 /* --- steps --- */

@@ -34,12 +34,17 @@ struct round_reader {
 must_use enum status round_read(struct round_reader *r, const struct id *id);
 /* Whether the scope has a step of `round`. False also for a damaged row, which other reads report. */
 bool round_is_visible(struct round_reader *r);
+bool round_other_is_visible(const struct round_reader *r, const struct id *id); /* the same for another round */
 /* Fills the empty graph with the steps of `round`, also with those that it is going to reach, and sets the members that
  * sum them up. `graph` NULL: only the members. */
 must_use enum status round_survey(struct round_reader *r, struct graph *graph);
 
 /* FORBIDDEN with a message unless the scope has each job of the graph, and of the parent round of an item. */
 must_use enum status round_check_scope(struct round_reader *r, const struct graph *graph);
+/* As resume_plan_init, but for the scope: it needs only the steps that would change, also in the parent round of an
+ * item. */
+must_use enum status round_plan_resume(const struct round_reader *r, const struct resume_request *request,
+                                       struct resume_plan *ret, struct error *err);
 /* Adds texts "JOB.NAME": the outputs that the step needs, and that the round will lack after this resume. */
 void round_find_missing_outputs(struct round_reader *r, const struct resume_request *request,
                                 const struct resume_plan *plan, uint64_t serial, struct buffer *ret);

@@ -312,8 +312,8 @@ static bool can_resume(const struct round_reader *r)
     int64_t broken = 0;
     for (int status = 0; status < RUN_STATUS_COUNT; status++)
         broken += status != RUN_PENDING && status != RUN_RUNNING && status != RUN_SUCCESS ? counts[status] : 0;
-    const bool works = broken > 0 && resume_plan_init(&plan, r->view, &r->round, &(struct resume_request){.from = NULL},
-                                                      &ignored) == STATUS_OK;
+    const bool works =
+        broken > 0 && round_plan_resume(r, &(struct resume_request){.from = NULL}, &plan, &ignored) == STATUS_OK;
     resume_plan_deinit(&plan);
     return works;
 }
