@@ -184,7 +184,7 @@ static void check_variable_name(const struct fields *fields, const char *name)
 void variable_document_read(cJSON *input, const char *name, bool was_secret, struct variable_wanted *ret,
                             struct field_errors *errors)
 {
-    static const char *const known[] = {"value", "secret", "tags", NULL};
+    static const char *const known[] = {"value", "secret", "secret_by_name", "tags", NULL};
     static const char *const of_answers[] = {"name", "version",    "created_at", "updated_at",    "updated_by",
                                              "key",  "managed_by", "unset",      "value_version", NULL};
     const struct field_names names = {.known = known, .more = nothing, .silent = of_answers};
@@ -196,7 +196,9 @@ void variable_document_read(cJSON *input, const char *name, bool was_secret, str
         field_errors_add(errors, "", "out of memory");
     ret->value = field_string(&fields, "value", "");
     ret->is_secret = field_bool(&fields, "secret", was_secret);
-    ret->is_declared = field_get(&fields, "value") == NULL && field_get(&fields, "secret") != NULL && ret->is_secret;
+    ret->says_secret = field_get(&fields, "secret") != NULL;
+    ret->is_by_name = field_bool(&fields, "secret_by_name", false);
+    ret->is_declared = field_get(&fields, "value") == NULL && ret->says_secret && ret->is_secret;
     if (field_get(&fields, "value") == NULL && !ret->is_declared)
         field_refuse(&fields, "value", "is required");
     ret->keeps_value = strcmp(ret->value, PLUGIN_SECRET_MASK) == 0;

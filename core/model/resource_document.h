@@ -23,6 +23,8 @@ bool lock_document(cJSON *input, const char *name, struct buffer *out, struct fi
 struct variable_wanted {
     const char *value; /* borrowed from the input */
     bool is_secret, keeps_value;
+    bool says_secret; /* the input has `secret` */
+    bool is_by_name;  /* the input repeats `secret_by_name` of a response or an export */
     bool is_declared; /* `secret: true` without a value, which is set elsewhere */
 };
 /* Reports errors. A secret stays one if the input does not say otherwise. */

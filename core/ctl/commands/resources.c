@@ -135,6 +135,8 @@ static void cell_variable(struct cell *cell)
 {
     if (json_has_true(cell->object, "unset"))
         buffer_append_string(cell->text, "(not set)");
+    else if (json_has_true(cell->object, "secret") && json_get(cell->object, "key") == NULL)
+        buffer_append_string(cell->text, "******** (not encrypted)");
     else
         cell_string(cell);
 }
@@ -538,6 +540,8 @@ int resource_store(struct invocation *invocation, enum kind kind, const char *na
     if (code != EXIT_CODE_OK)
         return code;
     const char *result = *etag == '\0' ? "created" : compares && is_same ? "unchanged" : "updated";
+    if (kind == KIND_VARIABLE && json_has_true(answer, "secret"))
+        more = "secret";
     (void)snprintf(what, sizeof what, "%s%s%s%s", dry_run ? "is valid and would be " : "", result,
                    more != NULL ? ": " : "", more != NULL ? more : "");
     show_warnings(NULL, json_get(answer, "warnings"));

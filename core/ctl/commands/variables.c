@@ -16,6 +16,7 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
+#include "lib/options/secret_name.h"
 
 enum { READ_MAX = PLUGIN_SECRET_MAX + 2 }; /* with the end of its line */
 static const char mask[] = "********";
@@ -70,30 +71,32 @@ static int read_value(const char *name, const char *path, bool is_secret, struct
     return EXIT_CODE_OK;
 }
 
-/* Without flags for them, the server keeps the tags. */
-static int store(struct invocation *invocation, const char *name, const char *etag, const char *value, bool is_secret)
+/* Without flags for them, the server keeps the tags, and decides whether the variable is secret. */
+static int store(struct invocation *invocation, const char *name, const char *etag, const char *value)
 {
     const struct arguments *arguments = &invocation->arguments;
+    const bool is_set = strcmp(arguments->command->name, "set") == 0;
+    const bool says_secret = is_set && arguments_has(arguments, "secret");
     cJSON *document = cJSON_CreateObject();
     int code = EXIT_CODE_REFUSED;
     if (cJSON_AddStringToObject(document, "value", value) == NULL ||
-        cJSON_AddBoolToObject(document, "secret", is_secret) == NULL)
+        (says_secret &&
+         cJSON_AddBoolToObject(document, "secret", arguments_switch(arguments, "secret", false)) == NULL))
         (void)complain_no_memory();
     else
-        code = strcmp(arguments->command->name, "set") == 0 ? resource_put_scope(arguments, document) : EXIT_CODE_OK;
+        code = is_set ? resource_put_scope(arguments, document) : EXIT_CODE_OK;
     if (code == EXIT_CODE_OK)
-        code = resource_store(invocation, KIND_VARIABLE, name, etag, document, is_secret ? "secret" : NULL);
+        code = resource_store(invocation, KIND_VARIABLE, name, etag, document, NULL);
     cJSON_Delete(document);
     return code;
 }
 
 /* The server shows the mask for a secret, and takes it for the stored value. */
-static int keep_value(struct invocation *invocation, const char *name, const char *etag, const cJSON *present,
-                      bool is_secret)
+static int keep_value(struct invocation *invocation, const char *name, const char *etag, const cJSON *present)
 {
     const char *value = json_get_string(present, "value");
     if (value != NULL)
-        return store(invocation, name, etag, value, is_secret);
+        return store(invocation, name, etag, value);
     complain(NULL, "there is no variable \"%s\" whose value could be kept", name);
     return EXIT_CODE_NOT_FOUND;
 }
@@ -114,9 +117,13 @@ static int run_variable_set(struct invocation *invocation)
     int code = resource_find(invocation, KIND_VARIABLE, name, &present, etag);
     if (code != EXIT_CODE_OK)
         return code;
-    bool is_secret = arguments_switch(arguments, "secret", json_has_true(present, "secret"));
+    /* A name is only a guess, so such a value is still taken from the command line. */
+    const bool is_masked = present != NULL ? json_has_true(present, "secret") : secret_name(name, strlen(name));
+    const bool is_by_name = present == NULL || json_has_true(present, "secret_by_name");
+    const bool hides_input = arguments_switch(arguments, "secret", is_masked);
+    const bool is_secret = arguments_switch(arguments, "secret", is_masked && !is_by_name);
     if (keeps_value)
-        code = keep_value(invocation, name, etag, present, is_secret);
+        code = keep_value(invocation, name, etag, present);
     cJSON_Delete(present);
     if (keeps_value)
         return code;
@@ -127,9 +134,9 @@ static int run_variable_set(struct invocation *invocation)
             name);
     buffer_init(&text, READ_MAX);
     if (value == NULL)
-        code = read_value(name, path, is_secret, &text);
+        code = read_value(name, path, hides_input, &text);
     if (code == EXIT_CODE_OK)
-        code = store(invocation, name, etag, value != NULL ? value : text.data != NULL ? text.data : "", is_secret);
+        code = store(invocation, name, etag, value != NULL ? value : text.data != NULL ? text.data : "");
     if (text.data != NULL)
         explicit_bzero(text.data, text.size);
     buffer_deinit(&text);
@@ -144,8 +151,8 @@ static int rotate_one(struct invocation *invocation, const char *name)
     char etag[128];
     cJSON *present;
     int code = resource_find(invocation, KIND_VARIABLE, name, &present, etag);
-    if (code == EXIT_CODE_OK && present != NULL) /* else somebody has just deleted it */
-        code = store(invocation, name, etag, mask, true);
+    if (code == EXIT_CODE_OK && json_has_true(present, "secret")) /* else somebody has just changed it */
+        code = store(invocation, name, etag, mask);
     cJSON_Delete(present);
     return code;
 }
@@ -202,7 +209,8 @@ const struct command command_variable_get = {
 };
 
 static const struct flag variable_flags[] = {
-    {"secret", 0, FLAG_SWITCH, NULL, "encrypt the value and never show it (default: unchanged)"},
+    {"secret", 0, FLAG_SWITCH, NULL,
+     "encrypt the value and never show it (default: unchanged, or by its name); =false shows it"},
     {"from-file", 0, FLAG_TEXT, "FILE", "file with the value; a final newline is removed"},
     {"keep-value", 0, FLAG_SWITCH, NULL, "keep the value, and change only the other settings"},
     SCOPE_FLAGS,
@@ -223,9 +231,11 @@ const struct command command_variable_set = {
                 "chronosctl variable set DB_PASSWORD --secret < password.txt\n"
                 "chronosctl variable set DB_PASSWORD --keep-value --tag team=backend\n"
                 "chronosctl job update nightly --env 'PGPASSWORD=${var:DB_PASSWORD}'\n",
-    .details = "The next attempt of each run gets the new value. Without VALUE and --from-file, the value comes from\n"
-               "standard input. A secret is never taken from the command line, which other users can read. Chronos\n"
-               "generates the encryption key when you store the first secret.\n",
+    .details =
+        "The next attempt of each run gets the new value. Without VALUE and --from-file, the value comes from\n"
+        "standard input. A new variable with a name such as DB_PASSWORD is a secret even without --secret. With\n"
+        "--secret, the value is never taken from the command line, which other users can read. Chronos generates\n"
+        "the encryption key when you store the first secret.\n",
 };
 
 const struct command command_variable_delete = {
@@ -253,5 +263,5 @@ const struct command command_variable_rotate = {
     .run = run_variable_rotate,
     .summary = "Encrypt all secrets with the newest key",
     .examples = "chronosctl variable rotate\n",
-    .details = "Afterwards no secret needs an older key.\n",
+    .details = "Afterwards no secret needs an older key, and none is unencrypted.\n",
 };

@@ -33,7 +33,9 @@ struct masker {
     atomic_uint references;
     atomic_bool is_over_limit;
     pthread_mutex_t lock;
-    struct text_set secrets;
+    struct text_set secrets; /* with the guesses */
+    struct text_set guesses; /* only a list, which never changes */
+    struct masker *certain;  /* if there are guesses: the masker without them; NULL: there are only guesses */
     struct stream streams[MASKER_STREAMS];
 };
 
@@ -69,7 +71,8 @@ enum status masker_new(struct text_set *secrets, struct masker **ret, struct err
     }
     text_set_seal(secrets);
     masker->secrets = *secrets;
-    *secrets = (struct text_set){.count = 0};
+    *secrets = masker->guesses = (struct text_set){.count = 0};
+    masker->certain = NULL;
     atomic_init(&masker->references, 1);
     atomic_init(&masker->is_over_limit, false);
     (void)pthread_mutex_init(&masker->lock, NULL); /* needs no resource that could run out */
@@ -79,18 +82,63 @@ enum status masker_new(struct text_set *secrets, struct masker **ret, struct err
     return STATUS_OK;
 }
 
-void masker_put_texts(struct masker *masker, struct buffer *out)
+static void add_texts(struct text_set *to, const struct text_set *from)
 {
-    put_u32(out, masker != NULL ? masker->secrets.count : 0);
-    if (masker == NULL)
-        return;
+    for (uint32_t i = 0; i < from->count; i++)
+        text_set_add(to, text_set_get(from, i));
+}
 
-    (void)pthread_mutex_lock(&masker->lock);
-    for (uint32_t i = 0; i < masker->secrets.count; i++) {
-        const struct bytes text = text_set_get(&masker->secrets, i);
+enum status masker_add_guesses(struct masker **masker, struct text_set *guesses, struct error *err)
+{
+    if (guesses->count == 0 && guesses->failed != STATUS_NO_MEMORY)
+        return STATUS_OK;
+
+    struct text_set all = {.count = 0};
+    if (*masker != NULL)
+        add_texts(&all, &(*masker)->secrets);
+    add_texts(&all, guesses);
+    const bool lacks_memory = guesses->failed == STATUS_NO_MEMORY || all.failed == STATUS_NO_MEMORY;
+    all.failed = lacks_memory ? STATUS_NO_MEMORY : STATUS_OK;
+
+    struct masker *wider = NULL;
+    const enum status status = masker_new(&all, &wider, err);
+    if (wider == NULL) {
+        text_set_deinit(guesses);
+        return status;
+    }
+    wider->guesses = *guesses;
+    *guesses = (struct text_set){.count = 0};
+    wider->certain = *masker;
+    *masker = wider;
+    return STATUS_OK;
+}
+
+static struct masker *without_guesses(struct masker *masker)
+{
+    return masker != NULL && masker->guesses.count > 0 ? masker->certain : masker;
+}
+
+static void put_texts(const struct text_set *texts, struct buffer *out)
+{
+    put_u32(out, texts->count);
+    for (uint32_t i = 0; i < texts->count; i++) {
+        const struct bytes text = text_set_get(texts, i);
         put_blob(out, text.data, text.size);
     }
-    (void)pthread_mutex_unlock(&masker->lock);
+}
+
+void masker_put_texts(struct masker *masker, struct buffer *out)
+{
+    static const struct text_set none;
+    struct masker *certain = without_guesses(masker);
+    if (certain != NULL) {
+        (void)pthread_mutex_lock(&certain->lock);
+        put_texts(&certain->secrets, out);
+        (void)pthread_mutex_unlock(&certain->lock);
+    } else {
+        put_texts(&none, out);
+    }
+    put_texts(masker != NULL ? &masker->guesses : &none, out);
 }
 
 struct masker *masker_ref(struct masker *masker)
@@ -107,6 +155,8 @@ void masker_unref(struct masker *masker)
     for (size_t i = 0; i < MASKER_STREAMS; i++)
         stream_deinit(&masker->streams[i]);
     text_set_deinit(&masker->secrets);
+    text_set_deinit(&masker->guesses);
+    masker_unref(masker->certain);
     (void)pthread_mutex_destroy(&masker->lock);
     free(masker);
 }
@@ -353,6 +403,7 @@ bool masker_finds(struct masker *masker, struct bytes text)
 {
     struct stream stream;
     struct buffer out;
+    masker = without_guesses(masker);
     if (masker == NULL)
         return false;
     stream_init(&stream);

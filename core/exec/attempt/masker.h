@@ -18,7 +18,11 @@ struct masker;
 
 /* Takes the texts, also if it fails. *ret is NULL if there are none. Errors are those in secrets->failed. */
 must_use enum status masker_new(struct text_set *secrets, struct masker **ret, struct error *err);
-/* Appends a u32 count and the texts as blobs, from which another process can make the same masker. Accepts NULL. */
+/* Replaces *masker, which may be NULL, by one that also masks these texts. They may be no secrets, so masker_finds
+ * ignores them, and those beyond the size limit are left out. Takes the texts, also if it fails. NO_MEMORY. */
+must_use enum status masker_add_guesses(struct masker **masker, struct text_set *guesses, struct error *err);
+/* Appends the secrets and then the guesses, each as a u32 count and blobs. Another process can make the same masker
+ * from them. Accepts NULL. */
 void masker_put_texts(struct masker *masker, struct buffer *out);
 struct masker *masker_ref(struct masker *masker); /* both accept NULL */
 void masker_unref(struct masker *masker);
@@ -31,7 +35,7 @@ void masker_note_limit(struct masker *masker);
 /* Appends what it has held back. `is_cut`: the writer may not have finished. */
 void masker_end(struct masker *masker, uint32_t stream, bool is_cut, struct buffer *out);
 
-/* True if the text has a whole secret, or without memory. `masker` may be NULL. */
+/* True if the text has a whole secret that is no guess, or without memory. `masker` may be NULL. */
 bool masker_finds(struct masker *masker, struct bytes text);
 
 /* Masks a message in place, and cuts it to `capacity` with its NUL. A message may have cut a value at its end, or

@@ -138,7 +138,8 @@ struct collecting {
     const cJSON *config;
     struct config_files *files;
     struct text_set secrets;
-    uint32_t secret_count;
+    struct text_set guesses; /* of variables that are secret only by their names */
+    uint32_t secret_count;   /* without the guesses */
 };
 
 static void collect(void *arg, struct bytes secret)
@@ -159,12 +160,15 @@ static enum status resolve_collecting(void *arg, const char *kind, const char *n
         status = error_set(err, STATUS_BUSY, "a file is being read");
     else
         status = inner.resolve(inner.arg, kind, name, out, err);
-    if (status == STATUS_OK && out->size > before &&
-        (strcmp(kind, "var") != 0 || variables_is_secret(&c->variables, name))) {
-        plugin_secret_parts(c->config, out->data + before, collect, &c->secrets);
-        c->secret_count++;
-    }
-    return status;
+    if (status != STATUS_OK || out->size <= before)
+        return status;
+
+    const enum secrecy secrecy = strcmp(kind, "var") == 0 ? variables_secrecy(&c->variables, name) : SECRECY_FULL;
+    if (secrecy != SECRECY_NONE)
+        plugin_secret_parts(c->config, out->data + before, collect,
+                            secrecy == SECRECY_FULL ? &c->secrets : &c->guesses);
+    c->secret_count += secrecy == SECRECY_FULL;
+    return STATUS_OK;
 }
 
 static const char *find_value(void *arg, const struct value_reference *reference, bool *ret_is_json)
@@ -235,7 +239,11 @@ enum status run_params(const struct plugin_instance *instance, struct attempt *a
         status = inherited_find_secrets(attempt->job, collect, &c.secrets, err);
     if (status == STATUS_OK)
         status = masker_new(&c.secrets, &masker, err);
+    if (status == STATUS_OK)
+        status = masker_add_guesses(&masker, &c.guesses, err);
     if (status != STATUS_OK) {
+        masker_unref(masker);
+        text_set_deinit(&c.guesses);
         text_set_deinit(&c.secrets);
         dotenv_free(env_file);
         plugin_params_deinit(&params);

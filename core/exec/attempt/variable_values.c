@@ -1,5 +1,6 @@
 #include "exec/attempt/variable_values.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "lib/base/limits.h"
@@ -57,19 +58,60 @@ struct plugin_secret_resolver variables_resolver(struct variables *variables)
     return (struct plugin_secret_resolver){.resolve = resolve, .arg = variables};
 }
 
-bool variables_is_secret(const struct variables *variables, const char *name)
+/* Agents of 0.9.0 refuse other kinds than plain and secret. So a variable whose name suggests a secret has a second
+ * row, "?NAME", whose value is its enum secrecy as a digit. Those agents ignore it, and nodes of 0.9.0 do not send it.
+ */
+enum { SECRECY_ROW_NAME_SIZE = 1 + JOB_NAME_MAX + 1 };
+
+static const char *name_secrecy_row(const char *name, char out[SECRECY_ROW_NAME_SIZE])
 {
-    const char *row = find_row(variables->rows, name);
-    struct variable variable;
-    struct error ignored; /* the resolver reports it */
-    if (row[0] != '{')
-        return row[0] != ASSIGNED_PLAIN;
-    return variable_look(name, (struct bytes){row, strlen(row)}, &variable, &ignored) != STATUS_OK ||
-           variable.is_secret;
+    (void)snprintf(out, SECRECY_ROW_NAME_SIZE, "?%s", name); /* no variable has a longer name */
+    return out;
 }
 
-static void assign(const struct keyring *keys, const char *name, const char *row, struct buffer *out)
+static enum secrecy secrecy_of(const struct variable *variable)
 {
+    if (variable->is_by_name)
+        return SECRECY_BY_NAME;
+    return variable->is_secret ? SECRECY_FULL : SECRECY_NONE;
+}
+
+enum secrecy variables_secrecy(const struct variables *variables, const char *name)
+{
+    const char *row = find_row(variables->rows, name);
+    if (row[0] == '{') {
+        struct variable variable;
+        struct error ignored; /* the resolver reports it */
+        const enum status status = variable_look(name, (struct bytes){row, strlen(row)}, &variable, &ignored);
+        return status == STATUS_OK ? secrecy_of(&variable) : SECRECY_FULL;
+    }
+
+    char second_name[SECRECY_ROW_NAME_SIZE];
+    const char *second = find_row(variables->rows, name_secrecy_row(name, second_name));
+    if (second[0] != '\0' && second[1] >= '0' && second[1] <= '0' + SECRECY_FULL)
+        return (enum secrecy)(second[1] - '0');
+    if (row[0] != ASSIGNED_PLAIN)
+        return SECRECY_FULL;
+    return variable_name_is_secret(name) ? SECRECY_BY_NAME : SECRECY_NONE;
+}
+
+static void assign_value(const struct variables *variables, const char *name, enum secrecy secrecy, const char *value,
+                         struct buffer *out)
+{
+    /* An agent of 0.9.0 would fail an output that contains the value. */
+    const bool is_secret = secrecy == SECRECY_FULL || (secrecy == SECRECY_BY_NAME && !variables->has_outputs);
+    run_assignment_add_variable(out, name, is_secret ? ASSIGNED_SECRET : ASSIGNED_PLAIN, value);
+    if (secrecy == SECRECY_FULL || !variable_name_is_secret(name))
+        return;
+
+    char second_name[SECRECY_ROW_NAME_SIZE];
+    const char digit[] = {(char)('0' + secrecy), '\0'};
+    run_assignment_add_variable(out, name_secrecy_row(name, second_name), ASSIGNED_PLAIN, digit);
+}
+
+static void assign(const struct variables *variables, const char *name, const char *row, struct buffer *out)
+{
+    const struct keyring *keys = variables->keys;
     struct variable variable;
     struct buffer value;
     struct error err;
@@ -79,8 +121,7 @@ static void assign(const struct keyring *keys, const char *name, const char *row
     else if (variable_read(keys, name, (struct bytes){row, strlen(row)}, &variable, &value, &err) != STATUS_OK)
         run_assignment_add_variable(out, name, ASSIGNED_UNREADABLE, err.message);
     else
-        run_assignment_add_variable(out, name, variable.is_secret ? ASSIGNED_SECRET : ASSIGNED_PLAIN,
-                                    value.size > 0 ? value.data : "");
+        assign_value(variables, name, secrecy_of(&variable), value.size > 0 ? value.data : "", out);
     if (value.size > 0)
         explicit_bzero(value.data, value.size);
     buffer_deinit(&value);
@@ -90,7 +131,7 @@ void variables_assign(const struct variables *variables, struct buffer *out)
 {
     for (size_t at = 0; at < variables->rows.size;) {
         const char *name = (const char *)variables->rows.data + at, *row = next_text(name);
-        assign(variables->keys, name, row, out);
+        assign(variables, name, row, out);
         at += (size_t)(next_text(row) - name);
     }
 }

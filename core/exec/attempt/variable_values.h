@@ -12,9 +12,16 @@
 struct variables {
     struct bytes rows;
     const struct keyring *keys;
+    bool has_outputs; /* the job declares outputs; only variables_assign needs it */
 };
 struct plugin_secret_resolver variables_resolver(struct variables *variables); /* borrows it */
-bool variables_is_secret(const struct variables *variables, const char *name); /* also true if it cannot be read */
+
+enum secrecy {
+    SECRECY_NONE,
+    SECRECY_BY_NAME, /* masked, but it fails nothing */
+    SECRECY_FULL,    /* also if the variable cannot be read */
+};
+enum secrecy variables_secrecy(const struct variables *variables, const char *name);
 /* Appends the rows as an assignment has them, decrypted. Check out->failed. */
 void variables_assign(const struct variables *variables, struct buffer *out);
 

@@ -157,7 +157,7 @@ bool start_order_write(struct attempt *attempt, const struct chronos_run *run)
     return out->failed == STATUS_OK;
 }
 
-static enum status take_masker(struct reader *body, struct masker **ret, struct error *err)
+static struct text_set take_texts(struct reader *body)
 {
     struct text_set secrets = {.count = 0};
     for (uint32_t left = wire_take_count(body, sizeof(uint32_t)); left > 0; left--) {
@@ -165,7 +165,16 @@ static enum status take_masker(struct reader *body, struct masker **ret, struct 
         if (text.size > 0)
             text_set_add(&secrets, text);
     }
-    return masker_new(&secrets, ret, err);
+    return secrets;
+}
+
+static enum status take_masker(struct reader *body, struct masker **ret, struct error *err)
+{
+    struct text_set texts = take_texts(body);
+    TRY(masker_new(&texts, ret, err));
+
+    texts = take_texts(body);
+    return masker_add_guesses(ret, &texts, err);
 }
 
 enum status start_order_take(const struct reader *body, struct attempt *attempt, struct start_order *ret,

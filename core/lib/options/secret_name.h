@@ -1,5 +1,5 @@
 /* Decides by a value's name whether the value is secret; docs/reference/api.md "Secrets" has the rule. Pure;
- * any thread. */
+ * any thread. From feature level 10 on, the result of a log entry depends on it (lib/secrets/variable.h). */
 #ifndef CHRONOS_LIB_OPTIONS_SECRET_NAME_H
 #define CHRONOS_LIB_OPTIONS_SECRET_NAME_H
 

@@ -1,1 +1,1 @@
-chronos_module(secrets USES chronos_base PkgConfig::CRYPTO)
+chronos_module(secrets USES chronos_base chronos_options PkgConfig::CRYPTO)

@@ -5,6 +5,7 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
+#include "lib/options/secret_name.h"
 
 /* Nonce and tag, in base64. */
 enum { SEALED_MAX = (PLUGIN_SECRET_MAX + 64) / 3 * 4 };
@@ -46,6 +47,29 @@ void variable_write_unset(const char *name, struct buffer *out)
     json_object_end(&w);
 }
 
+bool variable_name_is_secret(const char *name)
+{
+    return secret_name(name, strlen(name));
+}
+
+bool variable_document_is_by_name(const char *name, const cJSON *document)
+{
+    if (json_has_true(document, "secret"))
+        return json_has_true(document, VARIABLE_BY_NAME);
+    return !json_has_true(document, VARIABLE_PUBLIC) && variable_name_is_secret(name);
+}
+
+void variable_append_mark(const char *name, const struct variable *variable, struct buffer *document)
+{
+    const bool is_encrypted_by_name = variable->is_secret && variable->is_by_name;
+    const bool is_public = !variable_is_masked(variable) && variable_name_is_secret(name);
+    if (document->failed != STATUS_OK || !(is_encrypted_by_name || is_public))
+        return;
+
+    document->size--; /* the closing brace */
+    buffer_appendf(document, ",\"%s\":true}", is_public ? VARIABLE_PUBLIC : VARIABLE_BY_NAME);
+}
+
 static enum status read_document(const char *name, struct bytes document, cJSON **ret, struct variable *ret_variable,
                                  struct error *err)
 {
@@ -56,6 +80,7 @@ static enum status read_document(const char *name, struct bytes document, cJSON 
     if (status == STATUS_OK && !cJSON_IsString(json_get(json, "value")))
         status = error_set(err, STATUS_CORRUPT, "it has no value");
     variable.is_secret = json_has_true(json, "secret");
+    variable.is_by_name = variable_document_is_by_name(name, json);
     variable.is_unset = json_has_true(json, "unset");
     if (status == STATUS_OK && variable.is_secret && !variable.is_unset &&
         (!cJSON_IsString(key) || strlen(key->valuestring) >= sizeof variable.key))

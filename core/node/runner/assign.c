@@ -51,7 +51,7 @@ static struct run_assignment describe(const struct runner *runner, const struct 
 }
 
 static enum status add_variables(struct runner *runner, const struct job *job, const struct open_run *run,
-                                 struct buffer *out, struct error *err)
+                                 const struct run_values *values, struct buffer *out, struct error *err)
 {
     const struct state *state = cluster_state(runner->cluster);
     struct buffer rows;
@@ -59,7 +59,9 @@ static enum status add_variables(struct runner *runner, const struct job *job, c
                                         run->extras.approval.inputs, false, &rows, err);
     if (status == STATUS_OK) {
         variables_withhold(&rows, &(struct variables_user){.state = state, .job = job});
-        variables_assign(&(struct variables){.rows = buffer_bytes(&rows), .keys = runner->config.keys}, out);
+        const struct variables variables = {
+            .rows = buffer_bytes(&rows), .keys = runner->config.keys, .has_outputs = values->declared.size > 0};
+        variables_assign(&variables, out);
     }
     buffer_deinit(&rows);
     return status;
@@ -123,7 +125,7 @@ static enum status add_texts(struct runner *runner, const struct job *job, const
     const size_t values_at = memory->size;
     buffer_append(memory, encoded.data, encoded.size);
     const size_t variables_at = memory->size;
-    if (add_variables(runner, job, run, memory, err) != STATUS_OK)
+    if (add_variables(runner, job, run, &values, memory, err) != STATUS_OK)
         return err->code;
     if (memory->failed != STATUS_OK)
         return error_set(err, memory->failed, "config, values and variables of a run on a host must fit into 1 MiB");

@@ -192,7 +192,7 @@ static struct bytes text_of(const char *text)
 
 static struct bytes value_of_variable(const struct input *input)
 {
-    if (input->value[0] == '\0')
+    if (input->value[0] == '\0' || input_is_secret(input))
         return text_of(input_is_secret(input) ? "(secret)" : "...");
     return document_member(text_of(input->value), "value");
 }

@@ -59,6 +59,8 @@ class Variables(TestCase):
                 self.level_2(node)
             first, second, third = cluster.nodes
             self.assertIn("secrets.key_file", first.put("/api/v1/variables/PW", {"value": "s3cret", "secret": True}).json["detail"])
+            by_name = first.put("/api/v1/variables/DB_PASSWORD", {"value": "s3cret"}).json
+            self.assertEqual((by_name["value"], "key" in by_name, by_name["warning_details"][0]["code"]), ("********", False, "secret_not_encrypted"))
             for node in (first, second):
                 path = node.work / "keys"
                 path.write_text(KEYS[0] + "\n")

@@ -4,8 +4,12 @@
 #include <string.h>
 
 #include "lib/base/array.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
+#include "lib/base/json_get.h"
+#include "lib/options/schema.h"
+#include "lib/secrets/variable.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/audit_action.h"
@@ -116,11 +120,56 @@ static enum status find_job(struct audit_query *query, struct state_view *view, 
 
 /* --- the walk --- */
 
-static void list_row(struct audit_query *query, struct bytes json)
+/* Whether the row is about a variable whose name suggests a secret, and which has not been declared public. */
+static bool may_have_secret(struct state_view *view, const cJSON *row)
+{
+    const char *name = json_get_text(json_get(row, "target"), "name");
+    if (!variable_name_is_secret(name))
+        return false;
+
+    struct resource_row stored;
+    struct variable variable;
+    struct error ignored; /* the variable may be deleted */
+    if (state_get_resource(view, RESOURCE_VARIABLE, name, &stored, &ignored) != STATUS_OK)
+        return true;
+    return variable_look(name, stored.document, &variable, &ignored) != STATUS_OK || variable_is_masked(&variable);
+}
+
+/* Older releases have logged the values of such variables. */
+static void list_variable_row(struct audit_query *query, struct state_view *view, struct bytes json)
+{
+    auto_json cJSON *row = cJSON_ParseWithLength(json.data, json.size);
+    bool is_done = row != NULL;
+    if (is_done && may_have_secret(view, row)) {
+        static const char *const sides[] = {"before", "after"};
+        for (size_t i = 0; i < sizeof sides / sizeof *sides; i++) {
+            cJSON *value = json_get(json_get(row, sides[i]), "value");
+            if (cJSON_IsString(value))
+                is_done &= cJSON_SetValuestring(value, PLUGIN_SECRET_MASK) != NULL;
+        }
+    }
+
+    if (is_done)
+        json_tree(&query->w, row);
+    else
+        query->text.failed = STATUS_NO_MEMORY;
+}
+
+static bool is_of_variable(struct bytes json)
+{
+    static const char type[] = "{\"type\":\"variable\"";
+    const struct bytes target = audit_member(json, "target");
+    return target.size >= strlen(type) && memcmp(target.data, type, strlen(type)) == 0;
+}
+
+/* Lines are never masked, because that would break their hash chain. */
+static void list_row(struct audit_query *query, struct state_view *view, struct bytes json)
 {
     if (query->is_lines) {
         buffer_append(&query->text, json.data, json.size);
         buffer_append_char(&query->text, '\n');
+    } else if (is_of_variable(json)) {
+        list_variable_row(query, view, json);
     } else {
         json_raw(&query->w, json.data, json.size);
     }
@@ -128,7 +177,7 @@ static void list_row(struct audit_query *query, struct bytes json)
 }
 
 /* False: the page ends here. */
-static bool read_row(struct audit_query *query, struct rows *rows)
+static bool read_row(struct audit_query *query, struct state_view *view, struct rows *rows)
 {
     struct audit_row row;
     memcpy(query->next, rows->key.bytes, sizeof query->next);
@@ -138,7 +187,7 @@ static bool read_row(struct audit_query *query, struct rows *rows)
         return false;
     query->examined++;
     if (wants(query, row.json))
-        list_row(query, row.json);
+        list_row(query, view, row.json);
     return query->is_rising || row.stamp_ms >= query->since_ms; /* no older row is from a later time */
 }
 
@@ -183,7 +232,7 @@ static enum status read_log(void *data, struct state_view *view, struct buffer *
         json_array_begin(&query->w);
     }
     struct rows rows = query->is_rising ? rows_from(view, all, &from, err) : rows_backward(view, all, &from, err);
-    while (status == STATUS_OK && rows_next_key(&rows) && read_row(query, &rows))
+    while (status == STATUS_OK && rows_next_key(&rows) && read_row(query, view, &rows))
         continue;
     if (!query->is_lines) {
         json_array_end(&query->w);

@@ -5,6 +5,7 @@
 
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
+#include "lib/secrets/variable.h"
 #include "node/api/jobs/delegate.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/plans/plan.h"
@@ -75,6 +76,7 @@ static enum status read_stored_job(const struct plan *plan, struct plan_item *it
     return row.enabled || item->disables ? STATUS_OK : read_disabling(plan, item, view, &row, err);
 }
 
+/* For a document as responses show it. */
 static bool is_secret(const struct plan_item *item, struct bytes document)
 {
     return item->kind == PLAN_VARIABLE && texts_equal(document_member(document, "secret"), (struct bytes){"true", 4});
@@ -124,7 +126,10 @@ static enum status read_stored(const struct plan *plan, struct plan_item *item, 
     item->job = resource.job;
     item->stored.version = resource.row.version;
     item->stored.created_ms = resource.row.created_ms;
-    item->stored.is_secret = is_secret(item, resource.row.document);
+    struct variable variable = {.is_secret = false};
+    if (item->kind == PLAN_VARIABLE)
+        TRY(variable_look(item->name, resource.row.document, &variable, err));
+    item->stored.is_secret = variable_is_masked(&variable);
     return judge_omitted_tags(plan, item, view, resource.row.document, err);
 }
 

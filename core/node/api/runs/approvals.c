@@ -6,6 +6,7 @@
 
 #include "exec/attempt/params.h"
 #include "lib/base/json_get.h"
+#include "lib/secrets/variable.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/list_filters.h"
 #include "node/api/request/pagination.h"
@@ -80,6 +81,16 @@ static bool lay_over(cJSON *document, const cJSON *overrides)
     return false;
 }
 
+/* A record of an older release has the plain document of a variable that is secret by its name. */
+static bool is_secret_variable(const struct input *input)
+{
+    struct variable variable;
+    struct error ignored; /* a record without the document shows no value */
+    const struct bytes document = {input->value, strlen(input->value)};
+    return input_is_secret(input) ||
+           (variable_look(input->name, document, &variable, &ignored) == STATUS_OK && variable_is_masked(&variable));
+}
+
 /* Appends "variables" for an open run: the values that its record binds. */
 static enum status append_variables(struct state_view *view, const struct id *execution, const struct caller *caller,
                                     struct buffer *out, struct error *err)
@@ -88,8 +99,10 @@ static enum status append_variables(struct state_view *view, const struct id *ex
     const enum status status = state_get_open(view, execution, &run, err);
     uint32_t count = 0;
     for (struct input input = {.value = NULL}; !status && inputs_next(run.extras.approval.inputs, &input);) {
-        const bool is_masked = input_is_secret(&input) || job_reader(caller) == PLUGIN_READER_ANYBODY;
-        if (input.kind != INPUT_VARIABLE || (!is_masked && input.value[0] == '\0'))
+        if (input.kind != INPUT_VARIABLE)
+            continue;
+        const bool is_masked = is_secret_variable(&input) || job_reader(caller) == PLUGIN_READER_ANYBODY;
+        if (!is_masked && input.value[0] == '\0')
             continue;
         const struct bytes value = is_masked
                                        ? (struct bytes){"\"" PLUGIN_SECRET_MASK "\"", sizeof PLUGIN_SECRET_MASK + 1}

@@ -6,6 +6,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/scope.h"
 #include "lib/base/secret_reference.h"
+#include "lib/secrets/variable.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/runs/inputs.h"
@@ -224,7 +225,8 @@ static enum status check_served(struct apply *a, const cJSON *variable, uint64_t
 }
 
 /* As with a default, only a change bars its author. A secret bars nobody: whoever rotates it would never approve again.
- * The record has no copy of it, which would outlive the secret and its key. */
+ * The record has no copy of it, which would outlive the secret and its key. A secret by name is copied as it is stored,
+ * because its change must not fail the run. */
 static enum status record_variable(struct apply *a, uint64_t serial, const char *name)
 {
     struct buffer *document = &a->state->scratch, *inputs = &a->state->inputs;
@@ -244,9 +246,10 @@ static enum status record_variable(struct apply *a, uint64_t serial, const char 
         return status;
     if (variable != NULL && !(status = check_served(a, variable, serial))) {
         const bool is_secret = json_has_true(variable, "secret");
-        const bool is_kept = !is_secret && document->size <= VARIABLE_KEPT_MAX;
-        inputs_add(inputs, &(struct input){INPUT_VARIABLE, name, "", by, key, is_secret ? VALUE_TEXT : VALUE_JSON,
-                                           is_kept ? document->data : ""});
+        const bool is_by_name = a->level >= LEVEL_SECRET_NAMES && variable_document_is_by_name(name, variable);
+        const bool is_kept = (!is_secret || is_by_name) && document->size <= VARIABLE_KEPT_MAX;
+        const enum value_kind kind = is_secret || is_by_name ? VALUE_TEXT : VALUE_JSON;
+        inputs_add(inputs, &(struct input){INPUT_VARIABLE, name, "", by, key, kind, is_kept ? document->data : ""});
         record_bar(a, !is_secret && row.version > 1 ? by : "");
     }
     cJSON_Delete(variable);

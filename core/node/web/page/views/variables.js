@@ -12,12 +12,17 @@ const SHOWN = 200;
 const cut = (text) => (text.length > SHOWN ? `${text.slice(0, SHOWN)}...` : text);
 const use = (name) => h("code", null, `\${var:${name}}`);
 
+function secrecy({unset, key}) {
+  if (unset) return "secret without a value";
+  return key ? "secret, never shown" : "secret, never shown, not encrypted";
+}
+
 /** Encrypts secrets with the first key of the nodes' file: the server does so for each secret that is stored. */
 async function rotate(secrets) {
   let done = 0;
   for (const {name, version} of secrets) {
     const path = `variables/${encodeURIComponent(name)}`;
-    const problem = await call("PUT", path, {value: MASK, secret: true}, {headers: {"If-Match": `"${version}"`}}).then(() => null, (error) => error);
+    const problem = await call("PUT", path, {value: MASK}, {headers: {"If-Match": `"${version}"`}}).then(() => null, (error) => error);
     if (problem && ![404, 412].includes(problem.status)) return say(`${done} of ${count(secrets.length, "secret")} are encrypted anew. ${name} is not: ${problem.message}`);
     done++; // also if somebody has just stored or deleted it
   }
@@ -53,7 +58,7 @@ export function Variables({now}) {
       values: {Changed: one.updated_at},
       cells: [
         h("a", {href: `#/settings/variables/${one.name}`}, one.name),
-        one.secret ? h("span", {className: "quiet"}, one.unset ? "secret without a value" : "secret, never shown") : h("code", null, cut(one.value)),
+        one.secret ? h("span", {className: "quiet"}, secrecy(one)) : h("code", null, cut(one.value)),
         served(one),
         changed(one, now),
       ],
@@ -69,11 +74,13 @@ export const Variable = ({name}) =>
     lead: name && h(Fragment, null, "Use it as ", use(name), " in the environment or a header of a job."),
     fresh: {name: "", value: "", secret: false},
     toDraft: (one) => ({...one, value: one.secret ? "" : one.value, isKept: one.secret}),
-    toBody: ({value, secret, isKept}) => ({value: isKept && !value ? MASK : value, secret}),
+    // Unless the user chooses, the server decides: a variable stays what it is, and the name of a new one counts.
+    toBody: ({value, secret, isKept, isChosen}) => ({value: isKept && !value ? MASK : value, ...(isChosen && {secret})}),
     losing: ["Its value cannot be brought back.", "While a job or a notifier names it, it is not deleted."],
     children: ({draft, set, errorOf}) =>
       h(Fragment, null,
         h(Field, {label: "Value", error: errorOf("value"), help: draft.isKept && "It is not shown. Leave this empty to keep it.", rows: 1, value: draft.value, onChange: (event) => set({value: event.target.value})}),
-        h(Check, {text: "Secret: stored encrypted, and never shown", checked: draft.secret, onChange: (secret) => set({secret})}),
+        h(Check, {text: "Secret: stored encrypted, and never shown", checked: draft.secret, onChange: (secret) => set({secret, isChosen: true})}),
+        !name && !draft.isChosen && h("p", {className: "quiet"}, "A name such as DB_PASSWORD also makes it a secret."),
       ),
   });
