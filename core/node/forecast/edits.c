@@ -5,6 +5,7 @@
 #include "lib/base/array.h"
 #include "node/forecast/forecast_internal.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/holds.h"
 
 enum { EFFECT_TEXT_MAX = 2048 };
 
@@ -68,6 +69,7 @@ enum status forecast_edit_job(struct forecast_edits *edits, uint32_t key, const 
         struct job_spec spec = *given->spec;
         spec.version = 1; /* as in each stored spec, it is not 0 */
         job_spec_encode(&spec, &edit->spec);
+        edit->covers_rounds = job_covers_rounds(&spec, given->document);
     }
     if ((given->stored_name != NULL && (edit->stored_name = strdup(given->stored_name)) == NULL) ||
         (given->depends_on != NULL && (edit->depends_on = cJSON_Duplicate(given->depends_on, true)) == NULL))

@@ -15,7 +15,7 @@ void forecast_edits_free(struct forecast_edits *edits); /* accepts NULL */
 struct forecast_job_edit {
     const char *stored_name;     /* NULL: a new job */
     const struct job_spec *spec; /* with `enabled` as it will be; serial, id and anchor are ignored. NULL: deleted */
-    struct bytes document;       /* for its tags */
+    struct bytes document;       /* for its tags and `concurrency_covers` */
     const cJSON *depends_on;     /* as users write it; it may name jobs of other edits. NULL: none */
 };
 must_use enum status forecast_edit_job(struct forecast_edits *edits, uint32_t key,

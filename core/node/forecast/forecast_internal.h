@@ -33,6 +33,7 @@ enum forecast_side { BEFORE, AFTER, SIDES };
 struct forecast_edit {
     uint32_t key;
     bool is_job, is_deleted, is_left_out;
+    bool covers_rounds; /* job_covers_rounds */
     enum resource_kind kind;
     char *name, *stored_name;
     struct buffer spec;     /* encoded */
@@ -198,6 +199,8 @@ struct forecast_job {
     bool has_stopped;          /* it has disabled itself, and that is a problem */
     bool is_visible, is_shown; /* it is in the scope; it also passes the filters */
     bool needs_approval, counts_each_run, ignores_hours, keeps_held_runs, is_any_join, has_one_round;
+    bool covers_rounds;          /* `has_one_round` comes from `concurrency` (state/rounds/holds.h) */
+    bool has_approval_below;     /* the job or one of its steps needs approval */
     struct forecast_edit *cause; /* its own edit, or that of its calendar or of a job above it; NULL: none */
     bool uses_cause;             /* that is one of its own calendars */
 

@@ -11,6 +11,7 @@
 #include "state/policy/policy.h"
 #include "state/problems/problems.h"
 #include "state/rounds/zone.h"
+#include "state/rounds/holds.h"
 #include "state/runs/typical.h"
 #include "state/scheduler/compile.h"
 #include "state/sets/items.h"
@@ -397,6 +398,31 @@ static void inherit(struct forecast_job *job)
     }
 }
 
+/* Finds whether `concurrency` covers the job's rounds, as state_choose_hold does. It ignores the teams of the steps. */
+static enum status take_cover(struct forecast_group *g, struct forecast_job *job)
+{
+    job->has_approval_below = job->needs_approval;
+    for (const struct forecast_link *link = job->children; link != NULL; link = link->next_child)
+        job->has_approval_below |= link->child->has_approval_below;
+
+    const bool is_first = job->exists && job->parent_count == 0 && job->children != NULL;
+    if (!is_first || job->has_approval_below)
+        return STATUS_OK;
+
+    const struct forecast_edit *edit = g->side == AFTER ? job->member->edit : NULL;
+    if (edit != NULL) {
+        job->covers_rounds = edit->covers_rounds;
+    } else {
+        struct job_spec spec;
+        struct job_row row;
+        TRY(state_get_spec(g->model->view, job->member->serial, &spec, g->model->err));
+        TRY(state_get_job(g->model->view, &spec.id, &row, g->model->err));
+        job->covers_rounds = job_covers_rounds(&spec, row.document);
+    }
+    job->has_one_round |= job->covers_rounds;
+    return STATUS_OK;
+}
+
 /* Visits parents before their children. */
 static enum status order_jobs(struct forecast_group *g)
 {
@@ -413,8 +439,12 @@ static enum status order_jobs(struct forecast_group *g)
             if (--awaited[link->child - g->jobs] == 0)
                 queue[count++] = (uint32_t)(link->child - g->jobs);
     }
+
+    enum status status = STATUS_OK;
+    while (count > 0 && !status)
+        status = take_cover(g, &g->jobs[queue[--count]]);
     free(queue);
-    return STATUS_OK;
+    return status;
 }
 
 /* --- the group --- */

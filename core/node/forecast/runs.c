@@ -368,6 +368,7 @@ void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, con
     if (is_step)
         supersede(s, run);
     run->is_waiting = run->superseded != NULL || (is_step && forecast_job_is_paused(job, s->now_ms, &ignored));
+    run->is_waiting |= job->covers_rounds && job->round_runs > 0; /* it counts in the job's queue */
     if (!is_step && job->jitter_ms > 0)
         run->not_before_ms = forecast_jitter_end_ms(job, round);
     job->runs_left -= !is_step && job->runs_left != INT64_MAX;

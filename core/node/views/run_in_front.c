@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "state/rounds/holds.h"
 #include "state/rounds/read.h"
 #include "state/rounds/rows.h"
 #include "state/tables.h"
@@ -23,6 +24,19 @@ static bool is_in_front(const struct open_run *other, const struct open_run *run
     return other->phase != PHASE_WAITING && other->phase != PHASE_APPROVAL && !is_elsewhere;
 }
 
+/* *ret zero: no round holds the run back. */
+static enum status find_round_in_front(struct state_view *view, const struct open_run *run, struct id *ret,
+                                       struct error *err)
+{
+    if (!run_is_held_by_round(run))
+        return state_find_round_in_front(view, &(struct round){.row.first = (int64_t)run->serial}, ret, err);
+
+    struct round_hold_row hold;
+    TRY(state_find_hold(view, run, &hold, err));
+    *ret = hold.round;
+    return STATUS_OK;
+}
+
 enum status step_in_front_find(struct state_view *view, const struct id *execution, struct id *ret, struct error *err)
 {
     struct open_run run;
@@ -31,7 +45,7 @@ enum status step_in_front_find(struct state_view *view, const struct id *executi
         return STATUS_NOT_FOUND;
 
     struct id turn;
-    TRY(state_find_round_in_front(view, &(struct round){.row.first = (int64_t)run.serial}, &turn, err));
+    TRY(find_round_in_front(view, &run, &turn, err));
     if (id_is_zero(&turn) || id_compare(&turn, run_round(&run)) == 0)
         return STATUS_NOT_FOUND;
 

@@ -8,7 +8,7 @@
 /* NOT_FOUND: the run has ended, has its turn, or no such run is among the oldest open ones. */
 must_use enum status run_in_front_find(struct state_view *view, const struct id *execution, struct id *ret,
                                        struct error *err);
-/* Only the step, under `one_round_at_a_time`. NOT_FOUND: the run waits for no other round. */
+/* Only the step of an earlier round. NOT_FOUND: the run waits for no other round. */
 must_use enum status step_in_front_find(struct state_view *view, const struct id *execution, struct id *ret,
                                         struct error *err);
 /* If there is one, adds the member `waits_behind` to the JSON of the run at the end of `out`. */

@@ -17,6 +17,7 @@
 #include "state/resources/apply/pauses.h"
 #include "state/results/apply/results_internal.h"
 #include "state/retention/apply_internal.h"
+#include "state/rounds/apply/holds.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/apply/turn.h"
 #include "state/runs/apply/runs_internal.h"
@@ -94,6 +95,7 @@ static const struct job_deletion_reaction {
     {.by_job = job_delete_rows}, /* The rows below cannot read the job from the tables. */
     {.by_job = copies_follow_delete},
     {.by_serial = overlaps_delete_job},
+    {.by_serial = round_holds_delete_job},
 };
 
 enum status react_to_job_deletion(struct apply *a, const struct job *job)
@@ -128,6 +130,7 @@ static const struct job_edit_reaction {
     {.run = collected_follow_edit, .since = RULE_JOB_RULES},
     {.run = calls_follow_edit, .needs_put = true},
     {.run = warnings_follow_edit, .since = RULE_RUN_WARNINGS},
+    {.run = round_holds_follow_edit, .needs_put = true},
 };
 
 enum status react_to_job_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after, bool is_put)

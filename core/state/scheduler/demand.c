@@ -582,6 +582,8 @@ bool demand_has_node(const struct scheduler *s, struct demand *demand)
 
 void run_enqueue(struct scheduler *s, struct run *run)
 {
+    if (run->is_held_by_round)
+        return; /* The end of the round changes its row. */
     if (run->is_of_set && run->phase == PHASE_WAITING && run->turn_ms == 0)
         run->turn_ms = s->wall_ms;
     run->roll_call = s->roll.begun;

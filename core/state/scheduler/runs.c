@@ -405,7 +405,7 @@ static struct run *oldest_waiting(const struct job *job, int node, bool only_ask
 {
     struct run *oldest = NULL;
     for (struct run *run = job->runs; run != NULL; run = run->job_next) {
-        if (!is_of(run, node))
+        if (!is_of(run, node) || run->is_held_by_round)
             continue;
         if (run->in_flight)
             return NULL;
@@ -497,6 +497,8 @@ bool run_is_blocked(const struct run *run)
 {
     const struct job *job = run->job;
     const int node = run->pinned ? run->node : -1;
+    if (run->is_held_by_round)
+        return true;
     if (job == NULL || !is_busy(job, node))
         return false;
 

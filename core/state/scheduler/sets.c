@@ -79,6 +79,8 @@ void sets_attend(struct scheduler *s, struct job *job)
 
     for (struct run *run = oldest; run != NULL && unheld.anywhere < job->places; run = run->job_previous) {
         const struct turns *turns = run_is_asked_for(run) ? &unheld : &all;
+        if (run->is_held_by_round)
+            continue;
         if (!is_in_line(run) || !has_place(turns, run) || is_held_like(run, held) || is_set_busy(turns, run))
             continue;
         if (run_is_paused(s, run) || run_is_delayed(s, run)) {

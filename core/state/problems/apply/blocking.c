@@ -8,6 +8,7 @@
 #include "state/jobs/selection.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/retention/history.h"
+#include "state/rounds/holds.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/runs_internal.h"
 #include "state/runs/ended.h"
@@ -88,10 +89,28 @@ static enum status find_wait_at_gate(const struct review *r, const struct open_r
     return STATUS_OK;
 }
 
+/* The round in front counts like a run of the job, so the time runs from its start. */
+static enum status find_round_in_front(const struct review *r, const struct open_run *run, struct activity *ret)
+{
+    struct round_hold_row hold;
+    const enum status status = state_find_hold(&r->a->view, run, &hold, r->a->err);
+    if (status)
+        return or_absent(status);
+
+    /* While its first run is open, that run is judged instead. A round has the id of that run. */
+    bool has_first_run = false;
+    TRY(row_exists(&r->a->view, KEY(&open_table, &hold.round), &has_first_run, r->a->err));
+    if (!has_first_run)
+        *ret = (struct activity){.since_ms = hold.since_ms, .reason = REASON_WAITING};
+    return STATUS_OK;
+}
+
 /* A wait for a node, a host or a person is reported in another way. */
 static enum status find_activity(const struct review *r, const struct open_run *run, struct activity *ret)
 {
     *ret = (struct activity){.since_ms = 0};
+    if (run_is_held_by_round(run))
+        return find_round_in_front(r, run, ret);
     if (run->phase == PHASE_READY || run->phase == PHASE_WAITING)
         return find_wait_at_gate(r, run, ret);
 
@@ -162,7 +181,8 @@ static enum status find_usual(const struct review *r, const struct open_run *run
     if (reason == REASON_WAITING) {
         struct job_tally tally;
         TRY(load_tally(a, run->serial, &tally));
-        const int64_t rounds = r->spec->rules.set_count > 0 ? r->spec->rules.set_count : 1;
+        const bool waits_for_all_sets = r->spec->rules.set_count > 0 && !run_is_held_by_round(run);
+        const int64_t rounds = waits_for_all_sets ? r->spec->rules.set_count : 1;
         *ret_ms = tally.last_round_ms > 0 ? rounds * tally.last_round_ms : -1;
         return STATUS_OK;
     }
@@ -247,6 +267,9 @@ static void describe(const struct review *r, const struct open_run *run, const s
     if (activity->reason == REASON_LOCK)
         (void)snprintf(ret, ERROR_TEXT_SIZE, "a run blocks the job: it began to wait for the lock %.128s at %s",
                        activity->name, since);
+    else if (run_is_held_by_round(run))
+        (void)snprintf(ret, ERROR_TEXT_SIZE,
+                       "an earlier round blocks the job: it started at %s, and this run waits for it", since);
     else if (activity->reason == REASON_WAITING)
         (void)snprintf(ret, ERROR_TEXT_SIZE, "an earlier round blocks the job: a run began to wait for its end at %s",
                        since);
@@ -299,12 +322,16 @@ static enum status review_open_runs(struct review *r)
     if (!has_rule(a, RULE_BLOCKING_RUNS) || r->spec->rules.ping_grace_ms > 0)
         return STATUS_OK;
 
+    bool has_hold = false; /* Then even a new run can be behind a round that blocks. */
+    if ((r->marks->flags & MARKS_HAS_DEPENDENTS) != 0)
+        TRY(rows_exist(&a->view, KEY(&round_holds_table, r->spec->serial), &has_hold, a->err));
+
     const struct row_key *of_job = KEY(&open_by_job_table, r->spec->serial);
     struct row_key key;
     enum status status = apply_first_key(a, of_job, &key);
     for (uint32_t i = 0; i < OPEN_RUNS_READ_MAX && !status; i++) {
         const struct id execution = key_id(&key, 1);
-        if (a->now_ms - id_time_ms(&execution) < BLOCKING_MIN_MS)
+        if (a->now_ms - id_time_ms(&execution) < BLOCKING_MIN_MS && !has_hold)
             break;
 
         struct open_run run;

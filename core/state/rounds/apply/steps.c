@@ -3,6 +3,7 @@
 #include "state/health/apply/health_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/rounds/apply/holds.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/apply/turn.h"
 #include "state/runs/apply/runs_internal.h"
@@ -112,6 +113,7 @@ static enum status leave_backfill(struct apply *a, const struct id *round, const
 static enum status end_round(struct apply *a, const struct id *round, struct round_row *row)
 {
     TRY(round_turn_release(a, row));
+    TRY(round_hold_release(a, round, row));
     if (round_is_item(row))
         TRY(item_end(a, round, row));
     enum status status = row->has_closed_problem ? problems_follow_round(a, round) : STATUS_OK;
@@ -143,6 +145,7 @@ enum status round_count(struct apply *a, const struct id *round, int64_t change)
         return status;
     if (row.completed_ms != 0)
         TRY(round_turn_take_in(a, round, &row));
+    TRY(round_hold_follow_count(a, round, &row, change));
     if (row.completed_ms != 0 && round_is_item(&row))
         TRY(item_reopen(a, round, &row));
     row.completed_ms = 0;

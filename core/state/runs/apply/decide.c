@@ -17,6 +17,7 @@
 #include "state/restore/strays.h"
 #include "state/results/apply/results_internal.h"
 #include "state/rounds/apply/owing_nodes.h"
+#include "state/rounds/apply/holds.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/correction.h"
@@ -399,12 +400,17 @@ static enum status decide_one(struct apply *a, struct decision_reader *decision,
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
     }
-    const bool meets_open_run = marks.active > 0 && is_punctual(a, &decision->decision);
+    bool has_hold = false;
+    if ((marks.flags & MARKS_HAS_DEPENDENTS) != 0)
+        TRY(rows_exist(&a->view, KEY(&round_holds_table, serial), &has_hold, a->err));
+    const bool meets_open_run = (marks.active > 0 || has_hold) && is_punctual(a, &decision->decision);
     status = run_decision(a, decision, &spec, &marks, nodes, node_count);
     if (!status)
         status = save_marks(a, serial, &marks);
     if (!status && meets_open_run)
         status = blocking_review(a, &spec, &marks);
+    if (!status && meets_open_run && has_hold)
+        status = round_holds_follow_due_time(a, serial);
     bool is_over = false;
     if (!status)
         status = has_had_all_runs(a, &spec, &is_over);

@@ -13,8 +13,10 @@
 #include "state/hosts/match.h"
 #include "state/notices/notices.h"
 #include "state/ping/apply/ping_internal.h"
+#include "state/rounds/apply/holds.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/apply/turn.h"
+#include "state/rounds/shared.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/due_order.h"
 #include "state/runs/apply/runs_internal.h"
@@ -722,6 +724,16 @@ static enum status prepare(struct apply *a, struct new_run *n)
     return STATUS_OK;
 }
 
+/* Flags a run that must wait for an earlier round. */
+static enum status mark_if_held(struct apply *a, struct new_run *n)
+{
+    n->run->extras.round_flags &= ~RUN_IS_HELD_BY_ROUND; /* It may be the copy of a sibling. */
+    const bool may_be_first = (n->marks->flags & MARKS_HAS_DEPENDENTS) != 0 && n->spec->rules.depends_count == 0;
+    if (!may_be_first || n->is_forced)
+        return STATUS_OK;
+    return round_hold_mark_run(a, n->run);
+}
+
 /* Flags a run whose work no other run does, so that `concurrency` makes it wait and does not skip it. */
 static enum status protect_own_work(struct apply *a, struct new_run *n)
 {
@@ -768,6 +780,58 @@ static enum status judge_gate(struct apply *a, struct new_run *n)
     return STATUS_OK;
 }
 
+/* Whether `other` waits for the same round as the new run, and will do its work. */
+static bool stands_in_behind_round(const struct apply *a, const struct new_run *n, const struct open_run *other)
+{
+    const struct open_run *run = n->run;
+    const bool is_elsewhere = run->pinned && other->pinned && strcmp(run->node, other->node) != 0;
+    if (!run_is_held_by_round(other) || is_elsewhere || run_values_key(other) != run_values_key(run))
+        return false;
+
+    const bool is_narrowed = other->extras.no_dependents || other->extras.only_hosts.size > 0;
+    const bool has_own_purpose = other->trigger == TRIGGER_BACKFILL || run_delays_due_times(other);
+    if (is_narrowed || has_own_purpose || other->overrides.size > 0)
+        return false;
+
+    /* A newer run replaces the waiting one, unless that carries the problem of the round, or has no place to lose. */
+    const bool is_replaced = n->spec->concurrency == CONCURRENCY_REPLACE && !n->spec->rules.on_all_hosts;
+    if (is_replaced && !other->extras.is_warned)
+        return false;
+
+    const int64_t late_ms = later(a->wall_ms - run->scheduled_ms, 0);
+    return run->trigger == TRIGGER_MANUAL || a->now_ms - other->created_ms > late_ms;
+}
+
+/* One run waits for the round in front. Further due times and triggers with the same work are skipped. */
+static enum status judge_held_run(struct apply *a, struct new_run *n)
+{
+    const struct open_run *run = n->run;
+    const bool is_plain_trigger = run->trigger == TRIGGER_MANUAL && !run_is_of_set(run);
+    const bool keeps_each_run = n->spec->concurrency == CONCURRENCY_QUEUE_ALL || n->spec->rules.every_run_counts;
+    if (!run_is_held_by_round(run) || keeps_each_run || run_delays_due_times(run))
+        return STATUS_OK;
+    if (run->trigger != TRIGGER_SCHEDULE && !is_plain_trigger)
+        return STATUS_OK;
+
+    const bool has_one_lane = !run->pinned && !run_is_of_set(run) && !n->spec->rules.on_all_hosts;
+    if (has_one_lane && n->marks->active > n->marks->waiting)
+        return STATUS_OK; /* A run of the job itself is in front, so the usual rules apply. */
+
+    uint32_t count = 0;
+    TRY(run_is_of_set(run) ? list_runs_of_set(a, run, &count) : list_open_runs(a, run->serial, &count));
+    for (uint32_t i = 0; i < count; i++) {
+        struct open_run other;
+        TRY(need_open(a, &a->state->open_runs[i].execution, &other));
+        if (!stands_in_behind_round(a, n, &other))
+            continue;
+
+        n->admission.skipped_as = REASON_OVERLAP;
+        n->admission.why = "an earlier run was still waiting for the end of a round";
+        break;
+    }
+    return STATUS_OK;
+}
+
 static bool is_skipped(const struct new_run *n)
 {
     return n->admission.skipped_as != REASON_NONE;
@@ -779,6 +843,9 @@ static enum status judge(struct apply *a, struct new_run *n)
     if (!n->is_forced)
         TRY(due_order_judge(a, n->spec, n->run, &n->admission.skipped_as));
     TRY(protect_own_work(a, n));
+    TRY(mark_if_held(a, n));
+    if (!is_skipped(n))
+        TRY(judge_held_run(a, n));
     if (!is_skipped(n))
         TRY(judge_concurrency(a, n));
     if (!is_skipped(n))
@@ -839,7 +906,14 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     }
 
     TRY(enter_lane(a, &n));
-    if (n.admission.waits)
+    const bool is_held = run_is_held_by_round(run);
+    if (n.admission.waits || (is_held && run->extras.on_hosts != ON_ALL_HOSTS))
         return begin_waiting(a, spec, marks, n.lane, run);
-    return begin_at_once(a, spec, run, node);
+    if (is_held) {
+        run->reason = REASON_WAITING;
+        return begin_started(a, spec, run, NULL);
+    }
+
+    TRY(begin_at_once(a, spec, run, node));
+    return round_hold_take(a, run);
 }

@@ -17,6 +17,7 @@
 #include "state/problems/apply/problems_internal.h"
 #include "state/retention/apply_internal.h"
 #include "state/rounds/apply/owing_nodes.h"
+#include "state/rounds/apply/holds.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/detach.h"
 #include "state/runs/apply/runs_internal.h"
@@ -488,7 +489,7 @@ static enum status assign_one(struct apply *a, const struct assignment *item, co
     struct open_run run;
     struct job_marks marks;
     enum status status = load_open(a, &item->execution, &run);
-    bool fits = !status && run.attempt == item->attempt && may_be_on(&run, node);
+    bool fits = !status && run.attempt == item->attempt && may_be_on(&run, node) && !run_is_held_by_round(&run);
     if (fits && run_is_detached(&run))
         return attach_attempt(a, &run, node);
     if (fits && (run.extras.round_flags & RUN_FOLLOWED_EDIT) != 0 && !run.extras.on_hosts)
@@ -513,7 +514,8 @@ static enum status assign_one(struct apply *a, const struct assignment *item, co
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
     }
-    return assign(a, &run, &marks, node);
+    TRY(assign(a, &run, &marks, node));
+    return round_hold_take(a, &run);
 }
 
 enum status apply_assign(struct apply *a)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "state/policy/policy.h"
+#include "state/rounds/holds.h"
 #include "state/rounds/rows.h"
 #include "state/rounds/shared.h"
 #include "state/runs/excluded_hours.h"
@@ -83,6 +84,7 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     run->created_ms = open.created_ms;
     run->started_ms = open.started_ms;
     run->is_warned = open.extras.is_warned != 0;
+    run->is_held_by_round = run_is_held_by_round(&open);
     run_count(s, run, -1);
     run->phase = (uint8_t)open.phase;
     if (run->reason == REASON_BOOTING || open.reason == REASON_BOOTING)
