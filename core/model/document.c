@@ -25,6 +25,7 @@
 #include "model/deadline.h"
 #include "model/describe/defaults.h"
 #include "model/describe/earlier_defaults.h"
+#include "model/describe/implied.h"
 #include "model/fields.h"
 #include "model/hook/fields.h"
 #include "model/hosts.h"
@@ -46,6 +47,7 @@
 #include "model/questions.h"
 #include "state/level.h"
 #include "state/nodes/match.h"
+#include "state/rounds/holds.h"
 
 enum {
     SHORTHANDS_MAX = 64,
@@ -573,9 +575,28 @@ static bool needs_time_limit(const struct parsing *p)
     return field_get(&p->fields, "ping") != NULL || cJSON_IsTrue(reboots);
 }
 
+/* Whether the job has `every_run_counts`, and `forbid` could skip one of its runs. A step waits under `forbid` too, and
+ * the runs of @after or of pings do not meet. */
+static bool needs_queue(const struct parsing *p)
+{
+    cJSON *counts = json_get(p->input, "every_run_counts");
+    if (counts == NULL || p->schedule == NULL)
+        return false;
+    scalar_make_bool(counts);
+
+    const bool is_step = field_get(&p->fields, "depends_on") != NULL && schedule_is_manual(p->schedule);
+    const bool never_overlaps = schedule_after_ms(p->schedule) > 0 || field_get(&p->fields, "ping") != NULL;
+    return cJSON_IsTrue(counts) && !is_step && !never_overlaps;
+}
+
 static void read_policies(struct parsing *p)
 {
     struct job_spec *spec = &p->job->spec;
+    if (needs_queue(p))
+        spec->concurrency = CONCURRENCY_QUEUE_ALL;
+    if (spec->timeout_ms > 0 && spec->timeout_ms < spec->rules.ping_grace_ms)
+        spec->timeout_ms = spec->rules.ping_grace_ms; /* It applies after a ping to /start. */
+
     const bool may_be_unlimited = p->defaults->feature_level >= LEVEL_STRICT_COMMANDS && !needs_time_limit(p);
     const bool runs_process = spec->rules.program != PROGRAM_NONE || executor_runs_process(spec->executor);
     if (may_be_unlimited && runs_process && p->defaults->settings->execution_timeout_ms < 0)
@@ -606,6 +627,15 @@ static void write_retry(const struct job_spec *spec, struct json_writer *out)
     json_object_end(out);
 }
 
+/* A given multiplier asks for delays that grow, so the default limit yields if it would cut the second one. */
+static void make_room_for_backoff(const struct fields *fields, struct job_retry *retry)
+{
+    const bool follows = field_get(fields, "multiplier") != NULL && field_get(fields, "max_interval") == NULL;
+    const int64_t second_ms = retry->initial_interval_ms * retry->multiplier_thousandths / 1000;
+    if (follows && retry->max_attempts > 2 && second_ms > retry->max_interval_ms)
+        retry->max_interval_ms = job_last_retry_delay_ms(retry);
+}
+
 /* The first wait must not exceed the longest one. If only one of them is given, the default of the other follows it. */
 static void align_intervals(const struct fields *fields, bool is_valid, struct job_retry *retry)
 {
@@ -630,6 +660,7 @@ static void read_retry(struct parsing *p)
     }
     for (const struct job_field *const *row = job_field_rows(JOB_ROWS_RETRY); *row != NULL; row++)
         (void)job_value_read(&fields, *row, spec);
+    make_room_for_backoff(&fields, &spec->retry);
     align_intervals(&fields, p->fields.errors->count == before, &spec->retry);
     write_retry(spec, &p->out);
 }
@@ -701,19 +732,6 @@ static void check_known(const struct parsing *p)
     fields_check_names(&p->fields, &names);
 }
 
-/* Each time that `concurrency` drops needs a retry. */
-static void warn_of_dropped_times(struct parsing *p)
-{
-    const struct job_spec *spec = &p->job->spec;
-    const bool drops = spec->concurrency != CONCURRENCY_QUEUE_ALL && spec->concurrency != CONCURRENCY_ALLOW;
-    int64_t first_ms, second_ms;
-    if (spec->rules.every_run_counts && drops && schedule_next(p->schedule, p->defaults->now_ms, &first_ms) &&
-        schedule_next(p->schedule, first_ms, &second_ms) &&
-        (spec->timeout_ms == 0 || spec->timeout_ms > second_ms - first_ms))
-        warnings_add(&p->job->warnings, "drops_due_times", "/concurrency",
-                     "drops due times if a run is slow, also with every_run_counts; queue_all keeps them");
-}
-
 static void warn_of_spread(struct parsing *p)
 {
     int64_t first_ms, second_ms;
@@ -771,6 +789,24 @@ static void warn_of_mistakes(struct parsing *p)
     mistakes_warn(&job, &p->job->warnings);
 }
 
+static enum implied_origin origin_of(const struct parsing *p)
+{
+    if (p->defaults->is_edited)
+        return p->defaults->is_notifier ? ORIGIN_EXPORT : ORIGIN_PATCH; /* A notifier takes no patch. */
+    return defaults_era_of(p->input) == DEFAULTS_EARLIER ? ORIGIN_EXPORT : ORIGIN_FILE;
+}
+
+/* False: out of memory. */
+static bool add_implied(struct parsing *p)
+{
+    const struct job_defaults *defaults = p->defaults;
+    const bool is_job = !defaults->is_notifier && !defaults->is_trial && !defaults->is_of_line;
+    const struct implied_context context = {.stored = p->stored,
+                                            .origin = origin_of(p),
+                                            .has_rounds = is_job && defaults->feature_level >= LEVEL_ROUND_HOLDS};
+    return implied_add(p->input, &context);
+}
+
 static void parse(struct parsing *p)
 {
     const struct job_target target = {p->defaults->feature_level, &p->job->spec, &p->out};
@@ -779,7 +815,8 @@ static void parse(struct parsing *p)
         !job_short_expand(p->input, p->defaults->registry, job_field_names(JOB_NAMES_ALL), p->fields.errors,
                           &p->form) ||
         !sets_prepare(p->input, p->stored, &p->job->warnings) ||
-        !ping_set_schedule(p->input, &p->fields, &p->job->warnings) || !hook_prepare(p->input)) {
+        !ping_set_schedule(p->input, &p->fields, &p->job->warnings) || !hook_prepare(p->input, p->stored) ||
+        !add_implied(p)) {
         p->no_memory = true;
         return;
     }
@@ -823,10 +860,8 @@ static void parse(struct parsing *p)
         unused_warn(p->input, p->stored, p->defaults->settings, p->schedule, p->job);
         deadline_warn(&p->fields, p->defaults, p->schedule, p->job);
         bounds_warn_of_last_day(p->schedule, after_last_day_ms, p->job);
-        if (!counts_from_end) { /* its runs never overlap */
+        if (!counts_from_end) /* its runs never overlap */
             warn_of_spread(p);
-            warn_of_dropped_times(p);
-        }
         references_warn_of_required(p->defaults, p->input, p->job);
         conditions_warn(p->defaults, p->input, p->job);
         if (!job_has_hosts(p->input))

@@ -100,13 +100,14 @@ const struct job_field job_fields[] = {
      FLAG(FAILURE, "run-timeout", "DURATION", "timeout of one attempt, or never (default: never for commands, else 1h)"),
      .label = "Timeout",
      .help = "Longest time for one attempt. Then the node stops it with status `timeout`. The default is `1h` with "
-             "`rollout.reboots`, and for a job that is no command, program, container, unit or pod."},
+             "`rollout.reboots`, and for a job that is no command, program, container, unit or pod. It is at least "
+             "`ping.grace`."},
     {.name = "concurrency", CHOICE(concurrency_words), AT(concurrency), .standard = "forbid",
      FLAG(OVERLAP, "concurrency", "POLICY", "if another run is still running: forbid (default), allow, replace, queue or queue_all"),
      .label = "Overlapping runs",
      .help = "For a run that is due while another one is running: `forbid` skips the new run, `allow` starts it, "
              "`replace` cancels the old run, `queue` lets one run wait and skips further ones, `queue_all` lets 1,000 "
-             "wait."},
+             "wait. With `every_run_counts`, the default is `queue_all`, except for steps, which wait in any case."},
     {.name = "max_concurrent", NUMBER(1, JOB_CONCURRENT_MAX), AT(max_concurrent), .standard = "1000",
      FLAG(OVERLAP, "max-concurrent", "N", "limit of concurrent runs, with --concurrency allow or --each"),
      .label = "Limit of concurrent runs",
@@ -260,13 +261,20 @@ const struct job_field job_fields[] = {
     {.name = "one_round_at_a_time", BOOLEAN, .level = 5, AT(rules.one_round_at_a_time), .standard = "false",
      FLAG(PIPELINE, "one-round-at-a-time", NULL, "the next run of the pipeline waits until all steps of the previous run have ended; =false turns it off"),
      .label = "One round at a time",
-     .help = "`true` on the first job of a pipeline: the pipeline starts again only when all steps of its [previous "
-             "run](../guides/pipelines.md#one-round-at-a-time) have ended."},
+     .help = "`true` on the first job of a pipeline: [no two rounds overlap](../guides/pipelines.md#one-round-at-a-time), even with "
+             "other parameters or an approval. `false` sets `concurrency_covers` to `run`."},
     {.name = "on_excluded", CHOICE(WORDS("skip", "next", "previous")), .level = 9, AT(rules.on_excluded), .standard = "skip",
      FLAG(WHEN, "on-excluded", "POLICY", "if a calendar excludes a due time: skip (default), or move it to the next or previous allowed day"),
      .label = "If a calendar excludes a due time",
      .help = "`next` and `previous` [move an excluded due time](../guides/calendars.md#business-days) to the next or "
              "previous allowed day, at the same time of day. `skip` drops it."},
+    {.name = "concurrency_covers", CHOICE(WORDS("run", "round")), .level = 10, IN_DOCUMENT, .keeps_zero = true,
+     .standard = "round",
+     FLAG(PIPELINE, "concurrency-covers", "WHAT", "what the next run of a pipeline's first job waits for: round (default), or only its own run"),
+     .label = "The next run waits for",
+     .word_labels = WORDS("The previous run of this job", "All steps of the previous round"),
+     .help = "On the first job of a pipeline, unless it has `concurrency: allow`: with `round`, the next run also "
+             "[waits for the steps](../guides/pipelines.md#one-round-at-a-time). A stored job without the field has `run`."},
     {.name = "depends_on", OWN(list, "list of names"), .level = 2,
      FLAG(PIPELINE, "depends-on", "JOB[:ON]", "run after this job; ON: success (default), failed, any, always, not_failed; repeatable"),
      .flag.is_repeatable = true,
@@ -352,7 +360,8 @@ const struct job_field job_fields[] = {
      .standard = "scheduler.default_retry_policy.max_interval",
      FLAG(FAILURE, "retry-max-interval", "DURATION", "longest wait between two attempts"),
      .label = "Longest retry delay",
-     .help = "Longest wait between two attempts."},
+     .help = "Longest wait between two attempts. The default is at least `initial_interval`. If it would cut the second "
+             "delay of a `multiplier` that you give, it is the delay before the last attempt."},
     {.parent = "/retry_policy", .name = "multiplier", DECIMAL(1000, 100000), AT(retry.multiplier_thousandths),
      .standard = "scheduler.default_retry_policy.multiplier",
      FLAG(FAILURE, "retry-multiplier", "NUMBER", "factor by which the wait grows after each attempt"),
@@ -365,9 +374,9 @@ const struct job_field job_fields[] = {
      .help = "Random part of each wait."},
 
     {.parent = "/rollout", .name = "at_once", SHARE, AT(rules.at_once),
-     FLAG(ROLLOUT, "at-once", "N[%]", "how many hosts run the job at the same time (default: all)"),
+     FLAG(ROLLOUT, "at-once", "N[%]", "how many hosts run the job at the same time (default: all; 1 with --reboots)"),
      .label = "Batch size",
-     .help = "How many hosts run the job at the same time, counted over all its runs. Default: all."},
+     .help = "How many hosts run the job at the same time, counted over all its runs. Default: all, or 1 with `reboots`."},
     {.parent = "/rollout", .name = "first", NUMBER(0, ROLLOUT_NUMBER_MAX), AT(rules.first), .standard = "0",
      FLAG(ROLLOUT, "first", "N", "canary hosts, which must succeed before the others start"),
      .label = "Canary hosts", .keeps_zero = true,
@@ -375,7 +384,7 @@ const struct job_field job_fields[] = {
     {.parent = "/rollout", .name = "stop_after", SHARE, AT(rules.stop_after),
      FLAG(ROLLOUT, "stop-after", "N[%]", "stop the rollout after N hosts have failed"),
      .label = "Stop after failed hosts",
-     .help = "The rollout stops after this many hosts have failed. The next run starts with the failed hosts."},
+     .help = "The rollout stops after this many hosts have failed. The next run starts with the failed hosts. Default: no limit, or 1 with `reboots`."},
     {.parent = "/rollout", .name = "spread", DURATION(0, DAYS), AT(rules.spread_ms), .standard = "0s",
      FLAG(ROLLOUT, "spread", "DURATION", "each host starts at its own fixed offset within this time"),
      .label = "Spread starts over", .keeps_zero = true,
@@ -451,10 +460,10 @@ const struct job_field job_fields[] = {
      .label = "Key of the call",
      .help = "The [key](../guides/hooks.md#move-or-delete-a-call) of the call, or the JSON pointer or header that has it. Default: the delivery id."},
     {.parent = "/hook", .name = "in_order", BOOLEAN, .level = 5, AT(rules.hook_in_order), .keeps_zero = true,
-     FLAG(CALLS, "hook-in-order", NULL, "run one event at a time; --concurrency forbid, queue or replace implies it"),
+     FLAG(CALLS, "hook-in-order", NULL, "run one event at a time (default, unless --concurrency allow or --max-concurrent); =false turns it off"),
      .label = "One event at a time",
-     .help = "`true`: events run [one at a time](../guides/hooks.md#order). Chronos sets this field if you give a "
-             "`concurrency` other than `allow`, and no `max_concurrent`."},
+     .help = "`true`: events run [one at a time](../guides/hooks.md#order). Chronos sets this field unless you give "
+             "`concurrency: allow` or `max_concurrent`."},
 
     {.parent = "/expect", .name = "min_duration", DURATION(0, 365 * DAYS), IN_DOCUMENT,
      FLAG(FAILURE, "expect-min-duration", "DURATION", "fail a run that ends sooner than this; 0s removes the rule"),

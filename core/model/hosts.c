@@ -123,9 +123,6 @@ static void warn_without_turns(struct job_document *job)
     if (rules->wait_between_ms > 0 && rules->first + rules->spread_ms == 0)
         warnings_add(&job->warnings, "no_effect", "/rollout/wait_between",
                      "has no effect, because all hosts start together; set at_once");
-    if (rules->reboots && job_named_host(rules) == NULL)
-        warnings_add(&job->warnings, "unsafe_reboots", "/rollout/reboots",
-                     "all hosts may be down together; set at_once");
 }
 
 static void check_rollout(const struct fields *rollout, struct job_document *job)
@@ -136,10 +133,6 @@ static void check_rollout(const struct fields *rollout, struct job_document *job
         if (field_get(rollout, of_rounds[i]) != NULL)
             field_refuse(rollout, of_rounds[i], "needs \"all\": true in placement; without it one host runs the job");
     warn_without_turns(job);
-    if (rules->reboots && job_named_host(rules) == NULL && rules->at_once + rules->at_once_percent > 0 &&
-        rules->stop_after + rules->stop_after_percent == 0)
-        warnings_add(&job->warnings, "unsafe_reboots", "/rollout/reboots",
-                     "further hosts may reboot after one has failed; set stop_after (--stop-after 1)");
 }
 
 void hosts_read_rollout(const struct fields *document, struct job_document *job, const struct job_target *to)

@@ -358,6 +358,7 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
     buffer_init(&document.tells_of, JOB_DOCUMENT_MAX);
     struct job_defaults for_notifier = *defaults;
     for_notifier.is_notifier = true;
+    for_notifier.is_edited = era == DEFAULTS_EARLIER;
     bool done = job_document_parse(document.input, stored, &for_notifier, &document.job, ret_code, errors);
     if (done) {
         rules.variables = document.job.spec.rules.variables;

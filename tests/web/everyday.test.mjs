@@ -107,7 +107,7 @@ test("a variable moves into the environment only if the command keeps its meanin
 test("edits remove empty groups, and keep a longest delay that the person wrote", () => {
   assert.deepEqual(withValue({a: {b: 1}, c: false}, ["a", "b"], undefined), {c: false});
   const job = {retry_policy: {initial_interval: "1m30s", max_interval: "1m"}};
-  assert.deepEqual(withRoomForDelay(job, job), {retry_policy: {initial_interval: "1m30s"}});
+  assert.deepEqual(withRoomForDelay(job, job), {retry_policy: {initial_interval: "1m30s", max_interval: "1m30s"}});
   assert.equal(withRoomForDelay(job, {}), job);
 });
 

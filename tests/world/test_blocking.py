@@ -27,7 +27,8 @@ class BlockingCase(CtlCase):
     def setUp(self):
         super().setUp()
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.enterContext(Fleet(self.node)).add("web-1", "web-2")
+        self.fleet = self.enterContext(Fleet(self.node))
+        self.fleet.add("web-1", "web-2")
         self.inbox = self.enterContext(Inbox())
         self.assertEqual(self.node.request("PUT", "/api/v1/notifiers/chat", self.inbox.notifier("chat")).status, 201)
         self.step = self.node.clock.step
@@ -70,7 +71,7 @@ class Blocking(BlockingCase):
     def test_a_hang_is_one_problem_and_one_message_until_it_ends(self):
         places = {**ASSIGNED, **AUTONOMOUS, **SETS, "queue": {"concurrency": "queue"}, "after": {"schedule": "@after 1m"},
                   "full": {"concurrency": "allow", "max_concurrent": 1}, "step": {"schedule": None, "depends_on": ["first"]}}
-        self.node.create(name="first", schedule=EACH_MINUTE, command="true")
+        self.node.create(name="first", schedule=EACH_MINUTE, command="true", concurrency_covers="run")
         self.create_all(places)
         self.step(2 * MINUTE)
         self.takes(8 * MINUTE)
@@ -278,6 +279,108 @@ class OneRoundAtATime(BlockingCase):
         self.edit("dump", one_round_at_a_time=False)
         self.step(1)
         self.assertEqual(self.trace("dump"), "((")
+
+
+class ConcurrencyCoversTheRound(BlockingCase):
+    REGION = {"params": {"region": {"default": "eu"}}}
+
+    def pipeline(self, name, step=None, **fields):
+        """Its steps write "(" and ")" for each round. The first job is saved before its step exists."""
+        self.node.create(name=name, command=f"printf '(' >>{self.folder}/{name}", **{"schedule": "@manually", **fields})
+        self.node.create(name=f"{name}-load", depends_on=[name], concurrency="allow", command=f"{self.sleeps}; printf ')' >>{self.folder}/{name}; test ! -e {self.folder}/bad",
+                         **(step or {}))
+
+    def trace(self, name):
+        return (self.folder / name).read_text()
+
+    def test_rounds_keep_apart_on_each_placement_and_under_each_policy(self):
+        places = {**ASSIGNED, "locked": {"locks": ["file"]}, **{policy: {"concurrency": policy} for policy in ("queue", "queue_all", "replace")}}
+        self.takes(130)
+        for name, place in {**places, **SETS}.items():
+            self.pipeline(name, schedule=EACH_MINUTE, **place)
+        self.step(6 * MINUTE)
+        for name in places:
+            self.assertEqual(self.trace(name), "(()(()((" if name == "all-hosts" else "()()(", name)
+        self.assertEqual([self.trace("sets").count(sign) for sign in "()"], [6, 4])
+        for name in ("node", "queue", "all-hosts"):
+            self.assertEqual(self.statuses(name), ["success", "success", "skipped", "success", "skipped", "pending"], name)
+        self.assertEqual(self.statuses("queue_all"), ["success"] * 3 + ["pending"] * 3)
+
+    def test_what_holds_nothing_back(self):
+        free = {"allow": {"concurrency": "allow"}, "run": {"concurrency_covers": "run"}, "off": {"one_round_at_a_time": False},
+                "team": {"tags": {"team": "a"}, "step": {"tags": {"team": "b"}}}, "approval": {}, "calls": {"calls": {"dependents": True}}}
+        self.takes(600)
+        for name, fields in free.items():
+            self.pipeline(name, **fields)
+        self.node.create(name="publish", depends_on=["approval-load"], approval=True, command="true")
+        for _ in range(2):
+            for name in free:
+                self.assertLess(self.node.post(f"/api/v1/jobs/{name}/{'calls' if name == 'calls' else 'trigger'}", {}).status, 300)
+            self.step(5)
+        self.assertEqual({name: self.trace(name) for name in free}, dict.fromkeys(free, "(("))
+
+    def test_only_the_steps_of_its_own_team_hold(self):
+        self.takes(20)
+        self.pipeline("dump", tags={"team": "a"}, step={"tags": {"team": "a"}})
+        self.node.create(name="theirs", depends_on=["dump"], tags={"team": "b"}, command="sleep 600", approval=True)
+        self.node.trigger("dump")
+        self.step(5)
+        self.node.trigger("dump")
+        self.step(5)
+        self.assertEqual(self.trace("dump"), "(")
+        self.step(15)
+        self.assertEqual(self.trace("dump"), "()(")
+
+    def test_other_parameters_pass_a_run_that_waits(self):
+        self.takes(600)
+        self.pipeline("dump", **self.REGION)
+        for region in ("eu", "eu", "eu", "us"):
+            self.node.trigger("dump", params={"region": region})
+            self.step(5)
+        self.assertEqual(self.statuses("dump"), ["success", "pending", "skipped", "success"])
+
+    def test_a_round_that_hangs_is_reported_at_the_next_due_time(self):
+        self.takes(3 * 24 * 3600)
+        self.pipeline("dump", schedule="0 1,4 * * *", step={"timeout": "7d"})
+        self.step(4 * 60 * MINUTE)
+        self.assert_blocked(["dump"], "an earlier round")
+        waiting = self.node.get(f"/api/v1/executions/{self.runs('dump')[1]['id']}").json
+        self.assertEqual(waiting["waits_behind"], self.runs("dump-load")[0]["id"])
+        self.takes(1)
+        self.ctl("round", "cancel", self.runs("dump")[0]["id"])
+        self.step(20)
+        self.assertEqual((self.trace("dump"), self.job("dump")["health"]["state"]), ("(()", "ok"))
+
+    def test_a_retry_holds_the_next_round_too(self):
+        self.takes(10)
+        (self.folder / "bad").touch()
+        self.pipeline("dump")
+        failed = self.node.trigger("dump")["id"]
+        self.step(15)
+        self.ctl("retry", failed)
+        self.node.trigger("dump")
+        self.step(15)
+        self.assertEqual(self.trace("dump"), "())(")
+
+    def test_the_hold_outlasts_a_restart_and_follows_an_edit(self):
+        self.takes(600)
+        self.pipeline("dump", step=ASSIGNED["host"])
+        for _ in range(2):
+            self.node.trigger("dump")
+            self.step(5)
+        self.node.stop()
+        self.node.start()
+        self.step(30)
+        self.assertEqual(self.trace("dump"), "(")
+        self.edit("dump", concurrency_covers="run")
+        self.step(1)
+        self.assertEqual(self.trace("dump"), "((")
+
+    def test_an_absent_host_of_a_step_does_not_stop_the_pipeline(self):
+        self.pipeline("dump", schedule=EACH_MINUTE, step=ASSIGNED["all-hosts"])
+        self.fleet.agents["web-2"].stop()
+        self.step(10 * MINUTE)
+        self.assertGreaterEqual(self.trace("dump").count("("), 9)
 
 
 if __name__ == "__main__":

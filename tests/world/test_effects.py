@@ -43,7 +43,7 @@ class Effects(ForecastCase):
         def conflicts():
             return [one["text"] for one in self.done(self.node.get("/api/v1/forecast"))["conflicts"]]
 
-        self.create(dump={"schedule": "0 3 * * *", "deadline": "04:00"}, mail={"depends_on": ["dump"]})
+        self.create(dump={"schedule": "0 3 * * *", "deadline": "04:00", "concurrency_covers": "run"}, mail={"depends_on": ["dump"]})
         self.assertNotIn("deadline", str(self.of_job("mail", enabled=False)))
         self.done(self.node.post("/api/v1/pauses", {"jobs": ["mail"]}))
         self.assertEqual(conflicts(), [])

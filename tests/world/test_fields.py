@@ -219,6 +219,7 @@ TABLE = {
     "ignore_advice": row(Effect(["every_minute"], lambda job: job.get().json.get("ignore_advice"), ["every_minute"])),
     "one_round_at_a_time": row(Elsewhere("world/test_blocking.py", "def test_rounds_never_overlap"), autonomous=Told("refused", True),
                                step=Told("refused", True)),
+    "concurrency_covers": dict.fromkeys(PLACES, Elsewhere("world/test_blocking.py", "class ConcurrencyCoversTheRound")),
     "watched": dict.fromkeys(PLACES, Told("refused", True)),
     "every_run_counts": row(Effect(True, problems, (2, 1), command="echo $CHRONOS_SCHEDULED_TIME | grep T00:37", due=TWICE),
                             autonomous="refused", call="call warned"),
@@ -356,7 +357,7 @@ class Stage:
     def parent(self, due):
         name = "at-" + "-".join(map(str, due))
         if name not in self.parents:
-            self.parents.add(self.node.create(name=name, schedule=self.schedule(due), command="true")["name"])
+            self.parents.add(self.node.create(name=name, schedule=self.schedule(due), command="true", concurrency="allow")["name"])
         return name
 
     def document(self, name, place, beside, fields, command="true", due=(60,), by=None):
@@ -367,7 +368,7 @@ class Stage:
             document["depends_on"] = ["never" if by == "calls" else f"{name}-parent" if by else self.parent(due)]
         document = merged(merged(document, beside), fields)
         if document.get("depends_on") == [f"{name}-parent"]:
-            self.node.create(name=f"{name}-parent", schedule="@manually", command="true", params=document.get("params"))
+            self.node.create(name=f"{name}-parent", schedule="@manually", command="true", concurrency="allow", params=document.get("params"))
         if document.get("executor") == "http":
             return {**document, "config": {"url": f"{self.receiver.url}/{name}"}}
         return {**document, "command": f"echo $CHRONOS_JOB_NAME $CHRONOS_NODE_ID >>{self.journal}; {command}"}

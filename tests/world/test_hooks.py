@@ -237,7 +237,7 @@ class Signatures(Case):
         self.refused("/hook/secret", "serves only jobs", hook=SIGNED)
         url = self.hooked(SIGNED, tags={"team": "a"})
         self.assertEqual(self.api("DELETE", "variables/HOOK").status, 409)
-        self.assertEqual(self.api("PATCH", "jobs/j", {"hook": True}).json["hook"], SIGNED)
+        self.assertEqual(self.api("PATCH", "jobs/j", {"hook": True}).json["hook"], {**SIGNED, "in_order": True})
         self.secret("", tags={"team": "a"})
         self.assertNotIn(b"HOOK", self.send(url, headers={"X-Gitea-Signature": digest(b"{}", "")}, status=503).body)
         self.assertIn('"HOOK" is empty', self.problems()[0]["cause"])
@@ -328,9 +328,9 @@ class Order(Case):
         self.ctl("job", "update", "j", "--concurrency", "allow")
         self.assertEqual(self.running(), list("abxy"))
 
-    def test_a_default_never_becomes_explicit(self):
-        self.assertIn("events run in parallel", self.node.create(name="j", command="true", hook=True)["warnings"][0])
-        for flags, hook in ((("--description", "a"), {}), (("--concurrency", "forbid"), {"in_order": True}), (("--description", "b"), {"in_order": True}),
+    def test_the_order_follows_edits_and_survives_an_export(self):
+        self.assertFalse(self.node.create(name="j", command="true", hook=True).get("warnings"))
+        for flags, hook in ((("--description", "a"), {"in_order": True}), (("--concurrency", "allow"), {}), (("--concurrency", "forbid"), {"in_order": True}),
                             (("--max-concurrent", "3"), {})):
             self.ctl("job", "update", "j", *flags)
             self.ctl("job", "apply", "-f", self.file("j.yaml", self.ctl("job", "export")[0]))
@@ -480,7 +480,7 @@ class Field(Case):
         self.assertIn("`chronosctl job get j`", created)
         self.assertIn(f"http://{self.node.address()}{url}", self.out("job", "get", "j"))
         self.assertEqual(json.loads(self.out("job", "get", "j", "-o", "json"))["hook_url"], f"http://{self.node.address()}{url}")
-        self.assertEqual(self.job("j")["hook"], {**SIGNED, "filter": {"/a": "1"}, "params": {"p": "/p"}, "key": "k"})
+        self.assertEqual(self.job("j")["hook"], {**SIGNED, "filter": {"/a": "1"}, "params": {"p": "/p"}, "in_order": True, "key": "k"})
         self.ctl("job", "update", "j", "--hook", "--hook-secret", "", "--remove-hook-filter", "/a")
         self.assertEqual(self.job("j")["hook"], {"params": {"p": "/p"}, "key": "k"})
         plain, warning = self.ctl("job", "export")

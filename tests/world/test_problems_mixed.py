@@ -350,7 +350,7 @@ class Mixed(TestCase):
 
     def test_a_drain_does_not_excuse_a_time_that_the_host_has_missed_before(self):
         fleet = self.hosts("web-1", "web-2")
-        fleet.job("job", schedule=EACH_MINUTE, command="sleep 70", every_run_counts=True)
+        fleet.job("job", schedule=EACH_MINUTE, command="sleep 70", every_run_counts=True, concurrency="forbid")
         self.until(135)
         self.node.patch("/api/v1/jobs/job", {"command": "true"})
         self.until(190)

@@ -194,9 +194,6 @@ class Suggestions(CtlCase):
                     self.assertIn('; did you mean "web-1"?\n', self.err(*words.split(), code=NOT_FOUND))
             self.assertIn('; did you mean "web-1"?\n', self.ctl(*create, "typo", "--hosts", "wbe-1")[1])
             self.assertRegex(self.out("host", "list"), r" TAGS +SCOPE ")
-            reboot = *create, "reboot", "--hosts", "web-*", "--reboots", "--at-once", "1", "--dry-run"
-            self.assertIn("--stop-after 1", self.ctl(*reboot)[1])
-            self.assertNotIn("--stop-after", self.ctl(*reboot, "--stop-after", "1")[1])
 
     def test_guessed_requests_lead_to_the_right_one(self):
         self.assertRegex(self.node.get("/api/v1/alerts").json["detail"], "did you mean /api/v1/problems .*/api/v1/notifiers")

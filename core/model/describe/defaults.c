@@ -24,6 +24,15 @@ int64_t job_default_time_limit_ms(const struct scheduler_settings *settings)
     return settings->execution_timeout_ms < 0 ? HOUR_MS : settings->execution_timeout_ms;
 }
 
+int64_t job_last_retry_delay_ms(const struct job_retry *retry)
+{
+    const int64_t most_ms = job_field_find("/retry_policy", "max_interval")->most;
+    int64_t delay_ms = retry->initial_interval_ms;
+    for (uint32_t attempt = 2; attempt < retry->max_attempts && delay_ms < most_ms; attempt++)
+        delay_ms = delay_ms * retry->multiplier_thousandths / 1000;
+    return delay_ms < most_ms ? delay_ms : most_ms;
+}
+
 void job_spec_set_defaults(struct job_spec *spec, const struct scheduler_settings *settings)
 {
     spec->timeout_ms = job_default_time_limit_ms(settings);
@@ -122,19 +131,6 @@ static void choose_default_timeout(const cJSON *job, cJSON *defaults)
         cJSON_DeleteItemFromObjectCaseSensitive(defaults, "timeout"); /* Only a node knows whether it is a program. */
 }
 
-static cJSON *defaults_for(const cJSON *job, const struct scheduler_settings *settings)
-{
-    cJSON *defaults = job_default_document(settings);
-    if (defaults != NULL && settings->execution_timeout_ms < 0)
-        choose_default_timeout(job, defaults);
-    if (defaults != NULL && cJSON_GetArraySize(json_get(job, "each")) > 0)
-        (void)cJSON_SetNumberHelper(json_get(defaults, "max_concurrent"), SETS_CONCURRENT_DEFAULT);
-
-    if (json_has_true(job, "own_timezone")) /* a step has no default zone */
-        cJSON_DeleteItemFromObjectCaseSensitive(defaults, "timezone");
-    return defaults;
-}
-
 bool job_field_is_empty(const cJSON *value)
 {
     const struct job_field *field = job_field_lookup("", value->string);
@@ -172,6 +168,44 @@ static bool equals_default(const cJSON *value, const cJSON *defaults)
     /* A draft can spell a duration in another way, such as 600s for 10m. */
     const int64_t standard_ms = duration_of(standard);
     return standard_ms >= 0 && duration_of(value) == standard_ms;
+}
+
+/* Deletes the defaults that another field of the job changes. The job then keeps its own value, whatever that is. */
+static void drop_followers(const cJSON *job, cJSON *defaults)
+{
+    if (json_has_true(job, "own_timezone")) /* a step has no default zone */
+        cJSON_DeleteItemFromObjectCaseSensitive(defaults, "timezone");
+
+    if (json_has_true(job, "every_run_counts"))
+        cJSON_DeleteItemFromObjectCaseSensitive(defaults, "concurrency");
+
+    const int64_t grace_ms = duration_of(json_get(json_get(job, "ping"), "grace"));
+    if (grace_ms > duration_of(json_get(defaults, "timeout")))
+        cJSON_DeleteItemFromObjectCaseSensitive(defaults, "timeout");
+
+    const cJSON *hook = json_get_given(job, "hook");
+    const bool is_parallel_hook = hook != NULL && json_get(hook, "in_order") == NULL;
+    if (is_parallel_hook && !json_has_string(job, "concurrency", "allow"))
+        cJSON_DeleteItemFromObjectCaseSensitive(defaults, "max_concurrent");
+
+    cJSON *retry = json_get(defaults, "retry_policy");
+    const cJSON *multiplier = json_get(json_get(job, "retry_policy"), "multiplier");
+    if (multiplier != NULL && !equals_default(multiplier, retry))
+        cJSON_DeleteItemFromObjectCaseSensitive(retry, "max_interval");
+}
+
+static cJSON *defaults_for(const cJSON *job, const struct scheduler_settings *settings)
+{
+    cJSON *defaults = job_default_document(settings);
+    if (defaults == NULL)
+        return NULL;
+
+    if (settings->execution_timeout_ms < 0)
+        choose_default_timeout(job, defaults);
+    if (cJSON_GetArraySize(json_get(job, "each")) > 0)
+        (void)cJSON_SetNumberHelper(json_get(defaults, "max_concurrent"), SETS_CONCURRENT_DEFAULT);
+    drop_followers(job, defaults);
+    return defaults;
 }
 
 static void drop_equal(cJSON *group, const cJSON *defaults)

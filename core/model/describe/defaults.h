@@ -12,6 +12,9 @@ bool executor_runs_process(const char *executor);
 /* The default timeout of other jobs, and of all jobs if scheduler.execution_timeout is set. */
 int64_t job_default_time_limit_ms(const struct scheduler_settings *settings);
 
+/* The delay before the last attempt if `max_interval` were as long as it can be. */
+int64_t job_last_retry_delay_ms(const struct job_retry *retry);
+
 /* Sets the members whose default is not 0. */
 void job_spec_set_defaults(struct job_spec *spec, const struct scheduler_settings *settings);
 

@@ -17,12 +17,20 @@
 
 /* --- the order of events --- */
 
-/* A stored or exported job has both fields, even if its author gave neither. So it keeps its behaviour. */
-static bool imply_order(cJSON *input)
+/* Whether the job limits its concurrent runs itself. A stored or exported job has `max_concurrent` even if its author
+ * gave none, so a hook that it has already keeps its behaviour. */
+static bool has_own_limit(const cJSON *input, const cJSON *stored)
 {
-    const char *policy = json_get_string(input, "concurrency");
-    const bool forbids_overlap = policy != NULL && strcasecmp(policy, "allow") != 0;
-    if (!forbids_overlap || json_get_given(input, "max_concurrent") != NULL)
+    const bool gains_hook = stored != NULL && json_get(stored, "hook") == NULL;
+    if (gains_hook && json_get_int(input, "max_concurrent", 0) == JOB_CONCURRENT_MAX)
+        return false;
+    return json_get_given(input, "max_concurrent") != NULL;
+}
+
+static bool imply_order(cJSON *input, const cJSON *stored)
+{
+    const bool allows_overlap = strcasecmp(json_get_text(input, "concurrency"), "allow") == 0;
+    if (allows_overlap || has_own_limit(input, stored))
         return true;
 
     cJSON *hook = json_get(input, "hook");
@@ -44,29 +52,11 @@ void hook_drop_implied(cJSON *base, const cJSON *patch)
     if (json_has_string(patch, "concurrency", "allow") || gives_limit)
         cJSON_DeleteItemFromObjectCaseSensitive(hook, "in_order");
 
-    /* A stored `forbid` may be the default, but somebody has chosen any other policy. */
-    const bool adds_hook = hook == NULL && json_get_given(patch, "hook") != NULL;
-    const bool is_chosen = gives_policy || (adds_hook && !json_has_string(base, "concurrency", "forbid"));
+    const bool asks_for_default = gives_policy || cJSON_IsNull(json_get(json_get(patch, "hook"), "in_order"));
     const bool has_default_limit =
         json_get_int(base, "max_concurrent", 0) == JOB_CONCURRENT_MAX && json_get(base, "each") == NULL;
-    if (hook == NULL && !adds_hook)
-        return;
-    if (is_chosen && has_default_limit)
+    if (hook != NULL && asks_for_default && has_default_limit)
         cJSON_DeleteItemFromObjectCaseSensitive(base, "max_concurrent");
-}
-
-static void warn_of_overlap(const struct fields *hook, struct job_document *job)
-{
-    const struct job_spec *spec = &job->spec;
-    const bool is_limited = spec->max_concurrent != JOB_CONCURRENT_MAX || spec->rules.calls_group_max_concurrent > 0 ||
-                            spec->rules.locks.size > 0;
-    const bool is_chosen = spec->concurrency == CONCURRENCY_ALLOW || field_get(hook, "in_order") != NULL;
-    if (is_limited || is_chosen)
-        return;
-
-    warnings_add(
-        &job->warnings, "events_overlap", "/hook",
-        "events run in parallel; set hook.in_order to run one at a time, or \"concurrency: allow\" if they may overlap");
 }
 
 /* --- the input --- */
@@ -76,7 +66,7 @@ cJSON *hook_filter_excluded(const cJSON *entry)
     return cJSON_IsObject(entry) && cJSON_GetArraySize(entry) == 1 ? json_get(entry, "not") : NULL;
 }
 
-bool hook_prepare(cJSON *input)
+bool hook_prepare(cJSON *input, const cJSON *stored)
 {
     cJSON *hook = json_get_given(input, "hook"), *entry, *value;
     if (hook == NULL)
@@ -94,7 +84,7 @@ bool hook_prepare(cJSON *input)
             done = done && scalar_make_text(value);
     }
     if (done)
-        done = imply_order(input);
+        done = imply_order(input, stored);
     if (json_get_given(input, "schedule") != NULL || json_get_given(input, "depends_on") != NULL)
         return done;
     cJSON_DeleteItemFromObjectCaseSensitive(input, "schedule");
@@ -238,7 +228,6 @@ void hook_read(const struct fields *document, struct job_document *job, const st
     check_filter(&hook);
     check_params(&hook, rules);
     read_key(&hook, out);
-    warn_of_overlap(&hook, job);
     json_object_end(out);
 }
 

@@ -9,9 +9,9 @@
 
 #define HOOK_WHOLE_BODY "body" /* a further source, for parameters */
 
-/* Drops `hook: false`, turns numbers into texts, sets `in_order` where `concurrency` implies it, and gives "@manually"
+/* Drops `hook: false`, turns numbers into texts, sets `in_order` unless events may overlap, and gives "@manually"
  * to a job that only its hook starts. False: out of memory. */
-must_use bool hook_prepare(cJSON *input);
+must_use bool hook_prepare(cJSON *input, const cJSON *stored);
 /* Prepares the stored job for a patch, so that `in_order` follows a new `concurrency` or `max_concurrent`. */
 void hook_drop_implied(cJSON *base, const cJSON *patch);
 /* The values of a filter's entry of the form {not: VALUES}; NULL: the entry has another form. */

@@ -173,14 +173,77 @@ static bool read_interval(const cJSON *policy, const char *name, int64_t *ret_ms
     return text != NULL && duration_parse(text, strlen(text), ret_ms, &ignored) == STATUS_OK;
 }
 
-/* The stored max_interval may be the default, which follows a longer initial_interval as in a new job. */
-static void raise_max_interval(cJSON *base, const cJSON *patch)
+/* Whether the stored max_interval is the one that the parser has chosen for a multiplier. */
+static bool has_followed_backoff(const cJSON *policy, int64_t initial_ms, int64_t max_ms)
 {
+    const double multiplier = cJSON_GetNumberValue(json_get(policy, "multiplier"));
+    if (!(multiplier > 1) || max_ms <= initial_ms)
+        return false;
+
+    const struct job_retry retry = {.max_attempts = (uint32_t)json_get_int(policy, "max_attempts", 1),
+                                    .initial_interval_ms = initial_ms,
+                                    .multiplier_thousandths = (uint32_t)(multiplier * 1000 + 0.5)};
+    const bool needed_room = (double)initial_ms * multiplier > (double)built_in_settings.retry.max_interval_ms;
+    return needed_room && max_ms == job_last_retry_delay_ms(&retry);
+}
+
+/* The stored max_interval may be the default, which follows the other fields as in a new job. False: out of memory. */
+static bool follow_max_interval(cJSON *base, const cJSON *patch)
+{
+    const cJSON *given = json_get_given(patch, "retry_policy");
     cJSON *stored = json_get(base, "retry_policy");
-    int64_t initial_ms, max_ms;
-    if (read_interval(json_get(patch, "retry_policy"), "initial_interval", &initial_ms) &&
-        read_interval(stored, "max_interval", &max_ms) && max_ms < initial_ms)
+    int64_t old_initial_ms, max_ms;
+    if (given == NULL || !read_interval(stored, "initial_interval", &old_initial_ms))
+        return true;
+    if (!read_interval(stored, "max_interval", &max_ms))
+        return true;
+
+    int64_t initial_ms = old_initial_ms;
+    const bool gives_interval = read_interval(given, "initial_interval", &initial_ms);
+    const bool gives_multiplier = json_get_given(given, "multiplier") != NULL;
+    const bool changes_delays = gives_interval || gives_multiplier || json_get(given, "max_attempts") != NULL;
+    if (!changes_delays)
+        return true;
+
+    const double thousandths = 1000 * cJSON_GetNumberValue(json_get(stored, "multiplier"));
+    const bool has_own_multiplier = gives_multiplier || thousandths > built_in_settings.retry.multiplier_thousandths;
+    const bool stops_multiplier = has_own_multiplier && max_ms <= initial_ms;
+    if (stops_multiplier || has_followed_backoff(stored, old_initial_ms, max_ms)) {
         cJSON_DeleteItemFromObjectCaseSensitive(stored, "max_interval");
+        return true;
+    }
+
+    /* The stored multiplier may be the default too, so it does not make the delays grow. */
+    if (max_ms >= initial_ms)
+        return true;
+    return cJSON_SetValuestring(json_get(stored, "max_interval"), json_get_text(given, "initial_interval")) != NULL;
+}
+
+/* A timeout that has covered the grace of a ping also covers a longer one. False: out of memory. */
+static bool follow_grace(cJSON *base, const cJSON *patch)
+{
+    const cJSON *ping = json_get(patch, "ping");
+    int64_t grace_ms, timeout_ms;
+    if (!read_interval(ping, "grace", &grace_ms) || !read_interval(base, "timeout", &timeout_ms))
+        return true;
+
+    int64_t old_grace_ms = 0;
+    (void)read_interval(json_get(base, "ping"), "grace", &old_grace_ms); /* The job may have had an executor. */
+    if (timeout_ms < old_grace_ms || timeout_ms >= grace_ms)
+        return true;
+    return cJSON_SetValuestring(json_get(base, "timeout"), json_get_text(ping, "grace")) != NULL;
+}
+
+/* A stored `forbid` may be the default, which follows `every_run_counts` as in a new job. */
+static void drop_default_concurrency(cJSON *base, const cJSON *patch)
+{
+    cJSON *counts = json_get(patch, "every_run_counts");
+    if (counts == NULL || json_has_true(base, "every_run_counts"))
+        return;
+
+    scalar_make_bool(counts);
+    if (cJSON_IsTrue(counts) && json_has_string(base, "concurrency", "forbid"))
+        cJSON_DeleteItemFromObjectCaseSensitive(base, "concurrency");
 }
 
 /* Options at the patch's top level belong to the executor that the patch names, or else to the job's. */
@@ -216,11 +279,14 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     drop_other_placement(base, patch);
     ping_drop_replaced(base, patch);
     drop_default_day_match(base, patch);
-    raise_max_interval(base, patch);
+    drop_default_concurrency(base, patch);
     keep_rules(base, patch, "approval");
     keep_rules(base, patch, "hook");
     hook_drop_implied(base, patch);
-    cJSON *input = state_own_zone(base, patch) ? config_merge(base, patch) : NULL;
+    bool has_memory = follow_max_interval(base, patch);
+    has_memory &= follow_grace(base, patch);
+    has_memory &= state_own_zone(base, patch);
+    cJSON *input = has_memory ? config_merge(base, patch) : NULL;
     cJSON_Delete(base);
     return input;
 }

@@ -162,16 +162,22 @@ def commands_get_their_options(world, job, _):
 
 
 @feature("one_round_at_a_time", 0, True)
-def rounds_keep_apart(world, job, _):
-    """A person's trigger or replay of a later step does not wait, so only the first pass through a round counts."""
+def rounds_keep_apart(world, job, is_strict):
+    """A person's trigger or replay of a later step does not wait, so only the first pass through a round counts.
+
+    Without the field, only rounds with the same parameters keep apart, and only the steps that the job's team starts itself count."""
     firsts = fresh_attempts(world, job, AUTOMATIC + ("backfill",))
     for first, other in itertools.permutations(firsts, 2):
         own = world.runs[first.execution]["round"]
         runs = {run["id"]: run for run in world.runs.values() if run["round"] == own}
         if other.execution in runs or any(run["trigger"] in ("manual", "replay") for run in runs.values()):
             continue
+        if not is_strict and first.region != other.region:
+            continue
         for step in world.commands.attempts():
             if step.execution in runs and step.key != job.key and step.result and first.start < other.start < step.end:
+                if not is_strict and not all(world.is_own_step(job, world.jobs[key]) for key in world.jobs.keys() & {step.key, *world.above(world.jobs[step.key])} - {job.key}):
+                    continue
                 yield f"{other.execution} started before the end of {step.execution}"
 
 
@@ -280,7 +286,7 @@ def hosts_take_turns(world, job, rollout):
             yield f"{run['id']} did not wait for an absent host"
     attempts = fresh_attempts(world, job)
     for a, b in overlaps(attempts):
-        if "at_once" in rollout or ("first" in rollout and a.execution == b.execution):
+        if rollout.keys() & {"at_once", "reboots"} or ("first" in rollout and a.execution == b.execution):
             yield f"{a.node} and {b.node} ran it at the same time"
     for a, b in itertools.permutations(attempts, 2):
         is_last = not any(later.start > a.start and (later.execution, later.node) == (a.execution, a.node) for later in attempts)
@@ -328,6 +334,8 @@ def runs_keep_apart(world, job, policy):
     for run in world.fresh(job.key):
         if run["reason"] == "overlap" and policy in ("allow", "replace", "queue_all"):
             yield f"{run['id']} was skipped as overlap"
+    if world.covers_rounds(job) and not world.is_disturbed:
+        yield from rounds_keep_apart(world, job, False)
 
 
 @feature("retry_policy", 0.25, {"max_attempts": 2, "initial_interval": "100ms"})

@@ -275,6 +275,15 @@ class World(Stage):
         steps += [step for step in self.runs_of(job.id) if (step["trigger"], step["reason"]) == ("replay", "approval")]
         return any(step["status"] not in ENDED and step["round"] != run["round"] for step in steps)
 
+    def is_own_step(self, job, step):
+        return job.key in self.above(step) and step.fields.get("tags", {}).get("team") in (None, job.fields.get("tags", {}).get("team"))
+
+    def covers_rounds(self, job):
+        """Whether the job's `concurrency` also keeps its rounds apart."""
+        if job.parents or job.fields.get("concurrency") == "allow" or job.fields.keys() & {"ping", "autonomous", "approval"}:
+            return False
+        return not any("approval" in step.fields and self.is_own_step(job, step) for step in self.jobs.values())
+
     def may_wait(self, run):
         job = self.jobs.get(key_of(run["job_name"]))
         if run["reason"] == "approval":
@@ -285,7 +294,8 @@ class World(Stage):
             return hours.is_rightly_held(job, run, self.clock.now())
         if run["status"] == "pending" and run["reason"] in ("paused", "waiting") and job.is_paused:
             return True
-        if run["status"] == "pending" and "one_round_at_a_time" in job.fields and self.has_step_of_other_round(job, run):
+        waits_for_rounds = "one_round_at_a_time" in job.fields or self.covers_rounds(job)
+        if run["status"] == "pending" and waits_for_rounds and self.has_step_of_other_round(job, run):
             return True
         if run["status"] == "pending" and "hosts" in run and self.commands.waiting() and self.waits_on_each_host(run):
             return True

@@ -31,7 +31,8 @@ class Job:
 
     @property
     def concurrency(self):
-        return self.fields.get("concurrency", "forbid")
+        queues = self.fields.get("every_run_counts") and not self.parent and not self.fields.get("schedule", "").startswith("@after")
+        return self.fields.get("concurrency", "queue_all" if queues else "forbid")
 
     @property
     def attempts(self):

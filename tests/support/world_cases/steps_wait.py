@@ -19,7 +19,8 @@ class Steps(CtlCase):
         self.node.put("/api/v1/notifiers/chat", self.inbox.notifier("chat"))
 
     def create(self, name, *parents, command="true", **fields):
-        when = {"depends_on": list(parents)} if parents else {"schedule": "@manually"}
+        """A step only meets its own earlier run if rounds may overlap."""
+        when = {"depends_on": list(parents)} if parents else {"schedule": "@manually", "concurrency_covers": "run"}
         self.node.create(name=name, command=command, **{**when, **{key: value for key, value in fields.items() if value is not None}})
 
     def hosts(self):

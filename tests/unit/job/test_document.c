@@ -103,7 +103,7 @@ static void test_minimal(void **state)
         "\"max_concurrent\":1000,\"missed_run_policy\":\"execute_one\",\"catchup_window\":\"unlimited\","
         "\"catchup_limit\":100,\"on_node_loss\":\"retry_policy\",\"on_lease_loss\":\"cancel\",\"retry_policy\":{\"max_attempts\":1,"
         "\"initial_interval\":\"1s\",\"max_interval\":\"1m\",\"multiplier\":2,\"jitter\":0.1},\"tags\":{},"
-        "\"placement\":\"any\"}");
+        "\"placement\":\"any\",\"concurrency_covers\":\"round\"}");
     assert_int_equal(job.spec.node_tag_count, 0);
     assert_true(job.spec.enabled);
     assert_string_equal(job.spec.name, "n");

@@ -9,6 +9,7 @@
 #include "model/describe/earlier_defaults.h"
 #include "model/describe/field_list.h"
 #include "model/describe/file_form.h"
+#include "model/describe/implied.h"
 #include "model/files/items.h"
 #include "model/files/json.h"
 #include "model/read_member.h"
@@ -96,7 +97,13 @@ static enum status write_forms(const struct api *api, const cJSON *job, struct b
     auto_json cJSON *file = job_file_form(whole, api->config.registry);
     if (file == NULL)
         return error_no_memory(err);
-    auto_json cJSON *short_file = job_without_defaults(file, settings);
+
+    if (defaults_era_of(job) == DEFAULTS_EARLIER && !implied_spell_out(whole))
+        return error_no_memory(err);
+    auto_json cJSON *spelled_out = job_file_form(whole, api->config.registry);
+    if (spelled_out == NULL)
+        return error_no_memory(err);
+    auto_json cJSON *short_file = job_without_defaults(spelled_out, settings);
     auto_json cJSON *non_default = job_non_default(job, settings);
     if (short_file == NULL || non_default == NULL)
         return error_no_memory(err);

@@ -10,6 +10,7 @@
 #include "model/trial/outputs.h"
 #include "node/api/cluster/consent.h"
 #include "model/describe/earlier_defaults.h"
+#include "model/describe/implied.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/preflight/places.h"
 #include "node/api/preflight/trial_values.h"
@@ -165,6 +166,7 @@ static enum status make_input(const struct job_document *job, const struct choic
         (void)cJSON_SetValuestring(json_get(input, "timeout"), "1d"); /* A shorter text needs no memory. */
 
     bool is_whole = defaults_spell_out(input, DEFAULTS_EARLIER, NULL); /* The definition omits only those. */
+    is_whole &= implied_spell_out(input);
     is_whole &= cJSON_AddStringToObject(input, "schedule", "@manually") != NULL;
     is_whole &= cJSON_AddFalseToObject(input, "enabled") != NULL;
     is_whole &= cJSON_AddStringToObject(input, "on_node_loss", "fail") != NULL;

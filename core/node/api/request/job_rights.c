@@ -97,7 +97,7 @@ static const char *const open_fields[] = {
     "autonomous", "ping",
     /* Overlaps and pipelines; protection.h has further rules for some of them: */
     "concurrency", "max_concurrent", "locks", "rollout", "calls", "depends_on", "depends_match", "outputs", "approval",
-    "one_round_at_a_time",
+    "one_round_at_a_time", "concurrency_covers",
     /* Failures and alerts: */
     "timeout", "retry_policy", "on_node_loss", "on_lease_loss", "disable_on_failure", "every_run_counts", "deadline",
     "notify", "warn_after", "max_silence", "notify_after_failures", "notify_after", "ignore_advice",

@@ -23,7 +23,11 @@ const toMs = (text) =>
 export function withRoomForDelay(job, base) {
   const {initial_interval: delay, max_interval: longest} = job.retry_policy ?? {};
   const isInTheWay = longest === base.retry_policy?.max_interval && toMs(longest) < toMs(delay);
-  return isInTheWay ? withValue(job, ["retry_policy", "max_interval"], undefined) : job;
+  if (!isInTheWay) return job;
+
+  // Without a longest delay, the node lets the delays grow by the multiplier.
+  const hasNewMultiplier = job.retry_policy.multiplier !== base.retry_policy?.multiplier;
+  return withValue(job, ["retry_policy", "max_interval"], hasNewMultiplier ? undefined : delay);
 }
 
 const withCommand = (job, command) => withValue(job, ["config", "command"], command);
@@ -32,8 +36,6 @@ const withCommand = (job, command) => withValue(job, ["config", "command"], comm
 const SETTINGS = {
   shell_hides_failure: ["config", "strict"],
   either_day: ["day_match"],
-  backoff_capped: ["retry_policy", "max_interval"],
-  timeout_before_grace: ["timeout"],
 };
 
 function correctCommand(job, {code, fix, fix_line: line = 0}) {
@@ -61,8 +63,6 @@ export function corrected(job, warning) {
   if (name && name === SETTINGS[code]?.at(-1)) return withValue(job, SETTINGS[code], text === "true" || text);
   if (["every_minute", "every_hour", "either_day"].includes(code))
     return typeof job.schedule === "string" ? {...job, schedule: fix} : null;
-  if (code === "form_as_text")
-    return withValue(job, ["config", "headers", "Content-Type"], "application/x-www-form-urlencoded");
   return field === "/config/command" ? correctCommand(job, warning) : null;
 }
 

@@ -24,6 +24,8 @@ const ROLLOUT = [
   ["wait_for_absent", "Wait for an absent host", "1h", "Never beyond the next due time."],
 ];
 
+const PACE = ["at_once", "stop_after"]; // their default is 1 with `reboots`
+
 const optionsOf = (where) => ({hosts: ROLLOUT, host: ROLLOUT.slice(-1)})[where] || [];
 
 const isKept = (where, option) => (option === "reboots" ? where === "hosts" : optionsOf(where).some(([one]) => one === option));
@@ -44,7 +46,7 @@ const Autonomous = ({job, setJob, error}) =>
 const Rollout = ({where, isAutonomous, rollout, onChange, errorOf}) =>
   h("div", {className: "row"},
     optionsOf(where).filter(([name]) => !isAutonomous || name === "spread" || rollout?.[name] !== undefined).map(([name, label, placeholder, help]) =>
-      h(Field, {key: name, label, placeholder, help, value: rollout?.[name] ?? "", error: errorOf(`rollout/${name}`), onChange: ({target}) => onChange(withOption(rollout, name, target.value))}),
+      h(Field, {key: name, label, placeholder: rollout?.reboots && PACE.includes(name) ? "1" : placeholder, help, value: rollout?.[name] ?? "", error: errorOf(`rollout/${name}`), onChange: ({target}) => onChange(withOption(rollout, name, target.value))}),
     ),
   );
 

@@ -38,6 +38,7 @@ const OVERLAP = [
   ["allow", "Allow both runs"],
   ["replace", "Cancel the old run"],
   ["queue", "Let the new run wait"],
+  ["queue_all", "Let all new runs wait"],
 ];
 const WORK = {kubernetes: "A pod in Kubernetes", shell: "A command", http: "A web request", smtp: "An e-mail", systemd: "A systemd unit"};
 const PING = ""; // in place of an executor
@@ -51,6 +52,15 @@ const withDefaultTimeout = (described, job) =>
   job.ping || job.rollout?.reboots || ["http", "smtp", "sql", "mqtt"].includes(job.executor)
     ? described.map((field) => (field.pointer === "/timeout" && field.default === "never" ? {...field, default: "1h"} : field))
     : described;
+
+/** Some defaults follow other fields. A stored job without `concurrency_covers` is from an earlier release. */
+function withImpliedDefaults(described, job, base) {
+  const implied = {
+    "/concurrency": job.every_run_counts && !job.depends_on?.length && "queue_all",
+    "/concurrency_covers": base.catchup_limit && !base.concurrency_covers && base.concurrency !== "allow" && "run",
+  };
+  return described.map((field) => (implied[field.pointer] ? {...field, default: implied[field.pointer]} : field));
+}
 
 /** A new job begins inside the scope of the caller. */
 const fresh = (query, caller) => ({
@@ -388,7 +398,6 @@ export function Editor(props) {
 }
 
 function JobForm({name, query, described, now}) {
-  const defaults = defaultsOf(described);
   const original = name ? "" : query.get("from");
   const deleted = deletedJobs.get(original);
   const source = !deleted && (name || original);
@@ -427,7 +436,7 @@ function JobForm({name, query, described, now}) {
   const isNoted = (one) => !job.watched && (one.field?.startsWith("/config/") || NOTED.some((path) => isAt(one.field, path)));
   const notesOf = (path) => advice(warnings.filter((one) => isNoted(one) && isAt(one.field, path)));
   const otherNotes = advice(warnings.filter((one) => !isNoted(one)).map((one) => ({...one, message: one.field ? `${field(one.field)}: ${one.message}` : one.message})));
-  const form = {job, setJob, described: withDefaultTimeout(described, job), errorOf, notesOf};
+  const form = {job, setJob, described: withImpliedDefaults(withDefaultTimeout(described, job), job, base), errorOf, notesOf};
   const save = async (from) => {
     setProblem(null);
     try {
@@ -485,7 +494,7 @@ function JobForm({name, query, described, now}) {
           job.executor && !job.watched && !job.cron_entry && h(Trial, {job: withRoomForDelay(job, base), saved: name}),
           job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
         ),
-        !job.watched && h(Card, {title: "Retries and limits", page: "guides/failures"}, h(Limits, {form, defaults, set})),
+        !job.watched && h(Card, {title: "Retries and limits", page: "guides/failures"}, h(Limits, {form, defaults: defaultsOf(form.described), set})),
         h(Card, {title: "Alerts", page: "guides/notifications"},
           h(Notifiers, {job, set, onNew: () => setAdding(true)}),
           h(Folded, {title: "Thresholds: failures in a row, slow runs, silence", isNeeded: Boolean(job.watched) || ALERTS.some((one) => job[one] || errorOf(one))}, h(JobFields, {paths: ALERTS, form})),
