@@ -2877,13 +2877,15 @@ types:
   # --- variables ---
   NewVariable:
     value?: text - at most 64 KiB; required unless secret is true. Without it, or with "********", a secret keeps its value
-    secret?: boolean - by default an existing variable keeps this setting, and a new variable is not secret
+    secret?: boolean - by default an existing variable keeps this setting, and a new variable is secret if its name suggests that
+    secret_by_name?: boolean - as in a response or an export; with it, `secret` stays a guess from the name
     tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may use it. By default it keeps its tags, and a new resource gets the tags of the token
   Variable:
     name: text
     value: text - "********" for a secret
     secret: boolean
-    key?: text - name of the key that has encrypted the secret
+    secret_by_name?: boolean - it is secret only because of its name, so it is masked but never fails a run
+    key?: text - name of the key that has encrypted the secret; absent if the value is not encrypted
     unset?: boolean - the secret is declared, and has no value yet
     value_version?: integer - the version that set the secret, if later versions have changed only its key or tags
     warnings?: list of text - only in the response to a change

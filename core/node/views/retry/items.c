@@ -66,6 +66,9 @@ static enum status find_successor(struct round_reader *r, struct item_row *ret)
 static enum status refuse_for_successor(struct round_reader *r, const struct item_row *successor,
                                         char remedy[PROBLEM_REMEDY_SIZE])
 {
+    if (!round_other_is_visible(r, &successor->round))
+        return error_set(r->err, STATUS_CONFLICT, REPLACED);
+
     char id[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, &successor->round, id);
     if (successor->status == RUN_SUCCESS)
@@ -81,6 +84,9 @@ static enum status refuse_for_successor(struct round_reader *r, const struct ite
 static enum status refuse_without_successor(struct round_reader *r, char remedy[PROBLEM_REMEDY_SIZE])
 {
     const struct round_row *row = &r->round.row;
+    if (!round_other_is_visible(r, &row->parent))
+        return error_set(r->err, STATUS_CONFLICT, REPLACED);
+
     bool has_list = false;
     TRY(row_exists(r->view, KEY(&fan_outs_table, &row->parent, row->first), &has_list, r->err));
 

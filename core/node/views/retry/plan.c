@@ -651,7 +651,7 @@ static enum status plan_named_round(struct retry_planner *p)
         (status = state_next_step(p->view, &r.round, (uint64_t)r.round.row.first - 1, &serial, &first, p->err)))
         return status;
     const bool is_visible = scope_has_job(p->view, serial, r.scope);
-    if ((status = take_job(p, serial)) ||
+    if ((is_visible && (status = take_job(p, serial))) ||
         (status = or_absent(state_get_execution(p->view, &first.execution, &run, p->err))))
         return status;
     const bool is_plain = !execution_has_own_work(&run) && run.only_hosts.size == 0;

@@ -135,7 +135,8 @@ static enum status survey_steps(struct survey *s)
     enum status status = STATUS_OK;
     for (uint64_t serial = 0;
          !status && !(status = state_next_step(s->r->view, &s->r->round, serial, &serial, &step, s->r->err));)
-        if (step_has_result(&step) && step_status(&step) != RUN_SUCCESS && step_status(&step) != STEP_NOT_PLANNED)
+        if (step_has_result(&step) && step_status(&step) != RUN_SUCCESS && step_status(&step) != STEP_NOT_PLANNED &&
+            scope_has_job(s->r->view, serial, s->r->scope))
             status = survey_hosts(s, serial);
     s->settled = s->count;
     return or_absent(status);
@@ -165,7 +166,8 @@ static enum status mark_late_successes(struct survey *s)
         const enum status status = state_next_step(s->r->view, &s->r->round, serial, &serial, &step, s->r->err);
         if (status)
             return or_absent(status);
-        TRY(or_absent(mark_late_success(s, serial, &step)));
+        if (scope_has_job(s->r->view, serial, s->r->scope))
+            TRY(or_absent(mark_late_success(s, serial, &step)));
     }
     return STATUS_OK;
 }
@@ -494,8 +496,8 @@ enum status plan_round(struct retry_planner *p, struct round_reader *r)
             return STATUS_OK;
     graph_init(&graph, p->view, p->err);
     enum status status = round_survey(r, &graph);
-    if (!status)
-        status = round_check_scope(r, &graph); /* before the plan, whose refusals name jobs */
+    if (!status && p->request->params != NULL) /* a correction gives its values to the whole round */
+        status = round_check_scope(r, &graph);
     if (!status)
         status = survey_steps(&s);
     if (!status)

@@ -442,6 +442,12 @@ static enum status warn_of_cleanup(struct plan_words *words, struct round_reader
         add_line(words, cleanup.name, "has already run in this round (on: always), and runs again at the end");
         return STATUS_OK;
     }
+    if (!scope_has_job(r->view, first->serial, r->scope)) {
+        warnings_add(&words->warnings, "cleanup_has_run", "",
+                     "%s has already run in this round (on: always), and may have undone the work of earlier steps",
+                     cleanup.name);
+        return STATUS_OK;
+    }
     if ((status = state_get_spec(r->view, first->serial, &top, r->err)))
         return or_absent(status);
     id_format(EXECUTION_ID_PREFIX, &r->round.id, round);

@@ -261,6 +261,9 @@ static enum status check_turn(struct round_reader *r)
     TRY(state_find_round_in_front(r->view, &r->round, &in_front, r->err));
     if (id_is_zero(&in_front))
         return STATUS_OK;
+    if (!round_other_is_visible(r, &in_front))
+        return error_set(r->err, STATUS_CONFLICT,
+                         "the pipeline has one_round_at_a_time, and another round is open; wait for its end");
 
     char id[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, &in_front, id);
@@ -280,13 +283,11 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
 
     char remedy[PROBLEM_REMEDY_SIZE]; /* the message has it, too */
     TRY(retry_check_replaced(r, remedy));
-    enum status status = resume_plan_init(ret, r->view, &r->round, request, r->err);
+    enum status status = round_plan_resume(r, request, ret, r->err);
     if (status)
         return status;
     for (uint32_t i = 0; i < ret->count && !status; i++)
         status = graph_add(graph, ret->steps[i].serial, &ignored);
-    if (!status)
-        status = round_check_scope(r, graph);
     if (!status)
         status = check_turn(r);
     if (!status)
