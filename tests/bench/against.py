@@ -1,18 +1,19 @@
-"""Compares midnight on one node, a burst of commands on three, and a step of a chain, with another build.
+"""Compares midnight on one node, a burst of commands on three, a step of a chain, and requests, with another build.
 
-    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [burst] [chain] [https] [--rounds 5] [--jobs 100000] [--steps 100]
+    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [burst] [chain] [https] [read] [connect] [create] [--rounds 5] [--jobs 100000] [--steps 100]
 
 Prints one line of JSON for each figure. README.md explains the figures."""
 import argparse
 import json
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
 from statistics import median
 
 import machine
 from fires import rfc3339
-from load import say, wrk
+from load import create_jobs, say, wrk
 from measured_build import require_optimised
 from midnight import count_of, rush
 from pipelines import chain_step_s, create, shell_loop_s
@@ -22,6 +23,7 @@ from servers import PROGRAM, BenchError, Chronos, ChronosMember, Nginx, Trio
 
 CHAINS = 5  # in one run, because a chain takes only a fraction of a second
 WRK_S = 3
+READ_JOBS = 1000
 HTTPS_BURST = 5000  # below the limit from which connections are reused
 HTTPS_DEADLINE_S = 300
 BURST_COMMANDS, BURST_DEADLINE_S = 1000, 120
@@ -77,7 +79,35 @@ def https(options: argparse.Namespace, program: Path) -> Figures:
         return {"ms": 1000 * (time.monotonic() - begin) / count}
 
 
-FIGURES = {"midnight": midnight, "burst": burst, "chain": chain, "https": https}
+def requests(node: Chronos, script: str, *arguments: str) -> Figures:
+    """`ms` is the time of 1,000 requests, and `cpu_us` the node's CPU time for one."""
+    before_us = sum(threads_us(node.process.pid).values())
+    report = wrk(node.ports[0], script, WRK_S, *arguments)
+    if report["errors"]:
+        raise BenchError(f"{report['errors']} requests have failed")
+    return {"ms": 1e6 / report["rate"], "cpu_us": (sum(threads_us(node.process.pid).values()) - before_us) / report["good"]}
+
+
+def read(options: argparse.Namespace, program: Path, *arguments: str) -> Figures:
+    paths = options.work / "paths"
+    with Chronos(options.work, options.backend, program=program) as node:
+        create_jobs(node, READ_JOBS, "read")
+        paths.write_text("".join(f"/api/v1/jobs/{job['id']}\n" for job in node.get_json(f"/api/v1/jobs?limit={READ_JOBS}")["jobs"]))
+        return requests(node, "get.lua", str(paths), *arguments)
+
+
+def connect(options: argparse.Namespace, program: Path) -> Figures:
+    return read(options, program, "close")
+
+
+def create_job(options: argparse.Namespace, program: Path) -> Figures:
+    with Chronos(options.work, options.backend, program=program) as node:
+        wrk(node.ports[0], "create.lua", 1, "warm")
+        return requests(node, "create.lua", "bench")
+
+
+FIGURES: dict[str, Callable[[argparse.Namespace, Path], Figures]] = {
+    "midnight": midnight, "burst": burst, "chain": chain, "https": https, "read": read, "connect": connect, "create": create_job}
 
 
 def compare(options: argparse.Namespace, name: str) -> dict[str, object]:
