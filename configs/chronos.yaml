@@ -154,7 +154,7 @@ logging:
 
 auth:
   # Tokens for the API, one line each (`chronosctl token generate NAME`). A change takes effect by itself. Without this file
-  # the API needs no token. The packages set it in installation.yaml beside this file.
+  # the node's user and root need no token. The packages set it in installation.yaml beside this file.
   #tokens_file: /etc/chronos/tokens
   #enabled: true
   # Rights without a token: none or read.
@@ -208,6 +208,8 @@ secrets:
   #references: [/etc/chronos/secrets, "APP_*"]
 
 security:
-  # The node refuses to start if its API listens beyond this machine without tokens, if every account of the machine could run commands,
+  # Trusts everybody who reaches this node: its API if that requires no tokens, and its cluster port if that has no TLS.
+  #trusted_network: false
+  # The node refuses to start if it has no tokens and runs commands or listens beyond this machine,
   # or if links between nodes have no TLS. With false it only warns.
   strict: true

@@ -26,7 +26,7 @@ cluster:
 server:
   public_url: ""
   http:
-    address: 127.0.0.1:8080 # loopback, because the API needs no token by default
+    address: 127.0.0.1:8080 # loopback, because other machines could read without a token
     unix_socket: ""
     tls:
       cert_file: ""         # none: the API speaks HTTP
@@ -97,7 +97,7 @@ logging:
   output: stderr
 
 auth:
-  tokens_file: ""           # none: the API needs no token
+  tokens_file: ""           # none: the node's user and root need no token
   anonymous: none
   local_administrator: false
   first_sign_in: false
@@ -131,3 +131,4 @@ secrets:
 
 security:
   strict: false
+  trusted_network: false

@@ -1,6 +1,7 @@
 """Prints the runs of a node as they end. With --check: until all jobs of the quickstart ran twice, then checks them."""
 import argparse
 import json
+import os
 import sys
 import time
 import urllib.request
@@ -18,7 +19,9 @@ PERIOD_S = {"hello": 3, "ping": 4} | ({"fleet": 5} if arguments.hosts else {})
 
 
 def newest():
-    with urllib.request.urlopen(arguments.url + "/api/v1/executions?limit=50", timeout=5) as answer:
+    headers = {"Authorization": f"Bearer {os.environ['CHRONOS_TOKEN']}"} if os.environ.get("CHRONOS_TOKEN") else {}
+    request = urllib.request.Request(arguments.url + "/api/v1/executions?limit=50", headers=headers)
+    with urllib.request.urlopen(request, timeout=5) as answer:
         return reversed(json.load(answer)["executions"])
 
 

@@ -132,6 +132,10 @@ if ! grep -q "became leader" "$work/chronos.log"; then
 fi
 grep -E "became leader|web page" "$work/chronos.log"
 
+# The node writes this file if it cannot recognize this user. chronosctl finds it, but the other programs do not.
+token_file=$(sed -n 's/.* token_file=\([^ ]*\).*/\1/p' "$work/chronos.log")
+[ -z "$token_file" ] || { CHRONOS_TOKEN=$(cat "$token_file") && export CHRONOS_TOKEN; }
+
 say "4. Create two jobs"
 ctl job create --name hello --schedule '*/3 * * * * *' --command 'echo "Hello from $CHRONOS_JOB_NAME, scheduled for $CHRONOS_SCHEDULED_TIME"'
 ctl job create --name ping --schedule '@every 4s' --webhook "http://127.0.0.1:$(cat "$work/port")/ping"
@@ -175,8 +179,11 @@ if [ "$check" = yes ]; then
     exit 0
 fi
 shown="$build/bin/chronosctl --server $url"
+link=$(grep -o 'http[^ "]*#/sign-in/first/[0-9a-f]*' "$work/chronos.log" || true)
 cat <<END
 In a browser: $url/
+              If the page asks you to sign in, as after sudo or behind a forwarded port, open this link within 15 minutes:
+              $link
 The API:      $url/api/v1/jobs
 Try next, in another terminal:
   $shown job list

@@ -252,14 +252,14 @@ one_node_upgraded() {
     run=$(ctl execution list --job first --status success --limit 1 -o name)
     before=$(main_pid)
     inside sh -c 'echo "# edited by hand" >>/etc/chronos/chronos.yaml'
-    apt_get install $installed && another_pid "$before" && goes_on "$run" && as_open_as_before && before=$(main_pid) &&
+    apt_get install $installed && another_pid "$before" && goes_on "$run" && still_without_tokens && before=$(main_pid) &&
         apt_get install --allow-downgrades chronos=0older chronosctl=0older && comes_back "$before" "$run"
 }
 # Version 0.1.0 has no tokens. An upgrade adds none, but names the command.
-as_open_as_before() {
+still_without_tokens() {
     [ "${older_is_release:-}" ] || return 0
     ! inside test -e /etc/chronos/admin.token && says "chronos-setup tokens && systemctl restart chronos" cat "$work/apt.log" &&
-        as visitor chronosctl job list >/dev/null && says "insecure: every account of this machine can run commands" journal
+        inside chronosctl job list >/dev/null && ! as visitor chronosctl job list >/dev/null 2>&1
 }
 # The same program under an older version accepts the data. Version 0.1.0 refuses it.
 comes_back() { # PID EXECUTION

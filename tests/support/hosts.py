@@ -131,6 +131,8 @@ class Host(System):
         sections = {"cluster": {"node_id": self.name, "data_dir": "/var/lib/chronos", "raft": raft},
                     "server": {"http": {"address": "0.0.0.0:8080"}}, "storage": {"backend": BACKEND, "min_free": "16MiB"},
                     "executors": {"lease_timeout": "6s"}}
+        if peers:  # the links have no TLS
+            sections["security"] = {"trusted_network": True}
         self.path("/etc/chronos/chronos.yaml").write_text("".join(f"{k}: {json.dumps(v)}\n" for k, v in sections.items()) + more)
 
     # --- requests ---

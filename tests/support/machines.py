@@ -106,9 +106,15 @@ class Machine:
         return typed(self.inside("sh", "-c", command), command, check)
 
     def request(self, method, path, body=None, timeout=DEADLINE_S):
-        """Sends a request from the test's machine. Raises OSError."""
+        """Sends a request as root on this machine, who needs no token. Raises OSError."""
         connection = http.client.HTTPConnection(self.address, 8080, timeout=timeout)
         try:
+            with open("/proc/thread-self/ns/net") as before:
+                net.enter(self.network.of(self.number))
+                try:
+                    connection.connect()
+                finally:
+                    os.setns(before)
             headers = {"Content-Type": "application/json"} if body is not None else {}
             connection.request(method, path, None if body is None else json.dumps(body), headers)
             answer = connection.getresponse()

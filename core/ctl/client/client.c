@@ -12,6 +12,7 @@
 #include <openssl/x509_vfy.h>
 
 #include "ctl/client/servers.h"
+#include "lib/auth/owner_token.h"
 #include "ctl/terminal/problem.h"
 #include "lib/base/clock.h"
 #include "lib/base/id.h"
@@ -431,6 +432,21 @@ static const char *certificate_verdict(const struct client *client)
     return NULL;
 }
 
+enum { OWNER_HEADER_SIZE = sizeof "Authorization: Bearer " + TOKEN_TEXT_SIZE };
+
+/* Returns the request, with the token of lib/auth/owner_token.h if the server has written one for this user. `header`
+ * gets the text. Of the addresses of "localhost" only the first counts, because try_server must connect to just that
+ * one. */
+static struct request with_owner_token(const struct server *server, const struct request *request,
+                                       char header[OWNER_HEADER_SIZE])
+{
+    char *token = stpcpy(header, "Authorization: Bearer ");
+    struct request result = *request;
+    if (server->address_count > 0 && owner_token_read(&server->addresses[0], server->port, token))
+        result.authorization = header;
+    return result;
+}
+
 static CURLcode try_server(struct client *client, const struct server *server, const struct request *request,
                            int64_t left_ms, struct response *response)
 {
@@ -445,15 +461,20 @@ static CURLcode try_server(struct client *client, const struct server *server, c
     CURLcode code = CURLE_OUT_OF_MEMORY;
     const bool knows_token = client->authorization.size > 0 || request->authorization != NULL;
     bool has_token = knows_token && (!client->is_for_owner || server_is_of(server, client->owner));
+    char owner_header[OWNER_HEADER_SIZE];
+    const struct request sent_request = has_token ? *request : with_owner_token(server, request, owner_header);
+    const bool has_owner_token = sent_request.authorization == owner_header;
     response->is_untold = !has_token && server->is_loopback;
     response->is_not_of_owner = client->is_for_owner && !server->is_loopback;
     response->withheld = !has_token && client->withheld[0] != '\0' ? client->withheld : NULL;
     response->is_of_session = has_token && client->is_session;
     response->is_told_for_owner = has_token && client->is_for_owner;
-    if (url.failed == STATUS_OK && make_headers(client, has_token, request, &headers)) {
+    if (url.failed == STATUS_OK && make_headers(client, has_token || has_owner_token, &sent_request, &headers)) {
         long status = 0, sent = 0;
         struct receiving receiving = {.client = client, .response = response, .request = request};
         set_options(client, server, request, url.data, headers, &receiving, left_ms);
+        if (has_owner_token && server->address_count > 1)
+            (void)curl_easy_setopt(client->curl, CURLOPT_IPRESOLVE, CURL_IPRESOLVE_V4);
         code = curl_easy_perform(client->curl);
         (void)curl_easy_getinfo(client->curl, CURLINFO_RESPONSE_CODE, &status);
         (void)curl_easy_getinfo(client->curl, CURLINFO_REQUEST_SIZE, &sent);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/base/logging.h"
+#include "lib/base/process/socket_owner.h"
 #include "lib/base/timer.h"
 #include "lib/http/http_internal.h"
 
@@ -56,13 +57,9 @@ void server_address_unref(struct http_server *server, struct connection *connect
 
 static void note_user(struct connection *connection)
 {
-    struct ucred user;
-    socklen_t size = sizeof user;
     uv_os_fd_t fd;
-    connection->has_user = uv_fileno(&connection->uv.handle, &fd) == 0 &&
-                           getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &user, &size) == 0 && size == sizeof user;
-    if (connection->has_user)
-        connection->user = user.uid;
+    if (uv_fileno(&connection->uv.handle, &fd) == 0)
+        connection->has_user = socket_peer_owner(fd, &connection->user);
 }
 
 static void note_peer(struct connection *connection)
@@ -73,7 +70,6 @@ static void note_peer(struct connection *connection)
     int size = sizeof name;
     if (connection->is_pipe) {
         connection->is_loopback = true; /* the peer of a Unix socket is on this machine */
-        note_user(connection);
         return;
     }
     if (uv_tcp_getpeername(&connection->uv.tcp, (struct sockaddr *)&name, &size) != 0)
@@ -227,6 +223,8 @@ static void take(struct http_server *server, int fd, bool is_pipe, const struct 
         why = admit(server, connection);
     if (why == NULL) {
         server->stats.connections_accepted++;
+        if (is_pipe || server->config.finds_tcp_users)
+            note_user(connection);
         connection_begin(connection, NULL);
         return;
     }

@@ -230,6 +230,8 @@ static void answer_asterisk(struct http_server *server, struct http_token token)
 static void describe_peer(struct connection *connection, struct http_request *request)
 {
     request->is_loopback_peer = connection->is_loopback;
+    if (connection->has_user && request_is_relayed(request))
+        connection->has_user = false; /* for its later requests too */
     request->has_user = connection->has_user;
     request->user = connection->user;
     request->peer = connection->is_pipe ? NULL : connection->address;

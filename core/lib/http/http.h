@@ -44,7 +44,9 @@ struct http_request {
     bool is_head;
     bool is_loopback_peer; /* 127/8, ::1, or a Unix socket */
     const uint8_t *peer;   /* 16 bytes, IPv4 as ::ffff:a.b.c.d; NULL: a Unix socket */
-    bool has_user;         /* `user` is set: the client of a Unix socket, by its numeric id */
+    /* `user` is set: the numeric id of the client on this machine. A proxy or a webhook speaks for somebody else, so it
+     * has no user. Over TCP this needs `finds_tcp_users`. */
+    bool has_user;
     uint32_t user;
     struct bytes path;  /* percent-decoded, always begins with '/', no NUL, no "." or ".." segment */
     struct bytes query; /* undecoded text after '?'; may be empty */
@@ -114,6 +116,7 @@ struct tls_context;
 struct http_server_config {
     uv_loop_t *loop;
     struct http_limits limits;
+    bool finds_tcp_users; /* see `has_user` of a request */
     http_handler handler;
     void *handler_arg;
     void (*problem)(void *arg, enum status code, int http_status, const char *detail, const char *request_id,

@@ -88,6 +88,26 @@ const uint8_t *trusted_proxies_find_client(const struct trusted_proxies *proxies
     return client;
 }
 
+static bool begins_with(struct bytes name, const char *prefix)
+{
+    /* The first letter settles most headers, and this runs for each request. */
+    const bool may_match = name.size > 0 && (*(const char *)name.data | ' ') == prefix[0];
+    return may_match && name.size >= strlen(prefix) && strncasecmp(name.data, prefix, strlen(prefix)) == 0;
+}
+
+bool request_is_relayed(const struct http_request *request)
+{
+    /* The executor of webhooks sends the last header with each request, also after a redirect. */
+    static const char *const prefixes[] = {
+        "forwarded",      "x-forwarded",      "x-original-forwarded", "via", "x-real-ip", "x-client-ip",
+        "true-client-ip", "cf-connecting-ip", "x-chronos-attempt"};
+    for (size_t i = 0; i < request->header_count; i++)
+        for (size_t j = 0; j < sizeof prefixes / sizeof *prefixes; j++)
+            if (begins_with(request->headers[i].name, prefixes[j]))
+                return true;
+    return false;
+}
+
 void http_server_trust_proxy(struct http_server *server, const char *text)
 {
     trusted_proxies_add(&server->proxies, text);

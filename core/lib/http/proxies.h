@@ -15,6 +15,9 @@ struct trusted_proxies {
 
 /* Adds an address, a network or "unix". Ignores any other text, and networks beyond the limit. */
 void trusted_proxies_add(struct trusted_proxies *proxies, const char *text);
+/* True if a header shows that the sender speaks for somebody else: it is a proxy, or a webhook of Chronos. */
+bool request_is_relayed(const struct http_request *request);
+
 /* Returns the client's address, which is request->peer or `storage`. If an entry is not an address, the proxy that
  * wrote it counts as the client. */
 const uint8_t *trusted_proxies_find_client(const struct trusted_proxies *proxies, const struct http_request *request,

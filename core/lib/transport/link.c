@@ -8,6 +8,7 @@
 
 #include "lib/base/logging.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/process/socket_owner.h"
 #include "lib/transport/transport_internal.h"
 #include "lib/transport/visit.h"
 
@@ -294,6 +295,26 @@ static enum status check_pin(const struct link *link, struct hello *remote, stru
         remote->name);
 }
 
+/* Also for a link that this node has opened, because the other node gets the log over it. */
+static enum status check_owner(const struct link *link, const struct hello *remote, struct error *err)
+{
+    const bool is_probe = link->dial != NULL && link->dial->peer->is_probe; /* the other node has closed it already */
+    if (link->tls != NULL || !link->transport->config.trusts_only_owner || is_probe)
+        return STATUS_OK;
+
+    uv_os_fd_t fd = -1;
+    uid_t user;
+    (void)uv_fileno(&link->uv.handle, &fd); /* without a descriptor, the owner is unknown */
+    const bool is_known = socket_peer_owner(fd, &user);
+    if (is_known && user_is_own_or_root(user))
+        return STATUS_OK;
+    return error_set(err, STATUS_UNAUTHENTICATED,
+                     "node \"%s\" %s; without TLS, node \"%s\" accepts only its own user and root: join with "
+                     "`chronosctl node token create`, or set cluster.raft.tls or security.trusted_network",
+                     remote->name, is_known ? "runs as another user" : "runs as an unknown user",
+                     link->transport->config.self.name);
+}
+
 /* The certificate must be valid for the node's node_id or for the host of its address. */
 static enum status check_certificate(const struct link *link, struct hello *remote, struct error *err)
 {
@@ -325,6 +346,7 @@ static enum status check_hello(struct link *link, struct hello *remote, struct e
                          self->protocol_max);
     if (link->is_dialled && link->dial->channel != remote->channel)
         return error_set(err, STATUS_MALFORMED, "it answers for another lane");
+    TRY(check_owner(link, remote, err));
     enum status status = check_certificate(link, remote, err);
     if (status == STATUS_OK)
         status = clones_check(link, remote, err);

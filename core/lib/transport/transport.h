@@ -55,6 +55,7 @@ struct transport_config {
     uv_loop_t *loop;
     struct hello self;           /* the channel is ignored */
     const struct tls_files *tls; /* NULL: no TLS; borrowed for the call */
+    bool trusts_only_owner;      /* without TLS, the other node must run on this machine, as this user or root */
     uint32_t handshake_ms;       /* 0: 10 s */
     /* 0: a day. With TLS, a link is replaced at this age or up to a tenth earlier. */
     uint32_t link_age_ms;

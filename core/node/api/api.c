@@ -219,8 +219,7 @@ static bool authenticate(struct api *api, const struct http_request *request)
 static bool authorize(struct api *api, const struct http_request *request, const struct route *route)
 {
     struct error err;
-    if ((route->flags & (ROUTE_PUBLIC | ROUTE_SIGN_IN)) != 0 ||
-        bearer_check_role(&api->caller, route, &err) == STATUS_OK)
+    if ((route->flags & (ROUTE_PUBLIC | ROUTE_SIGN_IN)) != 0 || bearer_check_role(api, route, &err) == STATUS_OK)
         return true;
     refuse_caller(api, request, &err);
     return false;
@@ -467,6 +466,13 @@ void api_set_tokens(struct api *api, struct tokens *tokens)
     tokens_free(api->tokens);
     api->tokens = tokens;
     monitoring_check_callers(api);
+}
+
+enum status api_set_owner_token(struct api *api, const char *token, struct error *err)
+{
+    TRY(token_digest((struct bytes){token, strlen(token)}, api->owner_digest, err));
+    api->has_owner_token = true;
+    return STATUS_OK;
 }
 
 void api_set_users(struct api *api, const struct config *config)

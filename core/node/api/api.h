@@ -45,9 +45,11 @@ void api_passed(void *api, uint64_t node, uint64_t id, struct bytes message);
 bool api_admit(void *api, const struct http_request *request);
 size_t api_kept_part(const struct http_request *request);     /* `kept_part` of the server */
 uint32_t api_body_factor(const struct http_request *request); /* `body_factor` of the server */
-/* From this call on requests need one of these tokens; NULL: no token is needed. Takes ownership and frees the tokens
+/* From this call on requests need one of these tokens; NULL: see bearer.h. Takes ownership and frees the tokens
  * set before. */
 void api_set_tokens(struct api *api, struct tokens *tokens);
+/* Accepts this token as an administrator's until the node stops: see lib/auth/owner_token.h. */
+must_use enum status api_set_owner_token(struct api *api, const char *token, struct error *err);
 /* From this call on, auth.users and auth.oidc of this configuration count. Borrowed. */
 void api_set_users(struct api *api, const struct config *config);
 void api_problem(void *api, enum status code, int http_status, const char *detail, const char *request_id,
@@ -63,7 +65,7 @@ const struct token_table *api_issued_tokens(const struct api *api);
 /* Call these regularly on the leader: they delete tokens that are not kept any longer, and sessions that have ended. */
 void api_forget_tokens(struct api *api);
 void api_forget_sessions(struct api *api);
-/* Call it regularly on the leader. Once, it logs the link of auth.first_sign_in, if that is needed. */
+/* Call it regularly on the leader. Once, it logs the link of first_sign_in.h, if that is needed. */
 void api_offer_first_sign_in(struct api *api, const char *page_url);
 /* Call it regularly on each node: see node/api/access/token_copies.c. */
 void api_copy_tokens(struct api *api);

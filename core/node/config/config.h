@@ -155,7 +155,7 @@ struct config {
         bool has_timezone;                        /* scheduler.timezone is set */
         int64_t log_bytes_max, output_free_bytes; /* for a small volume; otherwise 0 */
     } jobs;
-    bool security_strict;
+    bool security_strict, is_network_trusted;
     const struct loaded *loaded;           /* where the values come from; a copy of this struct shares it */
     const struct config *_Atomic in_force; /* the only member that changes after the load */
 };
@@ -200,9 +200,11 @@ void config_show(const struct config *config, struct json_writer *w);
 struct bytes config_public_url(const struct config *config);
 /* True if auth.first_sign_in is set, and the node has no peers. */
 bool config_has_first_sign_in(const struct config *config);
+/* True if the node requires no tokens, and gives full access only to its own user and root. */
+bool config_trusts_only_owner(const struct config *config);
 /* True if only this machine can reach server.http.address. */
 bool config_http_is_loopback(const struct config *config);
-/* True if other machines can reach the HTTP API and it needs no token. */
+/* True if other machines can reach the HTTP API and read without a token. */
 bool config_http_is_open(const struct config *config);
 /* True if tokens are sent to other machines, and this node does not encrypt them. A proxy may do it. */
 bool config_http_is_plain(const struct config *config);
@@ -210,6 +212,8 @@ bool config_http_is_plain(const struct config *config);
 bool config_raft_is_plain(const struct config *config);
 /* True if other machines can reach the node links and these are not encrypted. */
 bool config_raft_is_open(const struct config *config);
+/* True if the node requires tokens, but its links are open to a network that is not trusted. */
+bool config_raft_bypasses_tokens(const struct config *config);
 
 /* The line of a key in the file ("storage.lmdb.map_size", "plugins.load.0.path"), so that later errors can name it. 0
  * if the file does not set the key, or if the environment or command line overrides it. */

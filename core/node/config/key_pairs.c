@@ -201,7 +201,7 @@ static void settle_auth(struct loader *loader)
                     "needs auth.tokens_file; `chronosctl token generate NAME` makes a token and its line");
     else if (!is_said && origin_of(loader, anonymous)->place.label != NULL &&
              origin_of(loader, file)->place.label == NULL && both_known(loader, anonymous, file))
-        refuse_pair(loader, anonymous, file, "has no effect without auth.tokens_file: then everybody has full access");
+        refuse_pair(loader, anonymous, file, "has no effect without auth.tokens_file");
 }
 
 static void check_redirect(struct loader *loader)

@@ -782,6 +782,12 @@ const struct config_key config_keys[] = {
      .type = &config_type_bool,
      AT(security_strict),
      .help = "Refuse to start with an insecure setting, instead of a warning."},
+    {.path = "security.trusted_network",
+     .owner = OWNER_MACHINE,
+     .type = &config_type_bool,
+     AT(is_network_trusted),
+     .help = "Trust everybody who reaches this node. If it requires no tokens, each caller is an administrator. If its "
+             "cluster port has no TLS, each caller can join as a node."},
 };
 const uint32_t config_key_count = sizeof config_keys / sizeof *config_keys;
 static_assert(sizeof config_keys / sizeof *config_keys <= CONFIG_KEYS_MAX, "CONFIG_KEYS_MAX");

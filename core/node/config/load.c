@@ -416,6 +416,11 @@ bool config_has_first_sign_in(const struct config *config)
     return config->auth.first_sign_in && (config->cluster_raft.peer_count == 0 || config->cluster_raft.is_pinned);
 }
 
+bool config_trusts_only_owner(const struct config *config)
+{
+    return !config->auth.enabled && !config->is_network_trusted;
+}
+
 /* Addresses are IP literals. True for 127.0.0.0/8 and ::1. */
 static bool is_loopback(const char *address)
 {
@@ -446,6 +451,11 @@ bool config_raft_is_plain(const struct config *config)
 bool config_raft_is_open(const struct config *config)
 {
     return config_raft_is_plain(config) && !is_loopback(config->cluster_raft.address);
+}
+
+bool config_raft_bypasses_tokens(const struct config *config)
+{
+    return config->auth.enabled && !config->is_network_trusted && config_raft_is_open(config);
 }
 
 struct bytes config_public_url(const struct config *config)

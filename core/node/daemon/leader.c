@@ -137,6 +137,8 @@ static void on_lead(void *arg, bool leading)
         shutdown_handover_follow_drain(leader->handover);
     if (leading)
         outage_watch_begin(&leader->outages, leader->cluster);
+    if (leading)
+        api_offer_first_sign_in(leader->api, leader->page_url); /* before a script creates the first job */
     uint32_t count = leading ? scheduler_node_names(leader->scheduler, nodes) : 0;
     for (uint32_t i = 0; i < count; i++)
         if (!cluster_has_member(leader->cluster, nodes[i]))

@@ -18,6 +18,7 @@
 #include "node/config/warnings.h"
 #include "node/daemon/backend_change.h"
 #include "node/daemon/daemon.h"
+#include "node/daemon/doors.h"
 #include "node/daemon/drill.h"
 #include "node/daemon/jobs_file/init.h"
 #include "node/daemon/join_option.h"
@@ -146,6 +147,8 @@ static int validate(const struct options *options, const struct config *config)
         return EXIT_CONFIG;
     }
     checks_warn(config, print_warning, NULL);
+    if (doors_check_cluster_port(config, true, &err) != STATUS_OK) /* the file may be that of an existing node */
+        print_warning(NULL, err.message);
     print_plugins(config);
     (void)printf("%s: valid\n", options->config_file);
     return EXIT_SUCCESS;

@@ -2,6 +2,7 @@
 #ifndef CHRONOS_NODE_DAEMON_NODE_INTERNAL_H
 #define CHRONOS_NODE_DAEMON_NODE_INTERNAL_H
 
+#include "lib/auth/owner_token.h"
 #include "node/api/api.h"
 #include "node/backup/executor.h"
 #include "node/daemon/condition/watch.h"
@@ -50,6 +51,7 @@ struct node {
     struct agent_server *agent_server;
     struct api *api;
     struct http_server *server;
+    struct owner_token_file owner_token;
     char page_url[PAGE_URL_SIZE]; /* ends with "/"; "": the node has no port */
     uv_signal_t terminate, interrupt, hangup, quit;
     uv_timer_t insecure, drill;

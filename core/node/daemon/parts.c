@@ -7,11 +7,13 @@
 #include "exec/attempt/crash_notes.h"
 #include "lib/base/address.h"
 #include "lib/base/clock.h"
+#include "lib/base/data_dir.h"
 #include "lib/base/logging.h"
 #include "lib/base/zoneinfo.h"
 #include "lib/http/proxies.h"
 #include "node/config/defaults.h"
 #include "node/daemon/backend_change.h"
+#include "node/daemon/doors.h"
 #include "node/daemon/jobs_file/process.h"
 #include "node/daemon/reload.h"
 #include "node/daemon/startup_checks.h"
@@ -91,6 +93,7 @@ static bool has_lost_cluster(const struct node *node)
 static enum status open_cluster(struct node *node, const struct parts_endings *endings, struct error *err)
 {
     const struct config *config = node->config;
+    TRY(doors_check_cluster_port(config, !data_dir_has_marker(config->cluster.data_dir), err));
     node->raft_tls = checks_tls_files(config);
     if (node->restore.drill == DRILL_NONE)
         member_mark_read(&node->member_mark, config->cluster.data_dir);
@@ -111,6 +114,8 @@ static enum status open_cluster(struct node *node, const struct parts_endings *e
         .has_lost_cluster = has_lost_cluster(node),
         .is_bootstrap_default = config->cluster_raft.is_bootstrap_default,
         .bootstrap_expect = config->cluster_raft.bootstrap_expect,
+        .trusts_only_owner = !config->is_network_trusted && !config_raft_is_open(config),
+        .admits_only_invited = config_raft_bypasses_tokens(config),
         .restore_file = node->restore.file,
         .restore_catch_up = node->restore.catch_up,
         .rebuilding = on_rebuilding,
@@ -136,6 +141,7 @@ static enum status open_cluster(struct node *node, const struct parts_endings *e
     enum status status = cluster_open(&node->cluster_config, &node->cluster, err);
     starting_rebuilt(&node->starting);
     TRY(status);
+    TRY(doors_check_cluster_port(config, cluster_awaits_admission(node->cluster), err));
     backend_change_log_old(config);
 
     const bool only_waits = cluster_awaits_admission(node->cluster) && !node->cluster_config.bootstrap &&
@@ -327,6 +333,7 @@ static enum status open_server(struct node *node, struct error *err)
                    .max_body_bytes = (uint64_t)config->server.max_body_bytes,
                    .max_bodies_total_bytes = (uint64_t)config->server.max_body_bytes * 64,
                    .max_output_total_bytes = HTTP_OUTPUT_TOTAL_MAX},
+        .finds_tcp_users = config_trusts_only_owner(config),
         .handler = api_handle,
         .handler_arg = node->api,
         .admit = config->auth.enabled ? api_admit : NULL,
@@ -443,6 +450,7 @@ static enum status listen_http(struct node *node, struct error *err)
     if (has_port) {
         publish_http(node, port);
         find_page(node, port);
+        doors_offer_token(node, port);
     }
     if (has_local_socket(node->config) && node->restore.drill == DRILL_NONE)
         jobs_process_listen(node->config, node->server, port);
@@ -494,6 +502,7 @@ void parts_attach(struct node *node)
 
 void parts_free(struct node *node)
 {
+    owner_token_delete(&node->owner_token);
     if (node->api != NULL)
         api_free(node->api);
     if (node->runner != NULL)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "exec/isolation/confinement.h"
+#include "lib/auth/owner_token.h"
 #include "lib/base/json_get.h"
 #include "lib/options/reference_guard.h"
 #include "lib/options/schema.h"
@@ -97,5 +98,11 @@ enum status references_guard(const struct config *config, const char *file, stru
     if (guard.own_paths.failed || guard.own_names.failed || guard.allowed_paths.failed || guard.allowed_names.failed)
         return error_no_memory(err);
     plugin_secret_resolver_jobs.arg = &guard;
-    return confine_plugins(config, &guard.own_paths, err);
+    TRY(confine_plugins(config, &guard.own_paths, err));
+
+    /* To hide this directory from plugins, Landlock would have to close /tmp. */
+    char tokens[OWNER_TOKEN_PATH_SIZE];
+    owner_token_directory(owner_token_user(), tokens);
+    reference_guard_add(&guard.own_paths, tokens);
+    return guard.own_paths.failed ? error_no_memory(err) : STATUS_OK;
 }

@@ -83,7 +83,11 @@ void warn_insecure(uv_timer_t *timer)
 {
     const struct node *node = timer->data;
     const struct config *config = node->config;
-    if (config_http_is_open(config))
+    if (config_http_is_open(config) && !config->is_network_trusted)
+        LOG_WARN("insecure: without a token, other machines can read jobs and their output, and add or remove nodes",
+                 LOG_STRING("address", config->server.http_address),
+                 LOG_HINT("set auth.tokens_file, or listen on 127.0.0.1"));
+    else if (config_http_is_open(config))
         LOG_WARN("insecure: the HTTP API requires no authentication and listens beyond this machine",
                  LOG_STRING("address", config->server.http_address),
                  LOG_HINT("set auth.tokens_file, or listen on 127.0.0.1"));
@@ -98,13 +102,12 @@ void warn_insecure(uv_timer_t *timer)
     timer_start(timer, warn_insecure, (uint64_t)warn_of_old_certificates(node), 0);
 }
 
-/* Logged once, because this is the state of a node without a configuration. */
 static void warn_of_open_shell(const struct config *config)
 {
-    if (config_http_is_loopback(config) && checks_shell_is_open(config))
+    if (config->is_network_trusted && config_http_is_loopback(config) && checks_shell_is_open(config))
         LOG_WARN("insecure: every account of this machine can run commands as this node, since the HTTP API "
                  "requires no token",
-                 LOG_HINT("set auth.tokens_file; `chronosctl token generate NAME` makes a token and its line"));
+                 LOG_HINT("remove security.trusted_network, or set auth.tokens_file"));
 }
 
 void warn_of_new_certificates(struct node *node)

@@ -360,6 +360,7 @@ static enum status open_membership(struct cluster *cluster, struct error *err)
         .bootstrap = config->bootstrap,
         .is_bootstrap_default = config->is_bootstrap_default,
         .bootstrap_expect = config->bootstrap_expect,
+        .admits_only_invited = config->admits_only_invited,
         .election_timeout_ms = config->election_timeout_ms,
         .lease_timeout_ms = config->lease_timeout_ms,
         .consensus = cluster->consensus,

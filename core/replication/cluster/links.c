@@ -134,6 +134,7 @@ enum status links_open(struct cluster *cluster, struct error *err)
         .loop = config->loop,
         .self = *membership_introduce(cluster->membership),
         .tls = config->tls,
+        .trusts_only_owner = config->trusts_only_owner,
         .silence_ms = (uint32_t)(2 * config->election_timeout_ms),
         .ops = {.admit = on_admit,
                 .up = on_up,

@@ -27,6 +27,8 @@ struct cluster_config {
     bool bootstrap; /* an empty data directory founds a cluster */
     /* `bootstrap` is not in the configuration: the node leaves the cluster that it founded if another one invites it */
     bool is_bootstrap_default;
+    bool trusts_only_owner;    /* see struct transport_config */
+    bool admits_only_invited;  /* see struct membership_config */
     bool has_lost_cluster;     /* even without links, an empty data directory founds no cluster */
     uint32_t bootstrap_expect; /* number of nodes in `peers` that found a cluster together; 0: off */
     const char *restore_file;  /* snapshot from which to found a new cluster; NULL: none */

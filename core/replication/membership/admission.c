@@ -148,6 +148,30 @@ void membership_entered(struct membership *membership, const struct id *cluster_
 
 /* --- members: requests for admission --- */
 
+bool admission_needs_invitation(const struct membership *membership)
+{
+    return membership->config.admits_only_invited && membership->transport != NULL &&
+           transport_tls(membership->transport) == NULL;
+}
+
+static bool is_new_node(const struct membership *membership, uint64_t id, const char *name)
+{
+    const struct raft_conf *conf = standing(membership)->core.conf;
+    return raft_conf_find(conf, id) == NULL && consensus_member_called(conf, name) == NULL;
+}
+
+/* Both the node that is asked and the leader check this, because either of them may have an older version. */
+static enum status check_may_ask(const struct membership *membership, uint64_t id, const char *name,
+                                 const char *address, struct error *err)
+{
+    if (!admission_needs_invitation(membership) || !is_new_node(membership, id, name))
+        return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN,
+                     "this cluster requires tokens, and its links have no TLS; an administrator must add the node: "
+                     "chronosctl cluster join %s %s",
+                     name, address);
+}
+
 static uint64_t token_of(struct transport_link link)
 {
     return (uint64_t)link.slot << 32 | link.generation;
@@ -174,7 +198,9 @@ void membership_asked(struct membership *membership, struct transport_link link,
                      "too many nodes are asking for admission; ask again in a second");
         return;
     }
-    enum status status = levels_admit(membership, remote->node, remote->name, &err);
+    enum status status = check_may_ask(membership, remote->node, remote->name, remote->address, &err);
+    if (status == STATUS_OK)
+        status = levels_admit(membership, remote->node, remote->name, &err);
     if (status == STATUS_OK)
         status = membership_ask(membership,
                                 &(struct member_request){REQUEST_JOIN, remote->node, remote->name, remote->address},
@@ -238,10 +264,10 @@ enum status admission_add(struct membership *membership, uint64_t id, const char
 static enum status admit(struct membership *membership, uint64_t id, const char *name, const char *address,
                          struct waiter waiter, struct error *err)
 {
-    struct raft_status status = standing(membership)->core;
-    bool is_new = raft_conf_find(status.conf, id) == NULL && consensus_member_called(status.conf, name) == NULL;
-    enum status admitted = is_new ? removal_admits(membership, name, address, err) : STATUS_OK;
-    return admitted == STATUS_OK ? admission_add(membership, id, name, address, waiter, err) : admitted;
+    TRY(check_may_ask(membership, id, name, address, err));
+    if (is_new_node(membership, id, name))
+        TRY(removal_admits(membership, name, address, err));
+    return admission_add(membership, id, name, address, waiter, err);
 }
 
 /* A member whose address changes again and again is two processes with one identity. */

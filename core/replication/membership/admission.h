@@ -16,6 +16,8 @@ must_use bool membership_answered(struct membership *membership, const struct he
                                   struct bytes payload, struct error *err);
 
 /* --- members --- */
+/* True while `admits_only_invited` of the configuration applies. */
+bool admission_needs_invitation(const struct membership *membership);
 /* Leader: adds the node as a learner. If it is a member already, records its address. */
 must_use enum status admission_add(struct membership *membership, uint64_t id, const char *name, const char *address,
                                    struct waiter waiter, struct error *err);

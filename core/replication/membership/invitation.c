@@ -141,7 +141,7 @@ void membership_reached(struct membership *membership, struct transport_link lin
     status = standing(membership)->core;
     if (status.conf_index <= status.commit && raft_conf_find(status.conf, remote->node) != NULL)
         end_invitation(membership, invitation, STATUS_OK, ""); /* the node has asked by itself and was admitted */
-    else if (id_is_zero(&remote->cluster_id) &&
+    else if (id_is_zero(&remote->cluster_id) && !admission_needs_invitation(membership) &&
              (remote->features & HELLO_ASKS_PEERS) !=
                  0) /* otherwise the node was removed, and does not ask for admission */
         invitation->asks_peers = true;

@@ -61,6 +61,11 @@ static enum status may_leave(const struct membership *membership, struct error *
 {
     const char *name = membership->config.node_id;
     struct raft_status status = standing(membership)->core;
+    if (admission_needs_invitation(membership))
+        return error_set(err, STATUS_FORBIDDEN,
+                         "node \"%s\" requires tokens, and accepts no invitation without TLS; use `chronosctl node "
+                         "token create`",
+                         name);
     if (status.conf->count != 1 || raft_conf_find(status.conf, membership->self.node) == NULL)
         return error_set(err, STATUS_CONFLICT,
                          "node \"%s\" belongs to another cluster, of %u members: remove it there "

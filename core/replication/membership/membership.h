@@ -24,6 +24,7 @@ struct membership_config {
     /* `bootstrap` is not in the configuration: the node leaves the cluster that it founded if another one invites it */
     bool is_bootstrap_default;
     uint32_t bootstrap_expect; /* number of nodes in `peers` that found a cluster together; 0: off */
+    bool admits_only_invited;  /* while the links have no TLS, only a request to the API changes who is a member */
     int64_t election_timeout_ms, lease_timeout_ms;
     struct consensus *consensus;
     struct forward *forward;

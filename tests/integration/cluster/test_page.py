@@ -120,6 +120,7 @@ class Page(TestCase):
             self.start(self.two)
             self.start(self.three)
             self.assertIs(self.machines.settled(self.machines.all), self.one)
+            self.assertIn("the cluster port 10.0.0.2:7000 is open to all", self.two.shell("chronosctl status"))
         with sentence("curl http://10.0.0.1:8080/api/v1/cluster/status"):
             def at_rest():
                 shown = json.loads(shell(CURL_STATUS))

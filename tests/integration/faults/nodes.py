@@ -237,7 +237,9 @@ auth:
     # --- life ---
 
     def start(self, *arguments):
-        command = [*self.inside(), str(self.build / "bin" / "chronos"), "--config", str(self.folder / "chronos.yaml"), *arguments]
+        # The links have no TLS before the first join token, or never. Earlier releases do not know the key.
+        trust = ("CHRONOS_SECURITY_TRUSTED_NETWORK=true",) if self.build == BUILD else ()
+        command = [*self.inside(), *trust, str(self.build / "bin" / "chronos"), "--config", str(self.folder / "chronos.yaml"), *arguments]
         self.note("start")
         with open(self.log_path, "ab") as log:
             self.log_from = log.tell()

@@ -525,7 +525,7 @@ class StartTest(ConfigCase):
         self.assertNotIn("insecure", strict.log())
 
     def test_commands_without_tokens(self):
-        """security.strict refuses them, except on a data directory of 0.1.0, which allowed them; without it there is a warning."""
+        """security.strict refuses them, except on a data directory of 0.1.0, which allowed them. A trusted network gets a warning."""
         warning, refusal = "insecure: every account of this machine can run commands", "security.strict: every account of this machine"
         config = "security: {strict: true}\n"
         refused = self.node(config)
@@ -534,7 +534,7 @@ class StartTest(ConfigCase):
         self.assertIn(refusal, refused.log())
         self.assertFalse(refused.data_dir.exists(), "refused before anything was touched")
         self.assertEqual(self.validate(config).returncode, 0, "it may be meant for another machine")
-        node = self.node().start()
+        node = self.node(CHRONOS_SECURITY_TRUSTED_NETWORK="true").start()
         self.assertEqual(node.stop(), 0)
         self.assertEqual(node.log().count(warning), 1)
         marker = node.data_dir / "chronos-data"
@@ -545,7 +545,7 @@ class StartTest(ConfigCase):
         self.assertEqual(self.validate(config).returncode, 0)
         released = self.node(config, CHRONOS_CLUSTER_DATA_DIR=str(node.data_dir)).start()
         self.assertEqual(released.stop(), 0)
-        self.assertIn(warning, released.log())
+        self.assertNotIn(warning, released.log())
 
     def test_a_port_in_use(self):
         first = self.node().start()

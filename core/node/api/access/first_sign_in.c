@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "lib/base/logging.h"
 #include "node/api/access/access_internal.h"
@@ -15,8 +17,8 @@ static bool has_administrator(const struct api *api)
 {
     const struct config *config = users_config(api);
     const struct issued_token *token;
-    if (api->tokens == NULL || tokens_count(api->tokens) > 0 || config->auth.user_count > 0 ||
-        config->oidc.issuer != NULL)
+    const bool has_people = config->auth.user_count > 0 || config->oidc.issuer != NULL;
+    if (api->tokens != NULL && (tokens_count(api->tokens) > 0 || has_people))
         return true;
     for (uint32_t cursor = 0; (token = map_next(&api->indexes.issued.by_digest, &cursor)) != NULL;)
         if (token->caller.role == ROLE_ADMINISTRATOR && token->end_ms > cluster_wall_ms(api->config.cluster))
@@ -28,8 +30,9 @@ static bool is_wanted(const struct api *api)
 {
     struct cluster_status cluster;
     cluster_status_get(api->config.cluster, &cluster);
-    return config_has_first_sign_in(users_config(api)) && cluster.member_count == 1 && !api->config.is_drill &&
-           !has_administrator(api);
+    const bool has_link = api->tokens != NULL ? config_has_first_sign_in(users_config(api))
+                                              : config_trusts_only_owner(api->config.config);
+    return has_link && cluster.member_count == 1 && !api->config.is_drill && !has_administrator(api);
 }
 
 static enum status refuse_row(void *arg, struct bytes key, struct bytes row, struct error *err)
@@ -65,6 +68,31 @@ static bool is_empty(const struct api *api)
     return !has_data;
 }
 
+/* With `chronos 2>node.log`, each account could usually read the link. False: it still can. */
+static bool hide_log(const struct config *config)
+{
+    const bool is_stdout = strcmp(config->logging.output, "stdout") == 0;
+    if (!is_stdout && strcmp(config->logging.output, "stderr") != 0)
+        return true; /* the node has created the file */
+
+    const int fd = is_stdout ? STDOUT_FILENO : STDERR_FILENO;
+    struct stat file;
+    if (fstat(fd, &file) != 0)
+        return false;
+    if (!S_ISREG(file.st_mode) || (file.st_mode & (S_IRGRP | S_IROTH)) == 0)
+        return true;
+    return fchmod(fd, file.st_mode & S_IRWXU) == 0;
+}
+
+/* The owner of such a node has other ways in, so a missing link needs no warning. An owner whom the node cannot
+ * recognize needs the link at each start. */
+static bool may_offer_to_owner(const struct api *api)
+{
+    if (!api->has_owner_token && !is_empty(api))
+        return false;
+    return hide_log(api->config.config);
+}
+
 /* The code is in the fragment, which browsers and link previews do not send. Each logging.level shows the line. */
 static void log_link(const char *page_url, const char *code)
 {
@@ -87,7 +115,9 @@ void api_offer_first_sign_in(struct api *api, const char *page_url)
     first->is_decided = true;
     if (!is_wanted(api) || page_url[0] == '\0')
         return;
-    if (!is_empty(api)) {
+    if (api->tokens == NULL && !may_offer_to_owner(api))
+        return;
+    if (api->tokens != NULL && !is_empty(api)) {
         LOG_WARN("the node has no administrator's token, and only a node without data logs a link that signs in",
                  LOG_HINT("put a token into auth.tokens_file; `chronosctl token generate NAME` makes one"));
         return;

@@ -1,4 +1,5 @@
-/* auth.first_sign_in: a node without peers, tokens and data logs a link, whose code becomes a session once.
+/* A node without peers, tokens and data logs a link, whose code becomes a session once. That is for auth.first_sign_in,
+ * and for the owner of a node that requires no tokens, whose browser may be behind a forwarded port.
  * Only this process knows the code, so a restart ends it. Loop thread. */
 #ifndef CHRONOS_NODE_API_ACCESS_FIRST_SIGN_IN_H
 #define CHRONOS_NODE_API_ACCESS_FIRST_SIGN_IN_H

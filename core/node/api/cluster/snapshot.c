@@ -182,8 +182,8 @@ static void handle_snapshot_list(void *arg, const struct http_request *request, 
 
 const struct route snapshot_routes[] = {
     {METHOD_GET, "/api/v1/cluster/snapshots", handle_snapshot_list, ROLE_VIEWER, NULL},
-    {METHOD_POST, "/api/v1/cluster/snapshots", change_handle, ROLE_ADMINISTRATOR, &taking},
+    {METHOD_POST, "/api/v1/cluster/snapshots", change_handle, ROLE_ADMINISTRATOR | ROUTE_OPEN_CLUSTER, &taking},
     /* names of version 0.1 */
-    {METHOD_POST, "/api/v1/cluster/snapshot", change_handle, ROLE_ADMINISTRATOR, &taking},
+    {METHOD_POST, "/api/v1/cluster/snapshot", change_handle, ROLE_ADMINISTRATOR | ROUTE_OPEN_CLUSTER, &taking},
     {.pattern = NULL},
 };

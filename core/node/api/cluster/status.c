@@ -618,8 +618,11 @@ static const struct change_type removal = {
 
 const struct route cluster_routes[] = {
     {METHOD_GET, "/api/v1/cluster/status", handle_cluster_status, ROLE_VIEWER | ROUTE_OF_NODE, NULL},
-    {METHOD_POST, "/api/v1/cluster/join", change_handle, ROLE_ADMINISTRATOR | ROUTE_DIRECT | ROUTE_RECONNECTS, &join},
-    {METHOD_POST, "/api/v1/cluster/transfer-leadership", change_handle, ROLE_ADMINISTRATOR | ROUTE_DIRECT, &transfer},
-    {METHOD_DELETE, "/api/v1/cluster/nodes/:node", change_handle, ROLE_ADMINISTRATOR | ROUTE_DIRECT, &removal},
+    {METHOD_POST, "/api/v1/cluster/join", change_handle,
+     ROLE_ADMINISTRATOR | ROUTE_DIRECT | ROUTE_RECONNECTS | ROUTE_OPEN_CLUSTER, &join},
+    {METHOD_POST, "/api/v1/cluster/transfer-leadership", change_handle,
+     ROLE_ADMINISTRATOR | ROUTE_DIRECT | ROUTE_OPEN_CLUSTER, &transfer},
+    {METHOD_DELETE, "/api/v1/cluster/nodes/:node", change_handle,
+     ROLE_ADMINISTRATOR | ROUTE_DIRECT | ROUTE_OPEN_CLUSTER, &removal},
     {.pattern = NULL},
 };

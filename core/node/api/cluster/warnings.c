@@ -7,6 +7,7 @@
 #include "replication/cluster/disk_faults.h"
 #include "replication/cluster/machines.h"
 #include "replication/cluster/members.h"
+#include "replication/cluster/pinning.h"
 
 /* A certificate with a very short life is a problem only in its last hours, so the status names it before. */
 enum { EXPIRES_SOON_S = 24 * 3600 };
@@ -121,6 +122,18 @@ static void warn_of_certificates(const struct api *api, struct warnings *w)
     warn_of_certificate("the HTTP API", stats.certificate_expires_s, now_ms, w);
 }
 
+/* A node that requires tokens has a problem instead. */
+static void warn_of_open_port(const struct api *api, struct warnings *w)
+{
+    const struct config *config = api->config.config;
+    const bool is_open = config_raft_is_open(config) && !cluster_links_are_secure(api->config.cluster);
+    if (is_open && config_trusts_only_owner(config))
+        warnings_add(w, "cluster_port_open", "",
+                     "the cluster port %s is open to all: everybody who reaches it can join and run commands; see "
+                     "docs/operation/security.md#add-tls-to-a-running-cluster",
+                     config->cluster_raft.address);
+}
+
 void cluster_warnings_write(const struct api *api, const struct cluster_status *status, struct warnings *w)
 {
     if (api->config.is_drill)
@@ -134,6 +147,7 @@ void cluster_warnings_write(const struct api *api, const struct cluster_status *
     }
     warn_of_full_disks(status, w);
     warn_of_certificates(api, w);
+    warn_of_open_port(api, w);
     if (status->even_voters > 0)
         warnings_add(
             w, "even_voters", "",

@@ -10,11 +10,13 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/messages/cause.h"
+#include "lib/base/process/socket_owner.h"
 #include "node/api/request/route.h"
 #include "node/api/request/users.h"
 #include "node/api/request/watched.h"
 
 static const char needs_token[] = "a token is needed: send the header \"Authorization: Bearer <token>\"";
+static const char local_root[] = "local-root", local_daemon[] = "local-daemon";
 
 void bearer_note_routes(struct api *api)
 {
@@ -128,6 +130,8 @@ const struct issued_token *bearer_find_copy(const struct api *api, const char *n
 static bool find_caller(const struct api *api, const uint8_t digest[TOKEN_DIGEST_SIZE], struct caller *ret)
 {
     const char *name = api->tokens != NULL ? tokens_find(api->tokens, digest) : NULL;
+    if (api->has_owner_token && memcmp(digest, api->owner_digest, TOKEN_DIGEST_SIZE) == 0)
+        name = local_daemon;
     if (name != NULL && bearer_find_copy(api, name, digest) != NULL)
         name = NULL; /* the copy decides, so that its revocation counts on this node too */
     const struct issued_token *issued = name == NULL ? token_table_find(&api->indexes.issued, digest) : NULL;
@@ -144,8 +148,6 @@ static bool find_caller(const struct api *api, const uint8_t digest[TOKEN_DIGEST
     const struct session *session = issued == NULL ? session_table_find(&api->indexes.sessions, digest) : NULL;
     return session != NULL && users_caller(api, session, ret);
 }
-
-static const char local_root[] = "local-root", local_daemon[] = "local-daemon";
 
 bool bearer_is_local_name(const char *name)
 {
@@ -164,6 +166,16 @@ static bool is_local_administrator(const struct api *api, const struct http_requ
     memcpy(ret->name, name, strlen(name));
     ret->role = ROLE_ADMINISTRATOR;
     return true;
+}
+
+/* The role of a caller without a valid token, on a node that requires none. The caller gets no name, so that
+ * origin_check still refuses a foreign web page in the owner's browser. */
+static enum role role_without_token(const struct api *api, const struct http_request *request)
+{
+    const struct config *config = api->config.config;
+    if (config->is_network_trusted || (request->has_user && user_is_own_or_root(request->user)))
+        return ROLE_ADMINISTRATOR;
+    return config_http_is_loopback(config) ? ROLE_NONE : ROLE_VIEWER;
 }
 
 /* Says why a known secret is not valid. The caller once had the token, and so may learn its name. */
@@ -195,15 +207,19 @@ enum status bearer_check(const struct api *api, const struct http_request *reque
         return STATUS_OK;
     }
     if (api->tokens == NULL && http_header_get(request, "Authorization").data == NULL) {
-        ret->role = ROLE_ADMINISTRATOR; /* see below */
+        ret->role = role_without_token(api, request);
         return STATUS_OK;
     }
     enum status status = bearer_digest(request, digest, err);
     if (status == STATUS_OK && find_caller(api, digest, ret))
         return STATUS_OK;
-    if (api->tokens == NULL) { /* auth.enabled is false: everybody else may do everything */
-        ret->role = ROLE_ADMINISTRATOR;
-        return STATUS_OK;
+    if (api->tokens == NULL) {
+        /* Only a caller who needs the token learns that it is wrong. Another scheme may be meant for a proxy. */
+        const enum role role = role_without_token(api, request);
+        if (role == ROLE_ADMINISTRATOR || status != STATUS_OK) {
+            ret->role = role;
+            return STATUS_OK;
+        }
     }
     if (status != STATUS_OK)
         return status;
@@ -214,12 +230,28 @@ enum status bearer_check(const struct api *api, const struct http_request *reque
     }
     ret->is_wrong = true;
     return error_set(err, STATUS_UNAUTHENTICATED,
-                     "this node does not know the token: it has ended, was revoked, or never existed. New lines of "
-                     "auth.tokens_file count after a few seconds");
+                     "this node does not know the token: it has ended, was revoked, or never existed. %s",
+                     api->tokens != NULL ? "New lines of auth.tokens_file count after a few seconds"
+                                         : "The node's user or root can run `chronosctl token create NAME`");
 }
 
-enum status bearer_check_role(const struct caller *caller, const struct route *route, struct error *err)
+/* For a caller without a token whose role is too weak, on a node that requires no tokens. */
+static enum status check_stranger(const struct caller *caller, const struct route *route, struct error *err)
 {
+    const bool is_open_change = (route->flags & ROUTE_OPEN_CLUSTER) != 0 && caller->role == ROLE_VIEWER;
+    if (is_open_change || (route->flags & ROUTE_METRICS) != 0)
+        return STATUS_OK;
+    return error_set_cause(
+        err, STATUS_UNAUTHENTICATED, "token_needed", NO_SUBJECT,
+        "a token is needed: without one, this node trusts only its own user and root on its machine, "
+        "and no proxy or webhook. One of them can run `chronosctl token create NAME --role %s` there. "
+        "Put the token into CHRONOS_TOKEN, or send the header \"Authorization: Bearer <token>\"",
+        role_name((enum role)(route->flags & ROUTE_ROLE)));
+}
+
+enum status bearer_check_role(const struct api *api, const struct route *route, struct error *err)
+{
+    const struct caller *caller = &api->caller;
     enum role needed = (enum role)(route->flags & ROUTE_ROLE);
     char scope[SCOPE_TEXT_SIZE];
     if (needed != ROLE_NONE && caller->role >= needed) {
@@ -231,6 +263,8 @@ enum status bearer_check_role(const struct caller *caller, const struct route *r
                              : "this request concerns all jobs",
                          caller->name, scope_text(&caller->scope, scope));
     }
+    if (caller->name[0] == '\0' && api->tokens == NULL)
+        return check_stranger(caller, route, err);
     if (caller->name[0] == '\0')
         return error_set(err, STATUS_UNAUTHENTICATED, "%s", needs_token);
     return error_set(err, STATUS_FORBIDDEN, "the token \"%s\" has the role %s; this request needs the role %s",
@@ -264,7 +298,8 @@ void bearer_keep(const struct api *api, const struct http_request *request, stru
 {
     struct error ignored; /* the request was accepted without a token */
     *ret = (struct bearer){.role = api->caller.role};
-    ret->has_token = bearer_digest(request, ret->digest, &ignored) == STATUS_OK;
+    if (api->caller.name[0] != '\0') /* otherwise a token in the request has not counted */
+        ret->has_token = bearer_digest(request, ret->digest, &ignored) == STATUS_OK;
 }
 
 bool bearer_holds(const struct api *api, const struct bearer *bearer, const struct scope *scope)
@@ -272,8 +307,8 @@ bool bearer_holds(const struct api *api, const struct bearer *bearer, const stru
     struct caller caller = {.role = ROLE_NONE};
     if (!bearer->has_token)
         return true;
-    if (!find_caller(api, bearer->digest, &caller) && api->tokens == NULL)
-        caller.role = ROLE_ADMINISTRATOR;
+    if (!find_caller(api, bearer->digest, &caller))
+        return false;
     caller.scope.hides_watched = watched_are_hidden(api, caller.role);
     return caller.role == bearer->role && scope_equals(&caller.scope, scope);
 }

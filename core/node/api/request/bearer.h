@@ -1,4 +1,8 @@
-/* Authenticates the caller by a bearer token, and checks the role of the route. Loop thread. */
+/* Authenticates the caller by a bearer token, and checks the role of the route. Loop thread.
+ *
+ * On a node that requires no tokens, a caller without a token is an administrator if it is the node's own user or root,
+ * or if the network is trusted. Other callers are viewers if the node listens to the network, and otherwise have no
+ * role. */
 #ifndef CHRONOS_NODE_API_REQUEST_BEARER_H
 #define CHRONOS_NODE_API_REQUEST_BEARER_H
 
@@ -12,9 +16,9 @@ must_use enum status bearer_check(const struct api *api, const struct http_reque
 /* The digest of the token that the request sends. UNAUTHENTICATED with a message: it sends none. */
 must_use enum status bearer_digest(const struct http_request *request, uint8_t digest[TOKEN_DIGEST_SIZE],
                                    struct error *err);
-/* Whether the caller has the role of the route, for all jobs if it needs that. UNAUTHENTICATED if the caller sent no
+/* Whether api->caller has the role of the route, for all jobs if it needs that. UNAUTHENTICATED if the caller sent no
  * token, FORBIDDEN; with a message. */
-must_use enum status bearer_check_role(const struct caller *caller, const struct route *route, struct error *err);
+must_use enum status bearer_check_role(const struct api *api, const struct route *route, struct error *err);
 
 /* The name of a caller whom auth.local_administrator lets in. No new token can have it. */
 bool bearer_is_local_name(const char *name);

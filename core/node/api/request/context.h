@@ -33,7 +33,9 @@ struct api {
     size_t open_route_count;
     struct router *router;
 
-    struct tokens *tokens;                   /* NULL: requests need no token */
+    struct tokens *tokens; /* NULL: the node requires no tokens */
+    bool has_owner_token;  /* see api_set_owner_token */
+    uint8_t owner_digest[TOKEN_DIGEST_SIZE];
     const struct config *users;              /* for users.c; NULL: the configuration of the start */
     struct limiter *wrong_tokens, *requests; /* `requests` NULL: server.http.rate_limit is not set */
     uint64_t unauthenticated_count;

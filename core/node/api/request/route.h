@@ -20,6 +20,7 @@ enum route_flags {
     ROUTE_METRICS = 512,         /* its path is metrics.path of the configuration */
     ROUTE_WHILE_DRAINING = 1024, /* a write that a node accepts while it shuts down */
     ROUTE_RECONNECTS = 2048,     /* brings a node without a leader back, so its own tokens need no confirmation then */
+    ROUTE_OPEN_CLUSTER = 4096,   /* a node that is open to the network without tokens lets each caller use it */
     ROUTE_SIGN_IN = 64,          /* needs no token, but other methods of the same path do; its path has no parameters */
 };
 

@@ -72,7 +72,8 @@ bool users_caller(const struct api *api, const struct session *session, struct c
         caller.role = mark[0] != '\0' && strcmp(mark, session->mark) == 0 ? user->role : ROLE_NONE;
         caller.scope = user->scope;
     } else if (session->kind == SESSION_FIRST) {
-        caller.role = users_config(api)->auth.first_sign_in ? ROLE_ADMINISTRATOR : ROLE_NONE;
+        const bool has_link = users_config(api)->auth.first_sign_in || config_trusts_only_owner(api->config.config);
+        caller.role = has_link ? ROLE_ADMINISTRATOR : ROLE_NONE;
     } else if (users_config(api)->oidc.issuer != NULL) {
         caller.role = users_role(api, session->account);
     }
@@ -87,6 +88,9 @@ void users_write_ways(const struct api *api, struct json_writer *w)
     const struct config *config = users_config(api);
     json_key(w, "sign_in");
     json_array_begin(w);
+    const bool needs_nothing = api->caller.name[0] == '\0' && api->caller.role == ROLE_ADMINISTRATOR;
+    if (api->tokens == NULL && !needs_nothing)
+        json_string(w, "token");
     if (api->tokens != NULL) {
         json_string(w, "token");
         if (config->auth.user_count > 0)

@@ -95,9 +95,11 @@ static void report_plain_port(const struct condition_facts *facts, struct findin
 {
     struct finding *finding = add(findings, SYSTEM_CERTIFICATE, facts->node);
     finding->patience = 0;
-    say(finding, "its port for other nodes has no TLS, so everybody who reaches it would gain the users of "
-                 "chronos-setup allow-user, and their commands cannot start; see "
-                 "docs/operation/security.md#add-tls-to-a-running-cluster");
+    say(finding,
+        "its port for other nodes has no TLS, so everybody who reaches it %s; see "
+        "docs/operation/security.md#add-tls-to-a-running-cluster",
+        facts->blocks_consent ? "would gain the users of chronos-setup allow-user, and their commands cannot start"
+                              : "can pose as a node, and run commands without a token");
     if (facts->cluster->member_count == 1)
         (void)stpcpy(finding->command, "chronosctl node token create");
 }
@@ -460,10 +462,10 @@ static enum status check_backup(const struct condition_facts *facts, struct find
 enum status condition_check(const struct condition_facts *facts, struct findings *ret, struct error *err)
 {
     ret->count = 0;
-    if (facts->blocks_consent) /* both have the same kind and subject */
-        report_plain_port(facts, ret);
-    else
+    if (!facts->blocks_consent)
         check_certificates(facts, ret);
+    if (ret->count == 0 && (facts->blocks_consent || facts->bypasses_tokens)) /* both have the same kind and subject */
+        report_plain_port(facts, ret);
     check_output(facts, ret);
     check_returned(facts, ret);
     for (uint32_t i = 0; i < facts->cluster->member_count; i++) {

@@ -49,7 +49,8 @@ struct condition_facts {
     int64_t now_ms, clock_tolerance_ms;
     enum output_pressure output_pressure;
     struct certificate_life link_certificate, link_ca, http_certificate;
-    bool blocks_consent; /* root has allowed a user, but the port for node links has no TLS */
+    bool blocks_consent;  /* root has allowed a user, but the port for node links has no TLS */
+    bool bypasses_tokens; /* the node requires tokens, but that port is open to the network */
 };
 
 /* Each node judges its own certificates, its output, its callers and the versions. A follower judges whether the leader

@@ -238,6 +238,11 @@ static bool blocks_consent(const struct node *node)
     return has_plain_port && runner_has_consent(node->runner);
 }
 
+static bool bypasses_tokens(const struct node *node)
+{
+    return config_raft_bypasses_tokens(node->config) && !cluster_links_are_secure(node->cluster);
+}
+
 static enum status gather_and_look(struct condition_watch *watch, struct error *err)
 {
     const struct node *node = watch->node;
@@ -262,6 +267,7 @@ static enum status gather_and_look(struct condition_watch *watch, struct error *
         .link_ca = tls_context_ca_life(cluster_tls(node->cluster)),
         .http_certificate = {http.certificate_begins_s, http.certificate_expires_s},
         .blocks_consent = blocks_consent(node),
+        .bypasses_tokens = bypasses_tokens(node),
     };
     const enum status status = look_at(watch, &facts, err);
     state_view_end(&view);
@@ -301,7 +307,8 @@ void condition_watch_start(struct condition_watch *watch, struct node *node)
 
     (void)uv_timer_init(&node->loop, &watch->timer); /* cannot fail */
     watch->timer.data = watch;
-    timer_start(&watch->timer, on_timer, blocks_consent(node) ? EARLY_LOOK_MS : CONDITION_LOOK_MS, CONDITION_LOOK_MS);
+    const bool has_port_problem = blocks_consent(node) || bypasses_tokens(node);
+    timer_start(&watch->timer, on_timer, has_port_problem ? EARLY_LOOK_MS : CONDITION_LOOK_MS, CONDITION_LOOK_MS);
 }
 
 void condition_watch_close(struct condition_watch *watch)
