@@ -402,8 +402,9 @@ class Rights(Scopes):
             self.assertNotRegex(json.dumps(self.must("x", "GET", path)), "one-of-y|y-each|y-list", path)
         self.assertNotIn("y-each", json.dumps(self.must("x", "GET", "jobs/x-load?overview=true")["summary"][2]))
 
-    def test_a_token_needs_the_parent_round_to_retry_an_item(self):
+    def test_a_token_needs_the_steps_below_the_items_to_retry_an_item(self):
         self.pipeline("x-each", "x-load", command="false")
+        self.must("root", "POST", "jobs", step("y-total", "x-load", gather=True))
         self.ended_round(self.post("root", "jobs/y-list/trigger")["id"])
         self.assertEqual(self.ask("x", "POST", f"rounds/{self.last('x-load')['id']}/resume").status, 403)
 
