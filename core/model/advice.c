@@ -18,6 +18,8 @@
     "write \"executor\": \"smtp\" and \"config\": {\"host\": \"mail.example.com\", \"from\": \"cron@example.com\", "   \
     "\"to\": [\"ops@example.com\"], \"subject\": \"Report\"}"
 #define MAIL_OR_ALERT "notify", "for alerts, name a notifier in \"notify\"; for a job that sends a mail, " MAIL_JOB
+#define TEAM_TAG "tags", "write \"tags\": {\"team\": \"billing\"}"
+#define CALENDARS "exclude", "write \"exclude\": [\"holidays\"] to leave out its days, or \"only\" to run on no others"
 
 #define STORE_SECRET "`chronosctl variable set TOKEN --secret`"
 #define SECRET_IN(example) "store a secret with " STORE_SECRET ", and write " example
@@ -55,7 +57,15 @@ static const struct {
     {"secrets", "headers", SECRET_IN("\"headers\": {\"Authorization\": \"Bearer ${var:TOKEN}\"}")},
     {"secrets", "password", SECRET_IN("\"password\": \"${var:TOKEN}\"")},
     {"secrets", NULL, "store a secret with " STORE_SECRET ", and use it in an option as ${var:TOKEN}"},
-    {"owner", "tags", "write \"tags\": {\"team\": \"billing\"}"},
+    {"owner", TEAM_TAG},
+    {"team", TEAM_TAG},
+    {"calendar", CALENDARS},
+    {"calendars", CALENDARS},
+    {"retry_delay", "retry_policy", "write \"retry_policy\": {\"max_attempts\": 3, \"initial_interval\": \"5m\"}"},
+    {"max_parallel", "max_concurrent",
+     "write \"max_concurrent\": N, which limits overlapping runs and the items of \"each\""},
+    {"protected", "approval",
+     "a job with \"user\" is protected by itself; to let a person approve each run, write \"approval\": true"},
     {"suspend", OPPOSITE_OF_ENABLED},
     {"suspended", OPPOSITE_OF_ENABLED},
     {"paused", OPPOSITE_OF_ENABLED},

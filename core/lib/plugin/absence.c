@@ -55,6 +55,12 @@ enum plugin_absence plugin_explain_absence(const struct plugin_registry *registr
                                            char out[PLUGIN_ADVICE_SIZE])
 {
     const enum plugin_absence absence = classify(registry, id);
+    const bool means_mail = strcmp(id, "email") == 0 || strcmp(id, "mail") == 0;
+    if (absence == PLUGIN_NOT_INSTALLED && means_mail) {
+        (void)snprintf(out, PLUGIN_ADVICE_SIZE, "to send a mail, write \"executor\": \"smtp\"");
+        return PLUGIN_NOT_AN_ID; /* It needs no plugin. */
+    }
+
     char state[STATE_SIZE];
     switch (absence) {
     case PLUGIN_NOT_AN_ID:

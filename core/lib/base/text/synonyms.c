@@ -82,6 +82,7 @@ static const struct synonym synonyms[] = {
     {SYNONYM_COMMAND, "validate check explain parse next", "job validate-schedule", "cron"},
     {SYNONYM_COMMAND, "get-contexts current-context", "context list", "top"},
     {SYNONYM_COMMAND, "use-context", "context use", "top"},
+    {SYNONYM_COMMAND, "plan", "job diff", "job"},
     {SYNONYM_COMMAND, "undelete", "job restore", "job"},
     {SYNONYM_COMMAND, "uncordon undrain", "node drain --undo", "node"},
     {SYNONYM_COMMAND, "uncordon undrain", "host drain --undo", "host"},
