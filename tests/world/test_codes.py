@@ -63,14 +63,14 @@ class Codes(Scrambled, Case):
         self.assertIn("dependency_cycle", (causes["a"], causes["b"]))
 
     def test_a_plan_counts_only_the_warnings_that_its_change_brings(self):
-        stored = job("x", schedule="*/7 * * * *", placement={"hosts": ["absent"]})
+        stored = job("x", schedule="*/45 * * * *", placement={"hosts": ["absent"]})
         self.post("root", "jobs", stored)
         change, = self.plan({**stored, "catchup_limit": 7})["changes"]
         self.assertEqual((codes(change), codes(change, "standing_warning_details")), (["no_effect"], ["uneven_step", "no_host_matches"]))
 
     def test_one_list_has_the_warnings_of_reader_node_and_forecast(self):
         self.post("root", "jobs", job("x"))
-        path = self.file("jobs.yaml", "name: x\nschedule: '*/7 * * * *'\ncommand: echo a #b\n")
+        path = self.file("jobs.yaml", "name: x\nschedule: '*/45 * * * *'\ncommand: echo a #b\n")
         listed = json.loads(self.out("job", "diff", "-f", path, "--fail-on", "error", "-o", "json"))
         effects = [effect["kind"] for effect in listed["changes"][0]["effects"] if effect["level"] == "warning"]
         self.assertTrue(effects)

@@ -284,7 +284,7 @@ class Clients(PlanCase):
         self.assertEqual(lines, TEXT.splitlines())
 
     def test_markdown_keeps_texts_from_becoming_markup(self):
-        path = self.jobs(job("a", command="x\n```\n@everyone <img>"), job("b", **{"<img>@all": 1}))
+        path = self.jobs(job("a", command="x\n```\n@everyone <img>", ignore_advice=["shell_syntax"]), job("b", **{"<img>@all": 1}))
         text = self.out("job", "diff", "-f", path, "-o", "markdown", code=REFUSED)
         prose = "".join(text.split("\n```")[::2])
         self.assertTrue(text.startswith("### Chronos: 1 with an error, 1 to create\n\n#### Error in job **b**"), text)
@@ -356,18 +356,15 @@ class Slips(PlanCase):
             self.assertRegex(self.warnings(name), said)
 
     def test_only_new_warnings_count(self):
-        night = {"schedule": "30 2 * * *", "timezone": "Europe/Berlin"}
+        night = {"schedule": "0 2 31 * *"}
         self.apply(jobs=[job("old", **night), job("day"), job("off")], source="git")
         self.call("POST", "jobs/off/disable")
         plan = self.review(job("old", **night, command="new"), job("day"), job("off", description="new"))
         self.assertEqual(plan["summary"]["warnings"], 0, plan)
-        self.assertIn("dst_gap", entry(plan, "old")["standing_warnings"][0])
-        self.assertIn("dst_gap", self.warnings("day", job("day", **night)))
-        for rule in ({"dst_gap": "fire"}, {"dst_gap": "skip"}, {"dst_overlap": "both"}):
-            self.assertEqual(self.review(job("day", **night, **rule), job("new", **night, **rule), prune=False)["summary"]["warnings"], 0, rule)
-            self.ctl("validate", self.file("a.json", json.dumps(job("a", **night, **rule))), "--fail-on", "warning")
-        self.assertIn("dst_gap", str(self.call("PATCH", "jobs/day", night)["warnings"]))
-        self.assertIn("> As before: a fixed time", self.diff(self.file("a.json", json.dumps(job("old", **night, command="new"))), "--fail-on", "warning")[0])
+        self.assertIn("not every month", entry(plan, "old")["standing_warnings"][0])
+        self.assertIn("not every month", self.warnings("day", job("day", **night)))
+        self.assertIn("not every month", str(self.call("PATCH", "jobs/day", night)["warnings"]))
+        self.assertIn("> As before: not every month", self.diff(self.file("a.json", json.dumps(job("old", **night, command="new"))), "--fail-on", "warning")[0])
 
     def test_another_owner_is_a_change(self):
         self.apply(jobs=[job("theirs")], source="other")

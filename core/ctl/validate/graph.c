@@ -179,7 +179,10 @@ static void check_name(const struct naming *n, enum kind kind, const char *name,
     (void)snprintf(message, sizeof message, "no file has the %s \"%.128s\"%s%s%.128s%s", kinds[kind].noun, name,
                    is_implied ? "" : ", so the cluster must have it", near != NULL ? "; did you mean \"" : "",
                    near != NULL ? near : "", near != NULL ? "\"?" : "");
-    const struct warning facts = {.code = "not_in_files", .field = pointer, .subject = {kinds[kind].noun, name}};
+
+    /* A correct job often names a secret or a notifier of the cluster. Only a similar name suggests a typo. */
+    const struct warning facts = {
+        .code = "not_in_files", .field = pointer, .subject = {kinds[kind].noun, name}, .is_advice = near == NULL};
     findings_add(n->findings, FINDING_WARNING, graph->current, manifest_line_of(graph->current, n->shorthand, pointer),
                  &facts, message);
 }

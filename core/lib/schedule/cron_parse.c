@@ -138,14 +138,14 @@ static enum status parse_step(const struct field_spec *spec, struct text text, i
     return STATUS_OK;
 }
 
-/* Whether the step does not divide the range: in "0/45", minute 45 is followed by minute 0. Months have 28 to 31
- * days. */
+/* Whether the last interval of the range is shorter than half of the step: in "0/45", minute 45 is followed by
+ * minute 0. Months have 28 to 31 days. */
 static bool is_uneven(const struct field_spec *spec, int first, int distance, int step)
 {
     bool is_day = spec == &field_specs[FIELD_DAY];
     for (int count = is_day ? 28 : spec->count; count <= spec->count; count++) {
         int rest = is_day ? spec->low + count - 1 - first : count - 1, reach = rest < distance ? rest : distance;
-        if (reach >= 0 && count - reach / step * step < step)
+        if (reach >= 0 && 2 * (count - reach / step * step) < step)
             return true;
     }
     return false;

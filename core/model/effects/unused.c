@@ -71,7 +71,8 @@ static void warn_of_partners(const cJSON *input, const struct scheduler_settings
     const struct job_spec *spec = &job->spec;
     const struct job_rules *rules = &spec->rules;
     if (spec->max_concurrent != JOB_CONCURRENT_MAX && spec->concurrency != CONCURRENCY_ALLOW &&
-        rules->ping_grace_ms == 0 && !job_runs_sets(rules) && (has_schedule || rules->depends_count > 0))
+        rules->ping_grace_ms == 0 && !rules->has_hook && !job_runs_sets(rules) &&
+        (has_schedule || rules->depends_count > 0))
         warnings_add(&job->warnings, "no_effect", "/max_concurrent",
                      "limits only calls, unless concurrency is \"allow\"");
     if (spec->catchup_limit != settings->catchup_limit && spec->missed_policy != MISSED_POLICY_EXECUTE_ALL &&

@@ -60,6 +60,8 @@ class Verdicts(CtlCase):
         examples = manual_examples()
         self.assertGreater(len(examples), 25)
         self.assertEqual({place: one for place, text in examples.items() for one in findings(text) if one["level"] == "error"}, {})
+        checked = {place: ctl("validate", "-", "--fail-on", "warning", stdin=text) for place, text in examples.items()}
+        self.assertEqual({place: done.stdout for place, done in checked.items() if done.returncode != 0}, {})
         values = [(place, value) for place, text in examples.items() for value in yaml.load_all(text, Loader)]
         self.assertEqual({place: error for (place, _), error in zip(values, schema_errors([value for _, value in values])) if error}, {})
 
@@ -160,7 +162,7 @@ class Files(unittest.TestCase):
             'a.ndjson:1: warning: job "extract": exclude/0: no file has the calendar "holidays"', 'a.ndjson:1: warning: job "extract": config: no file has the variable',
             'a.ndjson:2: warning: job "load": depends_on: no file has the job "extrct", so the cluster must have it; did you mean "extract"?',
             'a.ndjson:3: warning: job "once": schedule: ', 'a.ndjson:4: warning: job "masked": config: has the mask',
-            'a.ndjson:6: warning: variable "KEY": value: has the mask', "b.yaml:3:", "7 documents: 0 errors, 7 warnings"])
+            'a.ndjson:6: warning: variable "KEY": value: has the mask', "b.yaml:3:", "7 documents: 0 errors, 5 warnings, 2 pieces of advice"])
         self.assertEqual(self.validate(files, *files, "--fail-on", "warning")[-1], lines[-1])
 
     def test_documents_are_compared_with_each_other(self):

@@ -40,7 +40,7 @@ class Warnings(CtlCase):
         self.assertEqual(err, f"chronosctl: warning: {SAID}\n")
 
     def test_steps_that_do_not_divide(self):
-        for schedule, words, period in (("*/45 * * * *", "at minute 0 and 45", "hour"), ("*/40 * * * * *", "at second 0 and 40", "minute"),
+        for schedule, words, period in (("*/45 * * * *", "at minute 0 and 45", "hour"), ("*/45 * * * * *", "at second 0 and 45", "minute"),
                                         ("0 */7 * * *", "at 00:00, 07:00, 14:00 and 21:00", "day"),
                                         ("0 0 */10 * *", "at 00:00, on days 1, 11, 21 and 31 of the month", "months"),
                                         ("0 0 1 */5 *", "at 00:00, on day 1 of the month, in January, June and November", "year")):

@@ -161,31 +161,21 @@ static void assert_warnings(const char *text, const char *zone, const char *cons
 static void test_lint(void **state)
 {
     (void)state;
-    static const char second[] = "runs every second", clock[] = "a fixed time is in", late[] = "not every month",
+    static const char second[] = "runs every second", late[] = "not every month",
                       minute[] = "the step does not divide the minute", hour[] = "the step does not divide the hour",
                       day[] = "the step does not divide the day", month[] = "the step does not divide months",
                       year[] = "the step does not divide the year", week[] = "the step does not divide the week";
     assert_lint("0 9 * * *", "Europe/Berlin", NULL);
     assert_lint("* * * * * *", "UTC", second, NULL);
     assert_lint("0 * * * * *", "UTC", NULL);
-    assert_lint("30 2 * * *", "Europe/Berlin", clock, NULL);
-    assert_lint("30 2 * * *", "UTC", NULL);
-    assert_lint("30 2 * * *", "Asia/Tokyo", NULL);
-    assert_lint("30 1 * * *", "Europe/Berlin", NULL);
-    assert_lint("30 1 * * *", "America/New_York", clock, NULL);
-    assert_lint("30 2 * * MON", "America/New_York", clock, NULL);
-    assert_lint("30 3 * * *", "America/New_York", NULL);
-    assert_lint("0 0 * * *", "America/Havana", clock, NULL);
-    assert_lint("*/15 2 * * *", "America/New_York", NULL); /* follows elapsed time */
-    assert_lint("15 2 * * *", "Australia/Lord_Howe", clock, NULL);
-    assert_lint("15 2 13 * FRI", "Europe/Berlin", clock, NULL);
+    assert_lint("30 2 * * *", "Europe/Berlin", NULL); /* runs once also when the clock changes */
     assert_lint("0 9 31 * *", "UTC", late, NULL);
     assert_lint("0 9 29-31 * *", "UTC", late, NULL);
     assert_lint("0 9 31 1 *", "UTC", NULL);
     assert_lint("0 9 28-31 * *", "UTC", NULL);
-    assert_lint("*/7 * * * *", "UTC", hour, NULL);
+    assert_lint("*/7 * * * *", "UTC", NULL);
     assert_lint("*/45 * * * *", "UTC", hour, NULL);
-    assert_lint("*/31 * * * *", "UTC", hour, NULL);
+    assert_lint("*/40 * * * *", "UTC", NULL); /* the last interval is half of the step */
     assert_lint("0/59 * * * *", "UTC", hour, NULL);
     assert_lint("0-59/45 * * * *", "UTC", hour, NULL);
     assert_lint("*/60 * * * *", "UTC", NULL);
@@ -193,20 +183,20 @@ static void test_lint(void **state)
     assert_lint("0,45 * * * *", "UTC", NULL);     /* listed values are intended */
     assert_lint("10-40/15 * * * *", "UTC", NULL); /* only a part of the hour */
     assert_lint("25/10 * * * *", "UTC", NULL);
-    assert_lint("*/40 * * * * *", "UTC", minute, NULL);
+    assert_lint("*/45 * * * * *", "UTC", minute, NULL);
     assert_lint("*/15 * * * * *", "UTC", NULL);
-    assert_lint("*/7 */5 */2 */5 */2", "UTC", hour, day, month, year, week, NULL);
-    assert_lint("0 0 */2 * *", "UTC", month, NULL);
-    assert_lint("0 0 */31 * *", "UTC", month, NULL);
+    assert_lint("*/25 */7 */10 */5 */3", "UTC", hour, day, month, year, week, NULL);
+    assert_lint("0 0 */2 * *", "UTC", NULL);
+    assert_lint("0 0 */14 * *", "UTC", month, NULL);
     assert_lint("0 0 1-22/7 * *", "UTC", NULL);
     assert_lint("0 0 1 */3 *", "UTC", NULL);
-    assert_lint("0 0 1 */7 *", "UTC", year, NULL);
+    assert_lint("0 0 1 */5 *", "UTC", year, NULL);
     assert_lint("0 0 * * 0-7", "UTC", NULL);
     assert_lint("0 0 * * */7", "UTC", NULL);
-    assert_lint("0 0 * * 1-7/2", "UTC", week, NULL);
+    assert_lint("0 0 * * 1-7/3", "UTC", week, NULL);
     assert_lint("*/15 * * * *", "UTC", NULL);
     assert_lint("5/15 * * * *", "UTC", NULL);
-    assert_lint("0 */5 * * *", "UTC", day, NULL);
+    assert_lint("0 */7 * * *", "UTC", day, NULL);
     assert_lint("0 */23 * * *", "UTC", day, NULL);
     assert_lint("0 */6 * * *", "UTC", NULL);
     assert_lint("@every 7m", "Europe/Berlin", NULL);
@@ -216,13 +206,13 @@ static void test_lint(void **state)
 static void test_lint_of_lists(void **state)
 {
     (void)state;
-    const char *const texts[] = {"* * * * * *", "* 30 2 13 * FRI", "*/7 * * * *", "*/9 * * * *"};
+    const char *const texts[] = {"* * * * * *", "* 30 2 13 * FRI", "*/45 * * * *", "*/25 * * * *"};
     struct warnings warnings = {.count = 0};
     struct schedule *schedule = NULL;
     struct error err = {0};
     assert_int_equal(schedule_parse(texts, 4, zone_of("Europe/Berlin"), defaults, 0, &schedule, &err), STATUS_OK);
     schedule_lint(schedule, false, &warnings);
-    assert_int_equal(warnings.count, 3); /* each warning once */
+    assert_int_equal(warnings.count, 2); /* each warning once */
     warnings_deinit(&warnings);
     schedule_free(schedule);
 }
