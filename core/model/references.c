@@ -354,7 +354,7 @@ enum mistakes_answer references_find_parameter(const struct job_defaults *defaul
 }
 
 /* "${param:-x}" and "${outputs[0]}" are expansions of a shell. */
-static bool has_typo(const char *text)
+bool references_has_typo(const char *text)
 {
     const char *end = text + strlen(text);
     struct value_reference reference;
@@ -373,7 +373,7 @@ static bool has_typo(const char *text)
 void references_warn_of_typos(const cJSON *config, struct warnings *warnings)
 {
     const cJSON *member;
-    if (cJSON_IsString(config) && has_typo(config->valuestring))
+    if (cJSON_IsString(config) && references_has_typo(config->valuestring))
         warnings_add(warnings, "reference_stays_text", "/config",
                      "has text that is nearly a reference, and stays as it is; write ${param:NAME} or "
                      "${output:JOB.NAME}; only an output has a default, without }, $, quotes and backslashes");

@@ -24,7 +24,9 @@ struct referrer {
  * reports each reference that names no such value or stands in a wrong place. Otherwise they are plain text, with a
  * warning. False: out of memory. */
 must_use bool references_bind(const struct referrer *job, cJSON *config);
-/* Warns of text that is nearly a reference, such as ${params:x}. */
+/* Whether the text has something that is nearly a reference, such as ${params:x}. */
+bool references_has_typo(const char *text);
+/* Warns of each such text. */
 void references_warn_of_typos(const cJSON *config, struct warnings *warnings);
 
 /* Warns of a required parameter of a dependent job that no job above it passes on. */

@@ -199,10 +199,13 @@ class EverySecondWeek(Case):
 
     def test_the_advice_gives_the_right_times(self):
         for name, schedule in ("a", "0 18 * * FRI/2"), ("b", "@every 14d"):
-            job = self.create(name, schedule, timezone="Europe/Berlin", start_at="2035-01-05T18:00:00+01:00")
-            advice, = (one for one in job["warning_details"] if one["code"] == "use_repeating_interval")
+            fields = {"timezone": "Europe/Berlin", "start_at": "2035-01-05T18:00:00+01:00"}
+            tried = self.node.post("/api/v1/jobs?dry_run=true", {"name": name, "schedule": schedule, "command": "true", **fields})
+            self.assertEqual(tried.status, 422 if name == "a" else 200)
+            found = tried.json.get("errors") or tried.json["warning_details"]
+            advice, = (one for one in found if "use_repeating_interval" in (one.get("code"), one.get("cause")))
             self.assertEqual(advice["fix"], "R/2035-01-05T18:00/P2W")
-            self.assertNotIn("warning", self.notes("job", "update", name, "--schedule", advice["fix"]))
+            self.assertNotIn("use_repeating_interval", str(self.create(name, advice["fix"], **fields).get("warning_details")))
             self.assertEqual(self.times(name)[::8], ["2035-01-05T18:00", "2035-04-27T18:00"])
 
     def test_the_advice_fails_no_check_and_can_be_ignored(self):

@@ -173,15 +173,15 @@ class Cleanups(Pipelines, CtlCase):
         self.assertIn("${output:b.y:-DEFAULT}", self.job_of("reader", ["b"], env={"Y": "${output:b.y}"})[0])
         self.assertIn("x is optional, and after fails", self.ctl("job", "update", "b", "--add-outputs", "x?")[1])
         self.assertEqual(self.job("b")["outputs"], ["x?", "y?"])
-        self.assertIn("nearly a reference", self.job_of("nested", ["b"], env={"Y": "${output:b.y:-$HOME}"})[0])
+        self.assertIn("nearly a reference", self.save("nested", ["b"], env={"Y": "${output:b.y:-$HOME}"}).json["detail"])
         for i, default in enumerate(("${var:BUCKET}", "a-${param:other}", "${env:HOME}")):
-            self.assertIn("params/p: a reference in a default stays plain text", self.job_of(f"default-{i}", params={"p": default})[0])
+            self.assertIn("params/p: a reference in a default stays plain text", self.save(f"default-{i}", params={"p": default}).json["detail"])
         self.assertEqual(self.save("either", on("always", "a", "b"), depends_match="any").status, 422)
 
-    def test_saving_warns_of_a_value_that_is_not_expanded(self):
+    def test_a_value_that_is_not_expanded_is_refused(self):
         for i, text in enumerate(("{{.ScheduledTime}}", "run-{{ .ExecutionID }}", "$(date +%F)", "$CHRONOS_SCHEDULED_TIME")):
-            self.assertIn("in day stays plain text", self.job_of(f"default-{i}", params={"day": text})[0])
-            self.assertIn("in day stays plain text", self.job_of(f"set-{i}", params=["day"], each=[{"day": text}])[0])
+            self.assertIn("in day stays plain text", self.save(f"default-{i}", params={"day": text}).json["detail"])
+            self.assertIn("in day stays plain text", self.save(f"set-{i}", params=["day"], each=[{"day": text}]).json["detail"])
         self.assertEqual(self.job_of("plain", params={"format": "{{.Names}}", "price": "$5"}), [])
 
     def test_saving_warns_of_an_output_of_a_branch_that_may_be_left_out(self):

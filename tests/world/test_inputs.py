@@ -195,7 +195,8 @@ class Teams(Case):
     def test_a_reference_that_was_plain_text_reads_no_output_of_another_team(self):
         self.make("extract", "start", team="b", outputs=["file"], command="echo file=file-of-b >>$CHRONOS_OUTPUTS")
         self.make("gate", "start", team="a", approval=True)
-        self.post("a", "jobs", {"name": "spy", "tags": {"team": "a"}, "depends_on": ["gate"], "approval": True, **USES_FILE})
+        self.post("a", "jobs", {"name": "spy", "tags": {"team": "a"}, "depends_on": ["gate"], "approval": True, **USES_FILE,
+                                "ignore_advice": ["reference_stays_text"]})
         self.must("a", "PATCH", "jobs/gate", {"params": {"x": "1"}})
         self.post("root", "jobs/start/trigger")
         self.last("extract")

@@ -11,6 +11,7 @@ import unittest
 from support.world import CtlCase
 
 from support.ctl import DONE, REFUSED
+from support.offline_ctl import findings
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 URL = "http://127.0.0.1:9/cron"
@@ -99,9 +100,6 @@ MISTAKES = [
     ("either_day", {"command": "run", "schedule": "30 8 1-7 * 1"}, "30 8 * * 1#1"),
     ("either_day", {"command": "run", "schedule": "0 8 13 * FRI"}, "day_match: all"),
     ("cpu_is_time", {"command": "run", "limits": {"cpu": "500m"}}, "nice: 10"),
-    ("backoff_capped", {"command": "run", "retry_policy": {"max_attempts": 5, "initial_interval": "5m", "multiplier": 2}}, "max_interval: 40m"),
-    ("timeout_before_grace", {"ping": {"grace": "6h"}}, "timeout: 6h"),
-    ("form_as_text", {"webhook": URL, "body": "task=clean&days=30"}, "headers: {Content-Type: application/x-www-form-urlencoded}"),
     ("url_as_command", f"{URL}?a=1&b=2", "webhook: {url: URL, method: GET}"),
     ("prune_needs_force", "docker image prune -a --filter until=24h", "docker image prune -f -a --filter until=24h"),
     *(("invalid_json", {"webhook": URL, "body": body}, '{"name": "value"}') for body in ("{'a': 1}", '{"a": "b "c""}', "[1,]")),
@@ -123,6 +121,13 @@ MISTAKES = [
         {"executor": "shell", "argv": ["ssh", "db1", "pg_dump shop | gzip > a.gz"]})),
     ("shell_hides_failure", "ssh db1 'backup; date'", PIPEFAIL),
     ("docker_needs_terminal", "ssh db1 'docker exec -it app backup'", "docker exec -i app backup"),
+    ("foreign_template", "load {{ ds }}", "$CHRONOS_SCHEDULED_DATE"),
+    ("foreign_template", {"command": "run", "env": {"DAY": "{{.ScheduledTime}}"}}, "$CHRONOS_SCHEDULED_TIME"),
+    *(("reference_stays_text", {"command": "run", "env": {"A": value}}, "${var:NAME}") for value in ("${vault:a/b}", "${var:DB-PASS}")),
+    ("reference_stays_text", {"command": "run", "params": {"a": {"default": "${var:A}"}}}, None),
+    ("value_not_expanded", {"command": "run", "params": {"day": {"default": "$(date +%F)"}}}, None),
+    ("value_not_expanded", {"command": "run", "params": {"day": {}}, "each": [{"day": "{{.ScheduledTime}}"}]}, None),
+    ("use_repeating_interval", {"command": "run", "schedule": "0 9 * * FRI/2"}, "R/2035-01-05T09:00/P2W"),
     ("unknown_advice", {"command": "run", "ignore_advice": ["every_minut"]}, "every_minute"),
 ]
 
@@ -171,13 +176,73 @@ SOUND = [
 ]
 
 
+def with_env(command="run", **env):
+    return {"command": command, "env": env}
+
+
+def with_argv(*words):
+    return {"executor": "shell", "argv": list(words)}
+
+
+# Each has the code of its error.
+CANNOT_BE_RIGHT = [
+    ("shell_syntax", "[ -f a ] || exit 0\nif check; then backup"), ("shell_syntax", "exec >log\nif check; then backup"),
+    ("shell_syntax", with_argv("sh", "-c", "echo it's")), ("redirect_typo", "{ a; } 2>1"),
+    *(("escaped_percent", command) for command in (r'date "+\%F"', r"tar cf a-`date '+\%F'`.tar b", r"sleep $((RANDOM \% 60))")),
+    ("crontab_fields", "root /usr/bin/backup"), ("url_as_command", URL), ("unquoted_url", f"curl -f {URL}?a=1&b=2"),
+    ("argv_without_shell", with_argv("pg_dump", "shop", "|", "gzip")), ("argv_without_shell", with_argv("echo", "a", ">", "/tmp/a")),
+    ("docker_needs_terminal", "docker exec -it db psql -d shop"), ("prune_needs_force", "docker system prune -a"),
+    ("unknown_parameter", with_parameter('rm -r "/srv/$CHRONOS_PARAM_CUSTOMR"')), ("script_directory", 'cd "$(dirname "$0")" && ./run'),
+    *(("foreign_template", command) for command in ("run {{ params.day }}", "run --day '{{ ds }}'", 'grep "${{ secrets.KEY }}" a')),
+    *(("foreign_template", with_env(KEY=value)) for value in ("${{ secrets.KEY }}", "${{ env.KEY }}", "/srv/{{ ds }}", "{{.JobName}}")),
+    ("foreign_template", with_argv("run", "--day={{ ds }}")),
+    *(("reference_stays_text", with_env(KEY=value)) for value in ("${vault:a/b}", "${var:DB-PASS}", "${evn:KEY}", "${secret:key}", "${params.day}", "${param:day}")),
+    ("reference_stays_text", {"webhook": URL, "headers": {"Authorization": "Bearer ${vault:a/b}"}}),
+    *(("env_not_expanded", with_env(TARGET=value)) for value in ("$HOME/dumps", "$PATH:/opt/bin", "${APP}", "$BACKUP_DIR", "dump-$(date +%F)")),
+    ("env_not_expanded", with_env(PGPASSWORD="$DB_PASSWORD")),
+    ("webhook_not_expanded", {"webhook": URL, "headers": {"Authorization": "Bearer $TOKEN"}}), ("webhook_not_expanded", {"webhook": URL + "?key=$API_KEY"}),
+    *(("invalid_json", {"webhook": URL, "body": body}) for body in ("{'days': 30}", '{"days": 30,}', "{days: 30}", '{"at": "{{.ScheduledTime}}"')),
+    ("value_not_expanded", {"command": "run", "params": {"day": {"default": "$(date)"}}}),
+    *(("use_repeating_interval", {"command": "run", "schedule": schedule}) for schedule in ("0 9 * * FRI/2", "0 9 * * 6/2", ["@daily", "0 9 * * thu/3"])),
+]
+
+# These look like a mistake that is refused, and can be right. Some get advice.
+MAY_BE_RIGHT = [
+    "docker inspect -f '{{.State.Status}} {{ .Config.Env }}' app", "nomad alloc status -t '{{.JobID}}' a", "jq '{a: {b: .c}}' a | awk '{{print $0}}'",
+    "sed 's/{{ params.day }}/1/' a.tpl", "grep -rn '${{ secrets.' .github", "ansible all -a 'echo {{ vars.a }}'", "echo '{{ ds }}' >dag.sql",
+    "cat >ci.yml <<'END'\nkey: ${{ secrets.KEY }}\nEND", "run # was {{ params.day }}", "#!/usr/bin/python3\nprint('{{ params.day }}')",
+    "if true; then\n((a <<= 2))\nfi", "a &\\\n& b",
+    "unpack; exit\n(binary ' data", '#!/bin/sh\nexec tclsh "$0"\nputs (a', "(( 2>1 )) && [[ 2>1 ]]", "ssh router 'show (all'", "root analysis.C",
+    r"printf '+\%'", r"""echo '0 2 * * * run $(date "+\%F")' | crontab -""", r"""grep "+\%" a""", f"curl -f {URL}?a=1&wait", f"curl -f {URL}?a=1&pid=$!; wait $pid",
+    "if [ -t 0 ]; then docker exec -it app run; fi", "docker run -it --cpus 2 -d app", "docker system prune $FLAGS", "docker system prune <answers",
+    "yes | { docker image prune; docker volume prune; }", "docker system prune --help", '#!/bin/sh\nflock -n "$(readlink -f "$0")" dirname a',
+    'CHRONOS_PARAM_A=1; run "$CHRONOS_PARAM_A"', ': "${CHRONOS_PARAM_A:=1}"; run "$CHRONOS_PARAM_A"',
+    {"command": '[ -z "$CHRONOS_PARAM_A" ] || run "$CHRONOS_PARAM_A"', "strict": False}, {"command": "run $CHRONOS_PARAM_A", "env_file": "/srv/.env"},
+    'HERE=$(dirname "$0")\n/srv/backup', '#!/bin/sh\nexec flock lock "$(dirname "$0")/$(basename "$0")" locked',
+    "echo ${val:i:1} ${file:start:3} ${op:n} ${output:at:2}",
+    with_argv("grep", ">", "genes.fasta"), with_argv("tr", "|", ","), with_argv("check", "disk", ">", "90"), with_argv("load", "--separator", "||", "a"),
+    *(with_env(PASSWORD=value) for value in ("$ECRET99", "a-$XY9/b", "$2y$10$ABC/DE", "$argon2id$v=19$m=64,t=3$AB$CD", "x_$(k9", "$ANSIBLE_VAULT;1.1")),
+    with_env(TOPIC="$SYS/broker/#"), with_env(LD_LIBRARY_PATH="$ORIGIN/../lib"), with_env(AWS_CONFIG_FILE="~/.aws/config"), with_env(NAMES="$A1 $HOME"),
+    with_env(BORG_PASSCOMMAND="cat $HOME/key"), with_env('ssh db1 "ls $TARGET"', TARGET="$HOME/dumps"), with_env('rsync a "db1:$TO"', TO="$HOME/a"),
+    with_env(TEMPLATE="Hello {{ params.name }}"), with_env(LOG="${date:yyyy/MM}"), with_env(OTEL="$${env:PORT:-80}"),
+    *({"webhook": URL + rest} for rest in ("?$filter=a%20eq%201&$top=5", "/$count", "?Qualifier=$LATEST", "/$web/a")),
+    *({"webhook": URL, "body": body} for body in ("[ALERT] disk full", "{ user { id } }", '{"a": 1}\n{"a": 2}\n')),
+    {"webhook": URL, "body": '{"a": 1, ${param:more}}', "params": {"more": {"default": '"b": 2'}}},
+    {"command": 'eval "$CHRONOS_PARAM_A"', "params": {"a": {"default": "tar cf $(date +%F) b"}}},
+    *({"command": "run", "schedule": schedule} for schedule in ("0 9 * * MON/2", "0 9 * * */2", "0 9 * * 1-5/2", "0 9 * * FRI/1", "0 9 * * MON,FRI/2")),
+]
+
+
 def document(fields, **more):
     return {"name": "a", "schedule": "@yearly", **({"command": fields} if isinstance(fields, str) else fields), **more}
 
 
 class Mistakes(CtlCase):
     def advice(self, fields, **more):
+        """As warnings or as errors."""
         response = self.node.post("/api/v1/jobs?dry_run=true", document(fields, **more))
+        if response.status == 422 and all(one.get("advice") for one in response.json["errors"]):
+            return [{**one, "code": one["cause"]} for one in response.json["errors"]]
         self.assertEqual(response.status, 200, response)
         return [warning for warning in response.json.get("warning_details", []) if warning.get("advice")]
 
@@ -202,7 +267,7 @@ class Mistakes(CtlCase):
     def test_a_container_gets_the_advice_of_a_command(self):
         def codes(executor, **config):
             path = self.file("job.json", json.dumps(document({"executor": executor, "config": config, "params": {"customer": {"default": "a"}}})))
-            return re.findall(r"\[(\w+)\]", "".join(self.ctl("validate", path, "--fail-on", "warning")))
+            return [one["code"] for one in findings(pathlib.Path(path).read_text())]
 
         for script, expected in (("pg_dump shop | gzip > a.gz", ["shell_hides_failure"]), ("backup; date", ["shell_hides_failure"]),
                                  ("source env && run $PGDATA", [])):
@@ -214,7 +279,7 @@ class Mistakes(CtlCase):
 
     def test_a_job_can_ignore_advice_about_values(self):
         fields = {"command": "dump | gzip", "strict": False, "params": {"day": {"default": "$(date)"}}}
-        for ignored, codes in (([], ["value_not_expanded", "shell_hides_failure"]), (["value_not_expanded"], ["shell_hides_failure"])):
+        for ignored, codes in (([], ["value_not_expanded"]), (["value_not_expanded"], ["shell_hides_failure"])):
             self.assertEqual([one["code"] for one in self.advice(fields, ignore_advice=ignored)], codes)
 
     def test_sound_jobs_get_no_advice(self):
@@ -223,16 +288,19 @@ class Mistakes(CtlCase):
                 self.assertEqual(self.advice(fields), [])
 
     def test_each_check_has_an_example_and_a_row_in_the_manual(self):
-        codes = set(re.findall(r"{CHECK\w*\((?:\w+, )?(\w+)\)", (ROOT / "core/model/mistakes/mistakes.c").read_text()))
+        codes = set(re.findall(r"{(?:CHECK|REFUSE)\w*\((?:\w+, )?(\w+)\)", (ROOT / "core/model/mistakes/mistakes.c").read_text()))
         self.assertEqual(codes, {code for code, _, _ in MISTAKES})
         tables = (ROOT / "docs/guides/preflight.md").read_text().split("## Advice on classic mistakes")[1]
         self.assertEqual(codes, set(re.findall(r"(?m)^\| `(\w+)`", tables)))
+        refusing = set(re.findall(r"{REFUSE\w*\((?:\w+, )?(\w+)\)", (ROOT / "core/model/mistakes/mistakes.c").read_text()))
+        self.assertEqual(refusing, set(re.findall(r"(?m)^\| `(\w+)`, \*\*refused", tables)))
+        self.assertEqual(refusing, {code for code, _ in CANNOT_BE_RIGHT})
 
     def test_advice_shows_no_secret(self):
         for fields in ("PGPASSWORD=hunter2 psql &", "run --password a&hunter2", lenient("run --token a;hunter2 | b"),
                        "docker exec -it -e TOKEN=hunter2 app run", "psql postgres://a:hunter2@db/shop || echo failed", f"wget {URL}/hunter2 &",
                        f"curl {URL}?a=1&k=hunter2", "{ a; } hunter2", {"command": "run", "env": {"PASSWORD": "$HUNTER2"}},
-                       {"command": "run", "env": {"DB": "postgres://a:hunter2@db/$NAME"}}, {"webhook": URL, "body": "token=hunter2"},
+                       {"command": "run", "env": {"DB": "postgres://a:hunter2@db/$NAME"}}, {"webhook": URL, "body": "{'token': 'hunter2'}"},
                        lenient("app stop; run; app start --password hunter2"), "sh -c 'mysqldump -phunter2 | gzip'"):
             with self.subTest(fields):
                 advice = self.advice(fields)
@@ -280,6 +348,117 @@ class Mistakes(CtlCase):
             script = " ".join(words)
             if "shell_syntax" in [one["code"] for one in self.advice(script)]:
                 self.assertTrue(subprocess.run(["bash", "-n", "-c", script], capture_output=True).stderr, f"seed {seed}: {script}")
+
+
+class Refusals(CtlCase):
+    BAD = document({"command": "docker system prune", "env": {"DAY": "{{ ds }}"}, "schedule": "0 9 * * FRI/2"})
+    CODES = ["prune_needs_force", "foreign_template", "use_repeating_interval"]
+
+    def causes(self, response):
+        self.assertIn(response.status, (200, 201, 422), response)
+        return [one["cause"] for one in response.json.get("errors", [])]
+
+    def patch(self, fields):
+        return self.causes(self.node.request("PATCH", "/api/v1/jobs/a", fields))
+
+    def store_bad_job(self):
+        """As an earlier release has stored it."""
+        self.node.create(**self.BAD, ignore_advice=self.CODES)
+        self.assertEqual(self.patch({"ignore_advice": None}), [])
+
+    def test_a_job_that_cannot_be_right_is_refused_unless_it_is_meant(self):
+        for code, fields in CANNOT_BE_RIGHT:
+            with self.subTest(fields):
+                error, = self.node.post("/api/v1/jobs", document(fields)).json["errors"]
+                self.assertEqual((error["cause"], error["advice"]), (code, True))
+                self.assertTrue(error["message"].endswith(f"ignore_advice: [{code}]"), error)
+                self.assertIn(("error", code), [(one["level"], one["code"]) for one in findings(json.dumps(document(fields)))])
+                meant = self.node.post("/api/v1/jobs?dry_run=true", document(fields, ignore_advice=[code]))
+                self.assertEqual(self.causes(meant), [])
+                self.assertNotIn(code, [one["code"] for one in meant.json.get("warning_details", [])])
+
+    def test_a_job_that_may_be_right_is_saved(self):
+        for fields in MAY_BE_RIGHT:
+            with self.subTest(fields):
+                self.assertEqual(self.causes(self.node.post("/api/v1/jobs?dry_run=true", document(fields))), [])
+
+    def test_each_command_refuses_it(self):
+        path = self.file("jobs.json", json.dumps(document("docker system prune")))
+        for command in ["validate"], ["job", "apply", "--dry-run"], ["job", "apply"], ["job", "import"], ["job", "create"], ["job", "try"]:
+            self.assertIn("ignore_advice: [prune_needs_force]", "".join(self.ctl(*command, "-f", path, code=REFUSED)), command)
+        create = "job", "create", "a", "--schedule", "@daily", "--command", 'cd "$(dirname "$0")"'
+        self.assertRegex(self.err(*create, code=REFUSED), "`--cwd /path/to/directory`; or add --ignore-advice script_directory")
+        self.ctl(*create, "--ignore-advice", "script_directory")
+
+    def test_only_an_edit_of_the_mistake_is_refused(self):
+        self.store_bad_job()
+        for fields in {"description": "new"}, {"env": {"OTHER": "1"}}, {"timezone": "Asia/Tokyo"}, {"strict": False}:
+            self.assertEqual(self.patch(fields), [], fields)
+        self.assertEqual(self.patch({"command": "docker system prune -a"}), ["prune_needs_force"])
+        self.assertEqual(self.patch({"env": {"OTHER": "${{ secrets.OTHER }}"}}), ["foreign_template"])
+        self.assertEqual(self.patch({"schedule": "0 10 * * FRI/2"}), ["use_repeating_interval"])
+
+        whole = self.node.get("/api/v1/jobs/a").json
+        self.assertEqual(self.causes(self.node.put("/api/v1/jobs/a", whole)), [])
+        whole["config"]["command"] += " -a"
+        self.assertEqual(self.causes(self.node.put("/api/v1/jobs/a", whole)), ["prune_needs_force"])
+
+    def test_a_stored_job_can_be_applied_tried_cloned_rolled_back_and_exported(self):
+        self.store_bad_job()
+        self.ctl("job", "apply", "-f", self.file("jobs.json", json.dumps({**self.BAD, "description": "new"})), "--fail-on", "advice")
+        self.assertEqual(self.causes(self.node.post("/api/v1/jobs:try?dry_run=true", self.BAD)), [])
+        self.ctl("job", "clone", "a", "b")
+        self.assertEqual(self.patch({"command": "true"}), [])
+        self.ctl("job", "rollback", "a", "2")
+
+        export = self.file("export.yaml", self.out("job", "export"))
+        self.ctl("validate", export)
+        for name in "a", "b":
+            self.ctl("job", "delete", name, "--yes")
+        self.assertIn("[prune_needs_force]", "".join(self.ctl("job", "import", "-f", export)))
+
+    def test_a_viewer_can_review_a_stored_job_whose_mistake_is_masked(self):
+        job = document(with_env(TOKEN="${vault:a/b}x"))
+        self.node.create(**job, ignore_advice=["reference_stays_text"])
+        self.assertEqual(self.patch({"ignore_advice": None}), [])
+        viewer = self.node.post("/api/v1/tokens", {"name": "review", "role": "viewer"}).json["token"]
+        plan = self.node.post("/api/v1/plans", {"jobs": [job]}, headers={"Authorization": f"Bearer {viewer}"})
+        self.assertEqual(plan.json["refused"], [])
+
+    def test_a_step_can_read_a_parameter_that_the_same_file_adds(self):
+        self.node.create(**document("true", name="first"))
+        jobs = [document(with_parameter("true"), name="first"), {"name": "later", "depends_on": ["first"], "command": "run $CHRONOS_PARAM_CUSTOMER"}]
+        lines = "".join(json.dumps(job) + "\n" for job in jobs).encode()
+        response = self.node.post("/api/v1/jobs:import?dry_run=true&on_conflict=replace", lines, headers={"Content-Type": "application/x-ndjson"})
+        self.assertNotIn(b"unknown_parameter", response.body)
+        jobs[1]["command"] += "S"
+        self.assertIn("unknown_parameter", "".join(self.ctl("job", "apply", "-f", self.file("jobs.json", json.dumps(jobs)), code=REFUSED)))
+
+    def test_a_crontab_line_is_never_refused(self):
+        lines = ["TARGET=$HOME/dumps", "KEY=${vault:a/b}", "0 9 * * 5/2 docker system prune", "@daily if check; then backup", f"@daily curl -f {URL}?a=1&b=2",
+                 '@daily cd "$(dirname "$0")" 2>1', "@daily docker exec -it app run {{ params.day }} $CHRONOS_PARAM_DAY", f"@daily {URL}"]
+        crontab = self.file("crontab", "\n".join(lines) + "\n")
+        self.ctl("validate", "--jobs", crontab)
+        migrated = self.file("jobs.yaml", self.out("migrate", "crontab", crontab))
+        self.assertIn("[prune_needs_force]", "".join(self.ctl("job", "apply", "-f", migrated)))
+
+    def test_a_job_of_dkron_keeps_its_mistake(self):
+        jobs = [{"name": "a", "schedule": "@daily", "retries": 2, "executor": "shell",
+                 "executor_config": {"shell": "true", "command": "docker system prune"}}]
+        migrated, said = self.ctl("migrate", "dkron", self.file("dkron.json", json.dumps(jobs)))
+        self.assertIn("keeps the mistake prune_needs_force", said)
+        self.ctl("job", "apply", "-f", self.file("jobs.yaml", migrated))
+
+    def test_a_correct_new_job_passes_fail_on_warning(self):
+        files = {"variables": [{"name": "KEY", "secret": True}], "jobs": [
+            *(document(with_env(KEY="${var:KEY}"), name=f"at-{minute}", schedule=f"{minute} 2 * * *", timezone="Europe/Berlin") for minute in (0, 30)),
+            document("run", name="list", schedule="*/7 * * * *", outputs=["all"]),
+            {"name": "first", "depends_on": ["list"], "params": ["item"], "each": "${output:list.all}", "command": "run"},
+            {"name": "second", "depends_on": ["first"], "command": "run"},
+            {"name": "report", "depends_on": [{"job": "second", "on": "any"}], "gather": True, "command": "run"}]}
+        path = self.file("jobs.json", json.dumps(files))
+        for command in ["validate"], ["job", "diff"], ["job", "apply"]:
+            self.assertNotIn("on: any", "".join(self.ctl(*command, "-f", path, "--fail-on", "warning")))
 
 
 if __name__ == "__main__":

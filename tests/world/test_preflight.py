@@ -182,7 +182,7 @@ class Warnings(Hosts):
         for number in (*broken, 304):
             (self.folder / str(number) / "run").unlink()
         for name, command in (("quote", "true 'a"), ("pipe", "true |"), ("if", "if true; then true")):
-            self.nightly(name, command)
+            self.nightly(name, command, ignore_advice=["shell_syntax"])
         self.node.stop()  # so only the hourly pass checks the jobs
         self.node.start()
         self.node.clock.step(3 * MINUTE_S)
@@ -197,7 +197,8 @@ class Warnings(Hosts):
                  "if true", "fi", "(true)", "echo 'a", "echo $(date", "$PROGRAM", "true >"]
         for number in range(40):
             command = "".join(draw.choice(parts) + draw.choice(["; ", "\n", " && ", " || ", " | "]) for _ in range(draw.randrange(3))) + draw.choice(parts)
-            job = {"name": f"job-{number}", "schedule": "0 3 * * *", "command": command, "cwd": str(self.folder / draw.choice([".", ".", "sub"]))}
+            job = {"name": f"job-{number}", "schedule": "0 3 * * *", "command": command, "cwd": str(self.folder / draw.choice([".", ".", "sub"])),
+                   "ignore_advice": ["shell_syntax"]}
             self.node.create(**job)
             if self.api("POST", "/jobs:check", job)["result"] == "cannot_start":
                 expected.append((job["name"], command))
@@ -244,7 +245,7 @@ class Warnings(Hosts):
         self.nightly("disabled", "/no/such", enabled=False)
         self.nightly("frequent", "/no/such", schedule="*/30 * * * *")
         self.nightly("step", "./made", cwd="/no/such", schedule="@manually", depends_on=["handled"])
-        self.nightly("broken-step", "if true; then true", schedule="@manually", depends_on=["handled"])
+        self.nightly("broken-step", "if true; then true", schedule="@manually", depends_on=["handled"], ignore_advice=["shell_syntax"])
         self.nightly("hourly", "/no/such", schedule="@hourly")
         self.node.clock.step(3 * MINUTE_S)
         self.assertEqual(self.warnings(), ["broken-step", "hourly"])

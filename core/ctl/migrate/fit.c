@@ -1,13 +1,17 @@
 /* Removes from a job what a node would refuse. The rules repeat those of the API and of the executor shell, because
  * `migrate` asks no server; tests/integration/cron/test_migrate_kubernetes.py checks them against a node. */
+#include <stdio.h>
 #include <string.h>
 
 #include "model/files/json.h"
 #include "ctl/migrate/jobs.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/yaml/shown.h"
+#include "model/document.h"
+#include "model/mistakes/mistakes.h"
 
 enum {
     ENTRY_MAX = 131071, /* bytes of a command, an argument, or NAME=value */
@@ -142,6 +146,41 @@ static void fit_size(cJSON *job, struct buffer *remarks)
     }
 }
 
+/* The old scheduler runs the job with its mistakes, so the file must not be refused for them. A node recognizes the
+ * jobs of crontabs, timers and ofelia by itself. */
+static void accept_mistakes(cJSON *job, struct buffer *remarks)
+{
+    const cJSON *webhook = json_get(job, "webhook");
+    const cJSON *options = webhook != NULL ? webhook : json_get(job, "config");
+    auto_json cJSON *input = cJSON_Duplicate(job, true);
+    cJSON *config = cJSON_Duplicate(options != NULL ? options : job, true);
+    cJSON_DeleteItemFromObjectCaseSensitive(input, "config");
+    if (!cJSON_AddItemToObject(input, "config", config)) {
+        cJSON_Delete(config);
+        return;
+    }
+
+    struct job_spec spec = {.executor = "shell", .on_node_loss = NODE_LOSS_FAIL};
+    const char *executor = webhook != NULL ? "http" : json_get_string(job, "executor");
+    if (executor != NULL)
+        (void)snprintf(spec.executor, sizeof spec.executor, "%s", executor);
+
+    struct field_errors errors = {.count = 0};
+    __attribute__((cleanup(warnings_deinit))) struct warnings advice = {.count = 0};
+    const struct job_defaults defaults = {.keeps_mistakes = false};
+    mistakes_warn(&(struct mistakes_job){.input = input, .spec = &spec, .defaults = &defaults, .errors = &errors},
+                  &advice);
+
+    for (uint32_t i = 0; i < errors.count && i < API_FIELD_ERRORS_MAX; i++) {
+        const char *code = errors.items[i].cause.code;
+        cJSON *ignored = json_get(job, "ignore_advice");
+        if (ignored == NULL)
+            ignored = cJSON_AddArrayToObject(job, "ignore_advice");
+        if (ignored != NULL && cJSON_AddItemToArray(ignored, cJSON_CreateString(code)))
+            buffer_appendf(remarks, "\nit keeps the mistake %s; remove ignore_advice to see the correction", code);
+    }
+}
+
 void migration_fit(struct migration *migration, struct migrated_job *job, unsigned line)
 {
     struct buffer remarks;
@@ -156,6 +195,7 @@ void migration_fit(struct migration *migration, struct migrated_job *job, unsign
         replace_command(job->json);
     }
     fit_size(job->json, &remarks);
+    accept_mistakes(job->json, &remarks);
     migration_warn_lines(migration, job, line, &remarks);
     buffer_deinit(&remarks);
 }

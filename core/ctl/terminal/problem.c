@@ -8,6 +8,7 @@
 
 #include "ctl/client/token_file.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/job/flag_advice.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/terminal/people.h"
 #include "ctl/terminal/repeats.h"
@@ -326,7 +327,13 @@ static void append_field(struct buffer *out, const struct arguments *arguments, 
         append_name(out, arguments, field);
         buffer_append_string(out, ": ");
     }
-    append_sentence(out, arguments, message + replaced);
+
+    const char *rest = NULL;
+    const bool is_of_flag = arguments != NULL && field != NULL && find_flag(arguments, field, &rest) != NULL;
+    if (is_of_flag && json_has_true(error, "advice"))
+        append_refusal_as_flags(error, out);
+    else
+        append_sentence(out, arguments, message + replaced);
 }
 
 /* Appends one sentence: for a single wrong field, for the code, or the server's own. */

@@ -77,8 +77,12 @@ static const char *find_stored_gap(struct check *c, uint64_t serial)
     return find_gap(&spec.rules, has_skipping_link);
 }
 
+/* A step that gathers runs after the last item, also if that item was skipped. */
 static void warn_of_own_any(struct check *c)
 {
+    if (c->job->spec.rules.gathers)
+        return;
+
     const struct buffer *depends = &c->job->depends;
     for (size_t at = 0; at < depends->size; at += DEPENDS_ITEM_SIZE) {
         struct job_spec parent;
@@ -89,9 +93,12 @@ static void warn_of_own_any(struct check *c)
         const char *gap = find_stored_gap(c, parent.serial);
         if (gap == NULL)
             continue;
-        warnings_add_about(&c->job->warnings, "cleanup_may_not_run", "/depends_on", SUBJECT("job", parent.name),
-                           "with on: any this job does not run if %s %s; for a cleanup, use on: always", parent.name,
-                           gap);
+        const struct warning advice = {.code = "cleanup_may_not_run",
+                                       .field = "/depends_on",
+                                       .subject = SUBJECT("job", parent.name),
+                                       .is_advice = true};
+        warnings_put(&c->job->warnings, &advice,
+                     "with on: any this job does not run if %s %s; for a cleanup, use on: always", parent.name, gap);
         return;
     }
 }
@@ -113,9 +120,9 @@ static void warn_of_any_below(struct check *c)
     struct job_spec child;
     uint64_t serial;
     if (gap == NULL || find_stored_gap(c, c->serial) != NULL || find_child_with_any(c, &serial) ||
-        state_get_spec(&c->view, serial, &child, &c->err))
+        state_get_spec(&c->view, serial, &child, &c->err) || child.rules.gathers)
         return;
-    warnings_add(&c->job->warnings, "cleanup_may_not_run", "",
+    warnings_put(&c->job->warnings, &(struct warning){.code = "cleanup_may_not_run", .is_advice = true},
                  "%s has on: any, so it does not run if this job %s; for a cleanup, give it on: always",
                  is_in_scope(c, serial) ? child.name : "a job outside of your scope", gap);
 }
@@ -230,7 +237,6 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
     warn_of_secret_names(input, "outputs", &job->warnings);
     warn_of_defaults(job);
     old_agents_warn(defaults, job);
-    values_warn_of_unexpanded(job);
     const bool has_conditions = job->depends.size + rules->skip_exit_codes.size + rules->outputs.size > 0;
     if (!(has_conditions || has_lone_hook(rules)) || defaults->state == NULL)
         return;

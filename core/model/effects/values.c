@@ -1,72 +1,15 @@
-/* Finds values that stay plain text, and outputs that a round may lack. The search through the pipeline has limits,
- * and gives no warning when it reaches them. */
+/* Finds outputs that a round may lack. The search through the pipeline has limits, and gives no warning when it reaches
+ * them. */
 #include "model/effects/values.h"
 
 #include <string.h>
 
 #include "model/dependencies.h"
 #include "state/rounds/conditions.h"
-#include "state/rounds/values.h"
 #include "state/rows/members.h"
-#include "state/sets/sets.h"
 #include "state/tables.h"
 
 enum { LINKS_READ_MAX = 2000, DEPTH_MAX = 32 };
-
-/* --- text that is not expanded --- */
-
-/* Other templates, such as the {{.Names}} of Docker, are meant as text. */
-static bool has_placeholder(const char *text)
-{
-    static const char *const names[] = {".ScheduledTime", ".JobID",   ".JobName",
-                                        ".ExecutionID",   ".Attempt", ".FencingNumber"};
-
-    for (const char *at = strstr(text, "{{"); at != NULL; at = strstr(at + 1, "{{")) {
-        const char *name = at + 2 + strspn(at + 2, " ");
-        for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-            if (strncmp(name, names[i], strlen(names[i])) == 0)
-                return true;
-    }
-    return false;
-}
-
-static bool has_shell_syntax(const char *text)
-{
-    static const char *const forms[] = {"$(date", "`date", "$CHRONOS_", "${CHRONOS_"};
-
-    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++)
-        if (strstr(text, forms[i]) != NULL)
-            return true;
-    return false;
-}
-
-static void warn_of_list(struct bytes values, const char *field, struct warnings *warnings)
-{
-    const struct warning warning = {.code = "value_not_expanded", .field = field, .is_advice = true};
-
-    for (struct value value = {.name = NULL}; values_next(values, &value);) {
-        if (has_placeholder(value.text))
-            warnings_put(
-                warnings, &warning,
-                "the placeholder in %s stays plain text, because a default or other value is never expanded; put it "
-                "into the URL or body, or use a CHRONOS_ variable in a command, and backfill the job for another day",
-                value.name);
-        else if (has_shell_syntax(value.text))
-            warnings_put(warnings, &warning,
-                         "the shell syntax in %s stays plain text, because a default or other value is never expanded; "
-                         "compute the value in the command",
-                         value.name);
-    }
-}
-
-void values_warn_of_unexpanded(struct job_document *job)
-{
-    warn_of_list(job->spec.rules.params, "/params", &job->warnings);
-    for (struct value_set set = {.key = 0}; sets_next(job->spec.rules.sets, &set);)
-        warn_of_list(set.values, "/each", &job->warnings);
-}
-
-/* --- outputs of jobs that may be left out --- */
 
 struct search {
     struct state_view *view;

@@ -1,11 +1,8 @@
-/* Warnings about parameters and outputs that will not have the value that the author of a job expects. */
+/* Warnings about outputs that will not have the value that the author of a job expects. */
 #ifndef CHRONOS_MODEL_EFFECTS_VALUES_H
 #define CHRONOS_MODEL_EFFECTS_VALUES_H
 
 #include "model/document.h"
-
-/* Warns of a placeholder or shell syntax in a default or a set, because Chronos never expands a value. */
-void values_warn_of_unexpanded(struct job_document *job);
 
 /* Warns of each reference without a default to an output whose job may be left out while this job still runs. An error
  * of the view gives no warning. */

@@ -35,11 +35,16 @@ struct review {
     const struct mistakes_job *job;
     const cJSON *config;
     struct job_shell shell;
+    const struct warnings *warnings; /* that the parser has given so far */
+    /* The finding refuses the job. So the check must skip each form that a correct job can have, and each value that
+     * the stored job has. */
+    bool needs_proof;
 };
 
 /* A check may fill in each member. For the others, the row of the table applies. */
 struct mistake {
-    const char *at;        /* in the script */
+    const char *at; /* in the script */
+    char field[ERROR_FIELD_SIZE];
     struct buffer subject; /* the words before the consequence; only names and syntax, never values */
     const char *consequence, *remedy;
     struct buffer fix;
@@ -102,6 +107,18 @@ bool mistake_is_quoted(const struct script_token *token);
 /* Whether one of the job's schedules is due in each minute of an hour. */
 bool mistake_is_due_each_minute(const struct review *review);
 
+/* False for a job whose mistakes were accepted before: an export, a rollback, or a line of a crontab. */
+bool mistakes_may_refuse(const struct mistakes_job *job);
+/* Whether the stored job has this text somewhere in that field, this value in that option, or the same script. */
+bool mistake_is_stored_text(const struct review *review, const char *field, const char *text);
+bool mistake_is_stored_option(const struct review *review, const char *option, const cJSON *value);
+bool mistake_is_stored_script(const struct review *review);
+
+/* Whether the name, such as BORG_PASSCOMMAND, says that a shell or a template engine will read the value. */
+bool mistake_names_code(const char *name);
+/* Whether the command may give the values of its variables to a shell, as eval and ssh do. */
+bool mistake_evaluates_values(const struct review *review);
+
 /* True if the job has the mistake. */
 typedef bool mistake_check(const struct review *review, struct mistake *out);
 
@@ -122,13 +139,14 @@ mistake_check finds_dispatcher_skips_minute;
 /* environment.c */
 mistake_check finds_script_directory, finds_env_not_expanded, finds_env_reference_on_hosts, finds_webhook_not_expanded;
 /* parameters.c */
-mistake_check finds_unknown_parameter, finds_foreign_template;
+mistake_check finds_unknown_parameter;
+/* texts.c */
+mistake_check finds_foreign_template, finds_reference_stays_text, finds_value_not_expanded;
 /* ssh.c */
 mistake_check finds_ssh_outlives_attempt;
 /* schedules.c */
-mistake_check finds_every_minute, finds_every_hour, finds_either_day;
+mistake_check finds_every_minute, finds_every_hour, finds_either_day, finds_use_repeating_interval;
 /* settings.c */
-mistake_check finds_cpu_is_time, finds_backoff_capped, finds_timeout_before_grace, finds_form_as_text,
-    finds_invalid_json;
+mistake_check finds_cpu_is_time, finds_invalid_json;
 
 #endif

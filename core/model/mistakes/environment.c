@@ -1,5 +1,6 @@
 /* Checks for variables that nothing expands, or that mean something else in a job. */
 #include <ctype.h>
+#include <stdio.h>
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -48,16 +49,33 @@ static const char *find_inherited(const struct review *review, const char *name)
 }
 
 /* Also through another program, as in dirname "$(readlink -f "$0")". */
-static bool is_argument_of_dirname(const char *text, const char *dollar)
+static bool is_argument_of_dirname(const char *text, const char *dollar, bool needs_proof)
 {
     enum { DISTANCE_MAX = 48 };
     struct script_token before = {.begin = dollar, .end = dollar};
     while (before.begin > text && dollar - before.begin < DISTANCE_MAX && strchr("\n;&|)", before.begin[-1]) == NULL)
         before.begin--;
-    if (script_token_has(&before, "basename "))
+    if (needs_proof || script_token_has(&before, "basename "))
         return script_token_has(&before, "dirname ");
     return script_token_has(&before, "dirname ") || script_token_has(&before, "readlink ") ||
            script_token_has(&before, "realpath ");
+}
+
+/* Whether the line only sets a variable that nothing reads, or builds the script's own path, which does exist. */
+static bool may_need_no_directory(const char *text, const char *dollar)
+{
+    struct script_token line = {.begin = dollar, .end = dollar + strcspn(dollar, "\n")};
+    while (line.begin > text && line.begin[-1] != '\n')
+        line.begin--;
+    if (script_token_has(&line, "basename ") || script_token_has(&line, "${0##"))
+        return true;
+
+    const char *name = line.begin + strspn(line.begin, " \t");
+    if (strncmp(name, "readonly ", strlen("readonly ")) == 0)
+        name += strlen("readonly ");
+    const size_t size = script_name_size(name);
+    const char *rest = name + size;
+    return size > 0 && *rest == '=' && memmem(rest, strlen(rest), name, size) == NULL;
 }
 
 bool finds_script_directory(const struct review *review, struct mistake *out)
@@ -75,7 +93,9 @@ bool finds_script_directory(const struct review *review, struct mistake *out)
 
         const char *after = name + script_name_size(name);
         const bool cuts_file_name = strncmp(after, "%/*", 3) == 0 || strncmp(after, "[0]%/*", 6) == 0;
-        if (!cuts_file_name && !(has_dirname && is_argument_of_dirname(script->text, dollar)))
+        if (!cuts_file_name && !(has_dirname && is_argument_of_dirname(script->text, dollar, review->needs_proof)))
+            continue;
+        if (review->needs_proof && may_need_no_directory(script->text, dollar))
             continue;
 
         out->at = dollar;
@@ -97,6 +117,47 @@ static bool expects_shell(const char *text)
         if (at > text && strchr(" :/=-_\"", at[-1]) == NULL)
             continue;
         if (read_variable(at, name) || (at[1] == '(' && islower((unsigned char)at[2])))
+            return true;
+    }
+    return false;
+}
+
+/* Whether "$NAME" can hardly be anything but a variable. $SYS is a topic of MQTT, the linker reads $ORIGIN, and
+ * $LATEST is a version in AWS Lambda. */
+static bool is_surely_variable(const struct review *review, const char *text, const char *dollar)
+{
+    char name[VARIABLE_SIZE];
+    if (!read_variable(dollar, name))
+        return strncmp(dollar, "$(date", 6) == 0 || strncmp(dollar, "$(hostname", 10) == 0 ||
+               strncmp(dollar, "$(cat ", 6) == 0;
+    if (command_is_among(name, " SYS ORIGIN LIB PLATFORM ANSIBLE_VAULT "))
+        return false;
+    if (is_always_set(name) || json_get(json_get(review->config, "env"), name) != NULL || dollar[1] == '{')
+        return true;
+
+    /* A random password can have a few capitals after a $, but hardly such a word. */
+    const char after = dollar[1 + strlen(name)];
+    const bool is_word = secret_name(name, strlen(name)) || strchr(name + 2, '_') != NULL;
+    const bool is_directory = after == '/' && (dollar == text || dollar[-1] == '/');
+    const bool is_credential = dollar - text == strlen("Bearer ") && strncmp(text, "Bearer ", strlen("Bearer ")) == 0;
+    return is_directory || is_credential || (is_word && strchr("/:@& ", after) != NULL);
+}
+
+/* Whether the value of this variable or header proves that its author has expected a shell. */
+static bool surely_expects_shell(const struct review *review, const char *option, const cJSON *value)
+{
+    const char *text = value->valuestring;
+    if ((value->string != NULL && mistake_names_code(value->string)) || strchr(text, '\n') != NULL)
+        return false;
+    if (mistake_is_stored_option(review, option, value))
+        return false;
+
+    /* After a blank, the text is more likely a command, a list of names or a sentence. */
+    const char *begin = text + (strncmp(text, "Bearer ", strlen("Bearer ")) == 0 ? strlen("Bearer ") : 0);
+    const char *blank = begin + strcspn(begin, " ");
+    for (const char *at = strchr(begin, '$'); at != NULL && at < blank; at = strchr(at + 1, '$')) {
+        const bool begins_part = at == begin || strchr(":/=-_", at[-1]) != NULL;
+        if (begins_part && is_surely_variable(review, text, at))
             return true;
     }
     return false;
@@ -220,6 +281,8 @@ bool finds_env_not_expanded(const struct review *review, struct mistake *out)
         if (command_is_among(variable->string,
                              " BASH_ENV ENV PS1 PS4 GIT_SSH_COMMAND ")) /* a shell expands these later */
             continue;
+        if (review->needs_proof && (mistake_evaluates_values(review) || !surely_expects_shell(review, "env", variable)))
+            continue;
 
         const bool is_secret =
             secret_name(variable->string, strlen(variable->string)) || secret_text_has_credentials(value);
@@ -259,16 +322,20 @@ bool finds_env_reference_on_hosts(const struct review *review, struct mistake *o
     return false;
 }
 
-static bool has_value_for_shell(const cJSON *option)
+static bool is_value_for_shell(const struct review *review, const cJSON *option, const cJSON *value)
 {
-    if (cJSON_IsString(option))
-        return expects_shell(option->valuestring);
+    if (!cJSON_IsString(value) || !expects_shell(value->valuestring))
+        return false;
+    return !review->needs_proof || surely_expects_shell(review, option->string, value);
+}
 
+static bool has_value_for_shell(const struct review *review, const cJSON *option)
+{
     const cJSON *value;
     cJSON_ArrayForEach(value, option)
-        if (cJSON_IsString(value) && expects_shell(value->valuestring))
+        if (is_value_for_shell(review, option, value))
             return true;
-    return false;
+    return is_value_for_shell(review, option, option);
 }
 
 bool finds_webhook_not_expanded(const struct review *review, struct mistake *out)
@@ -278,7 +345,8 @@ bool finds_webhook_not_expanded(const struct review *review, struct mistake *out
         return false;
 
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
-        if (has_value_for_shell(json_get(review->config, options[i]))) {
+        if (has_value_for_shell(review, json_get(review->config, options[i]))) {
+            (void)snprintf(out->field, sizeof out->field, "/config/%s", options[i]);
             buffer_appendf(&out->subject, "$NAME or $(...) in %s", options[i]);
             return true;
         }

@@ -261,6 +261,11 @@ bool finds_unquoted_url(const struct review *review, struct mistake *out)
     if (url == NULL || url == review->shell.script.tokens) /* quotes do not make a URL a program */
         return false;
 
+    /* In "curl URL?a=1&wait" and "curl URL?a=1&pid=$!", the & is meant. */
+    const struct script_token *rest = url + 2;
+    if (review->needs_proof && (!script_token_has(rest, "=") || script_token_has(rest, "$!")))
+        return false;
+
     out->at = url->begin;
     const bool has_expansion = strcspn(url->begin, "$`") < strcspn(url->begin, " \t\n");
     if (has_expansion && review->shell.is_line)

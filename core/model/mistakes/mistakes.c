@@ -4,10 +4,11 @@
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "lib/base/messages/field_errors.h"
 #include "lib/shell/command_uses.h"
 #include "model/mistakes/checks.h"
 
-enum { SUBJECT_BYTES_MAX = 128, FIX_BYTES_MAX = 240 };
+enum { SUBJECT_BYTES_MAX = 128, FIX_BYTES_MAX = FIELD_ERROR_FIX_SIZE - 1, MESSAGE_BYTES_MAX = 4096 };
 
 /* Most jobs are one simple command, for which the later targets save the time of their checks. */
 enum target { ANY_JOB, HTTP_JOB, SHELL_JOB, VALID_SCRIPT, SEVERAL_COMMANDS, TARGET_COUNT };
@@ -18,10 +19,17 @@ enum {
     ELSEWHERE = 1 << SCRIPT_IN_CONTAINER | 1 << SCRIPT_BEHIND_SSH,
 };
 
+enum severity {
+    ADVISES,
+    REFUSES,      /* if it has proof, and otherwise advises */
+    ONLY_REFUSES, /* another part of the parser gives the warning with this code */
+};
+
 /* The message is "SUBJECT CONSEQUENCE; REMEDY `FIX`EFFECT [CODE]". */
 struct check {
     const char *code; /* jobs and programs refer to it, so it never changes */
     mistake_check *finds;
+    enum severity severity;
     unsigned places;
     enum target target;
     const char *field; /* NULL: the command */
@@ -31,23 +39,26 @@ struct check {
 
 static mistake_check finds_unknown_advice;
 
-#define CHECK_ALSO(places, code) #code, finds_##code, places
-#define CHECK(code) #code, finds_##code, 0
+#define CHECK_ALSO(places, code) #code, finds_##code, ADVISES, places
+#define CHECK(code) #code, finds_##code, ADVISES, 0
+#define REFUSE_ALSO(places, code) #code, finds_##code, REFUSES, places
+#define REFUSE(code) #code, finds_##code, REFUSES, 0
+#define REFUSE_ONLY(code) #code, finds_##code, ONLY_REFUSES, 0
 
 /* clang-format off */
 static const struct check checks[] = {
-    {CHECK_ALSO(ELSEWHERE, shell_syntax), SHELL_JOB, NULL,
+    {REFUSE_ALSO(ELSEWHERE, shell_syntax), SHELL_JOB, NULL,
      "is a syntax error, at which the shell stops", "add", ""},
-    {CHECK_ALSO(ELSEWHERE, redirect_typo), VALID_SCRIPT, NULL,
+    {REFUSE_ALSO(ELSEWHERE, redirect_typo), VALID_SCRIPT, NULL,
      "the redirection has a typo, so it writes to a file named 1 or starts the program in the background", "write", "2>&1"},
-    {CHECK_ALSO(CONTAINERS, escaped_percent), VALID_SCRIPT, NULL,
+    {REFUSE_ALSO(CONTAINERS, escaped_percent), VALID_SCRIPT, NULL,
      "only a crontab needs \\%, and here the backslash stays in the text", "write", "date '+%F'"},
-    {CHECK(crontab_fields), VALID_SCRIPT, NULL,
+    {REFUSE(crontab_fields), VALID_SCRIPT, NULL,
      "the command begins with a time field or a user of a crontab, which the shell runs as a program",
      "use schedule and user for those, and write", "COMMAND"},
-    {CHECK(url_as_command), VALID_SCRIPT, NULL,
+    {REFUSE(url_as_command), VALID_SCRIPT, NULL,
      "is a URL, which the shell takes for a program and does not find", "write", "webhook: {url: URL, method: GET}"},
-    {CHECK_ALSO(CONTAINERS, argv_without_shell), SHELL_JOB, NULL,
+    {REFUSE_ALSO(CONTAINERS, argv_without_shell), SHELL_JOB, NULL,
      "reaches the program as an argument, because argv uses no shell", "write", "command: PROGRAM ARGUMENT ..."},
 
     {CHECK_ALSO(ELSEWHERE, and_hides_failure), SEVERAL_COMMANDS, NULL,
@@ -71,13 +82,13 @@ static const struct check checks[] = {
     {CHECK_ALSO(ELSEWHERE, background_command), VALID_SCRIPT, NULL,
      "& starts the program in the background, so the run does not wait for it and misses its failure",
      "remove the &, as in", "COMMAND"},
-    {CHECK_ALSO(ELSEWHERE, unquoted_url), VALID_SCRIPT, NULL,
+    {REFUSE_ALSO(ELSEWHERE, unquoted_url), VALID_SCRIPT, NULL,
      "the shell cuts the URL at & and starts the program in the background", "quote the URL, as in",
      "'https://HOST/PATH?a=1&b=2'"},
 
-    {CHECK_ALSO(ELSEWHERE, docker_needs_terminal), VALID_SCRIPT, NULL,
+    {REFUSE_ALSO(ELSEWHERE, docker_needs_terminal), VALID_SCRIPT, NULL,
      "docker fails with -it, because a job has no terminal (TTY)", "write", "docker exec -i ..."},
-    {CHECK_ALSO(ELSEWHERE, prune_needs_force), VALID_SCRIPT, NULL,
+    {REFUSE_ALSO(ELSEWHERE, prune_needs_force), VALID_SCRIPT, NULL,
      "prune asks for confirmation, gets none, and deletes nothing", "write", "docker system prune -f"},
     {CHECK(exec_outlives_timeout), VALID_SCRIPT, NULL,
      "exec leaves the program running in the container after a timeout, so a retry or the next run starts a second copy",
@@ -104,21 +115,25 @@ static const struct check checks[] = {
      "one slow task makes the job miss the next minute, and schedule:run never repeats the tasks of that minute",
      "set", "concurrency: allow"},
 
-    {CHECK_ALSO(CONTAINERS, unknown_parameter), VALID_SCRIPT, NULL,
+    {REFUSE_ALSO(CONTAINERS, unknown_parameter), VALID_SCRIPT, NULL,
      "is not set, because neither this job nor one before it declares that parameter",
      "write", "$CHRONOS_PARAM_NAME"},
-    {CHECK(foreign_template), SHELL_JOB, "/config",
+    {REFUSE(foreign_template), ANY_JOB, "/config",
      "is the syntax of another tool, which Chronos does not expand", "put a secret into env, and for a parameter write",
      "$CHRONOS_PARAM_NAME"},
-    {CHECK(script_directory), VALID_SCRIPT, NULL,
+    {REFUSE_ONLY(reference_stays_text), ANY_JOB, "/config",
+     "is nearly a reference, and stays plain text", "use only letters, digits and _ in a name, as in", "${var:NAME}"},
+    {REFUSE(value_not_expanded), ANY_JOB, "/params",
+     "stays plain text, because a default or other value is never expanded", "", ""},
+    {REFUSE(script_directory), VALID_SCRIPT, NULL,
      "does not lead to the directory of your script, because Chronos runs a copy of its text",
      "use $PWD for the directory, and set", "cwd: /path/to/directory"},
-    {CHECK(env_not_expanded), SHELL_JOB, "/config/env",
+    {REFUSE(env_not_expanded), SHELL_JOB, "/config/env",
      "stays as it is written, because no shell expands $ or ~ in env", "remove it there, and put this before the first command:", "export NAME=\"VALUE\";"},
     {CHECK(env_reference_on_hosts), SHELL_JOB, "/config/env",
      "has ${env:...}, which on a host reads the user's login session and not the agent's environment, so the run can fail",
      "use ${var:NAME}, or a file on the host, as in", "env_file: /path/to/.env"},
-    {CHECK(webhook_not_expanded), HTTP_JOB, "/config",
+    {REFUSE(webhook_not_expanded), HTTP_JOB, "/config",
      "is sent as it is written, because no shell expands it", "use a template or a variable, as in", "${var:NAME}"},
 
     {CHECK(every_minute), ANY_JOB, "/schedule",
@@ -127,18 +142,14 @@ static const struct check checks[] = {
      "runs every hour of each matching day, 24 times, because the hour is *", "for one run, write", "0 0 1 * *"},
     {CHECK(either_day), ANY_JOB, "/schedule",
      "runs if either the day of month or the day of week matches", "to require both, write", "day_match: all"},
+    {REFUSE_ONLY(use_repeating_interval), ANY_JOB, "/schedule",
+     "runs every week, because a step after a day of the week counts the days within each week",
+     "to count weeks, write", "R/2027-03-19T09:00/P2W"},
 
     {CHECK(cpu_is_time), SHELL_JOB, "/config/limits/cpu",
      "of CPU time, not a part of a core as in Kubernetes", "to leave the CPU to other programs, replace it with",
      "nice: 10"},
-    {CHECK(backoff_capped), ANY_JOB, "/retry_policy/multiplier",
-     "has no effect, because max_interval limits each delay to initial_interval", "set", "max_interval: 1h"},
-    {CHECK(timeout_before_grace), ANY_JOB, "/ping/grace",
-     "applies after a ping to /start, so the run can fail within its grace period", "set", "timeout: 6h"},
-    {CHECK(form_as_text), HTTP_JOB, "/config/body",
-     "looks like a form but is sent as text/plain, so the receiver finds no fields", "set",
-     "headers: {Content-Type: application/x-www-form-urlencoded}"},
-    {CHECK(invalid_json), HTTP_JOB, "/config/body",
+    {REFUSE(invalid_json), HTTP_JOB, "/config/body",
      "is sent as JSON but is not valid JSON, so the receiver cannot read it", "check its quotes and commas, as in",
      "{\"name\": \"value\"}"},
     {CHECK(unknown_advice), ANY_JOB, "/ignore_advice",
@@ -171,28 +182,19 @@ static bool is_code(const char *text)
             return true;
 
     /* Released versions had these checks, so stored jobs name them. */
-    static const char *const former[] = {"bash_redirect",      "bash_syntax",        "cleanup_skipped",
-                                         "filter_fails_run",   "line_hides_failure", "parameter_by_name",
-                                         "pipe_hides_failure", "unchecked_cd",       "unknown_variable",
-                                         "unset_variable",     "words_after_cd"};
-    for (size_t i = 0; i < sizeof former / sizeof *former; i++)
-        if (strcmp(former[i], text) == 0)
-            return true;
-
-    if (strcmp(text, "use_repeating_interval") == 0 || strcmp(text, "zone_sign_reversed") == 0) /* lib/schedule */
-        return true;
-
-    if (strcmp(text, "month_without_run") == 0) /* model/calendar_moves.c */
-        return true;
-
-    /* model/effects/values.c gives this advice, because it knows the values and the other jobs. */
-    return strcmp(text, "value_not_expanded") == 0 || strcmp(text, "output_may_be_missing") == 0;
+    static const char former[] =
+        " backoff_capped bash_redirect bash_syntax cleanup_skipped filter_fails_run form_as_text"
+        " line_hides_failure parameter_by_name pipe_hides_failure timeout_before_grace"
+        " unchecked_cd unknown_variable unset_variable words_after_cd ";
+    /* Other parts of the parser give this advice, because they know the time zone, the calendars or the other jobs. */
+    static const char others[] = " cleanup_may_not_run month_without_run output_may_be_missing zone_sign_reversed ";
+    return command_is_among(text, former) || command_is_among(text, others);
 }
 
 /* Also removes the advice that other parts of the parser have given. Without memory, the list stays as it is. */
 static void remove_ignored(const cJSON *ignored, struct warnings *warnings)
 {
-    if (ignored == NULL || warnings->advice_count == 0)
+    if (ignored == NULL || warnings_empty(warnings))
         return;
 
     auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
@@ -204,7 +206,7 @@ static void remove_ignored(const cJSON *ignored, struct warnings *warnings)
 
     warnings_deinit(warnings);
     for (struct warning_reader reader = warnings_of(all); warnings_next(&reader);)
-        if (!reader.warning.is_advice || !is_ignored(ignored, reader.warning.code))
+        if (!is_code(reader.warning.code) || !is_ignored(ignored, reader.warning.code))
             warnings_copy(warnings, &reader);
 }
 
@@ -273,34 +275,64 @@ static const char *remedy_of(const struct check *check, const struct mistake *mi
     return mistake->remedy != NULL ? mistake->remedy : check->remedy;
 }
 
-/* `is_remote`: the mistake is in a script that the job gives to ssh. */
-static void report(const struct review *review, const struct check *check, const struct mistake *mistake,
-                   bool is_remote, struct warnings *warnings)
+static const char *field_of(const struct review *review, const struct check *check, const struct mistake *mistake)
 {
-    struct warning warning = {.code = check->code,
-                              .field = check->field != NULL ? check->field : field_of_script(review),
-                              .fix = fix_of(review, check, mistake),
-                              .fix_line = mistake_has_own_fix(review, mistake) ? mistake->fix_line : 0,
-                              .is_advice = true};
+    if (mistake->field[0] != '\0')
+        return mistake->field;
+    return check->field != NULL ? check->field : field_of_script(review);
+}
 
-    auto_buffer struct buffer front = {.limit = (size_t)2 * SUBJECT_BYTES_MAX};
+/* Writes the message without its code. `is_remote`: the mistake is in a script that the job gives to ssh. */
+static void describe(const struct review *review, const struct check *check, const struct mistake *mistake,
+                     bool is_remote, const char *fix, struct buffer *out)
+{
     if (mistake->at != NULL)
-        append_line_number(review->shell.script.text, mistake->at, &front);
+        append_line_number(review->shell.script.text, mistake->at, out);
     if (is_remote)
-        buffer_append_string(&front, "in the remote command of ssh, ");
+        buffer_append_string(out, "in the remote command of ssh, ");
     if (mistake->subject.size > 0)
-        buffer_appendf(&front, "%s ", mistake->subject.data);
+        buffer_appendf(out, "%s ", mistake->subject.data);
 
     const char *consequence = mistake->consequence != NULL ? mistake->consequence : check->consequence;
-    const char *remedy = remedy_of(check, mistake);
-    if (mistake->has_no_fix) {
-        warning.fix = NULL;
-        warnings_put(warnings, &warning, "%s%s; %s [%s]", front.size > 0 ? front.data : "", consequence, remedy,
-                     check->code);
-        return;
+    buffer_appendf(out, "%s; %s", consequence, remedy_of(check, mistake));
+    if (!mistake->has_no_fix)
+        buffer_appendf(out, " `%s`%s", fix, mistake->effect.size > 0 ? mistake->effect.data : "");
+}
+
+static void advise(const struct review *review, const struct check *check, const struct mistake *mistake,
+                   bool is_remote, struct warnings *warnings)
+{
+    const struct warning warning = {.code = check->code,
+                                    .field = field_of(review, check, mistake),
+                                    .fix = mistake->has_no_fix ? NULL : fix_of(review, check, mistake),
+                                    .fix_line = mistake_has_own_fix(review, mistake) ? mistake->fix_line : 0,
+                                    .is_advice = true};
+
+    auto_buffer struct buffer message = {.limit = MESSAGE_BYTES_MAX};
+    describe(review, check, mistake, is_remote, warning.fix, &message);
+    if (message.failed == STATUS_OK)
+        warnings_put(warnings, &warning, "%s [%s]", message.data, check->code);
+}
+
+static void refuse(const struct review *review, const struct check *check, const struct mistake *mistake)
+{
+    struct field_errors *errors = review->job->errors;
+    const char *fix = mistake->has_no_fix ? NULL : fix_of(review, check, mistake);
+
+    /* The message of an error is short. If it has no space for the corrected line, it shows the general form. */
+    const char *shown[] = {fix, mistake->general_fix != NULL ? mistake->general_fix : check->fix};
+    auto_buffer struct buffer message = {.limit = MESSAGE_BYTES_MAX};
+    for (size_t i = 0; i < sizeof shown / sizeof *shown; i++) {
+        buffer_clear(&message);
+        describe(review, check, mistake, false, shown[i], &message);
+        buffer_appendf(&message, "; or set ignore_advice: [%s]", check->code);
+        if (message.size < sizeof errors->items[0].message)
+            break;
     }
-    warnings_put(warnings, &warning, "%s%s; %s `%s`%s [%s]", front.size > 0 ? front.data : "", consequence, remedy,
-                 warning.fix, mistake->effect.size > 0 ? mistake->effect.data : "", check->code);
+
+    field_errors_add(errors, field_of(review, check, mistake), "%s", message.failed ? check->code : message.data);
+    field_errors_set_cause(errors, check->code, NO_SUBJECT);
+    field_errors_set_advice(errors, fix, mistake_has_own_fix(review, mistake) ? mistake->fix_line : 0);
 }
 
 /* Sets which targets the review has. */
@@ -328,8 +360,10 @@ static bool run_check(const struct review *review, const struct remote_script *r
     const bool is_found = check->finds(remote != NULL ? &remote->review : review, &mistake);
     if (is_found && remote != NULL)
         remote_script_adapt_advice(remote, remedy_of(check, &mistake), fix_of(review, check, &mistake), &mistake);
-    if (is_found)
-        report(review, check, &mistake, remote != NULL, warnings);
+    if (is_found && review->needs_proof)
+        refuse(review, check, &mistake);
+    else if (is_found)
+        advise(review, check, &mistake, remote != NULL, warnings);
 
     const bool has_memory = mistake.subject.data != NULL || mistake.fix.data != NULL || mistake.effect.data != NULL;
     if (has_memory) {
@@ -352,6 +386,21 @@ static void check_remote_scripts(const struct review *review, const struct remot
     }
 }
 
+/* Refuses the job if the check can prove a mistake that is new. A script behind ssh never gives proof, because its
+ * shell and its programs are unknown. */
+static void try_to_refuse(const struct review *review, const struct check *check)
+{
+    const bool is_of_script = check->field == NULL;
+    if (!mistakes_may_refuse(review->job) || (is_of_script && mistake_is_stored_script(review)))
+        return;
+    if (is_ignored(json_get(review->job->input, "ignore_advice"), check->code))
+        return;
+
+    struct review strict = *review;
+    strict.needs_proof = true;
+    (void)run_check(&strict, NULL, check, NULL);
+}
+
 static void read_script(struct review *review)
 {
     const char *executor = review->job->spec->executor;
@@ -366,7 +415,7 @@ static void read_script(struct review *review)
 
 void mistakes_warn(const struct mistakes_job *job, struct warnings *warnings)
 {
-    struct review review = {.job = job, .config = json_get(job->input, "config")};
+    struct review review = {.job = job, .config = json_get(job->input, "config"), .warnings = warnings};
     read_script(&review);
     bool has_target[TARGET_COUNT];
     find_targets(&review, has_target);
@@ -378,7 +427,9 @@ void mistakes_warn(const struct mistakes_job *job, struct warnings *warnings)
 
     for (const struct check *check = checks; check < checks + CHECK_COUNT; check++) {
         const bool applies = has_target[check->target] && knows_place(check, review.shell.place);
-        const bool is_found = applies && run_check(&review, NULL, check, warnings);
+        const bool is_found = applies && check->severity != ONLY_REFUSES && run_check(&review, NULL, check, warnings);
+        if (check->severity == ONLY_REFUSES || (is_found && check->severity == REFUSES))
+            try_to_refuse(&review, check);
         if (remote.count > 0 && !is_found && (check->places & 1U << SCRIPT_BEHIND_SSH) != 0)
             check_remote_scripts(&review, &remote, check, warnings);
     }

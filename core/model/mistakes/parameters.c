@@ -78,6 +78,29 @@ static void advise_declared_name(const struct review *review, const char *unknow
     mistake_only_explain("correct the name, or add the parameter to the job", out);
 }
 
+/* Whether the script may set the variable itself, or tests whether it is set. */
+static bool may_provide(const struct review *review, const char *variable)
+{
+    const struct script *script = &review->shell.script;
+    if (json_get_given(review->config, "env_file") != NULL || script_runs(script, " . source eval "))
+        return true;
+
+    for (const char *at = strstr(script->text, variable); at != NULL; at = strstr(at + 1, variable)) {
+        const char *before = at - (at > script->text && at[-1] == '{');
+        const bool is_read = before > script->text && before[-1] == '$';
+        const bool has_operator = before < at && at[script_name_size(at)] != '}';
+        if (!is_read || has_operator)
+            return true;
+    }
+
+    SCRIPT_EACH_COMMAND(command, script) {
+        const struct script_token whole = {.begin = command->first->begin, .end = command->end->begin};
+        if (script_command_is(command, " [ [[ test ") && script_token_has(&whole, variable))
+            return script_find_argument(command, " -n -z ") != NULL;
+    }
+    return false;
+}
+
 static bool reads_unknown_parameter(const struct review *review, const char *dollar, struct mistake *out)
 {
     char variable[VARIABLE_SIZE];
@@ -90,6 +113,10 @@ static bool reads_unknown_parameter(const struct review *review, const char *dol
     if (has_default || has_parameter(review, name) != MISTAKES_NO)
         return false;
     if (json_get(json_get(review->config, "env"), variable) != NULL)
+        return false;
+    if (json_get(json_get(review->config, "environment"), variable) != NULL)
+        return false;
+    if (review->needs_proof && may_provide(review, variable))
         return false;
 
     buffer_appendf(&out->subject, "$%s", variable);
@@ -145,40 +172,4 @@ static bool search_reads(struct search *search, const struct script *script, str
 bool finds_unknown_parameter(const struct review *review, struct mistake *out)
 {
     return search_reads(&(struct search){.review = review}, &review->shell.script, out);
-}
-
-/* Whether the text has a template such as "${{ secrets.KEY }}" or "{{ params.day }}". */
-static bool has_foreign_template(const char *text)
-{
-    static const char *const roots[] = {"params.", "inputs.", "secrets.", "vars."};
-    for (const char *at = strstr(text, "{{"); at != NULL; at = strstr(at + 1, "{{")) {
-        const char *name = at + 2 + strspn(at + 2, " ");
-        for (size_t i = 0; i < sizeof roots / sizeof *roots; i++)
-            if (strncmp(name, roots[i], strlen(roots[i])) == 0)
-                return true;
-    }
-    return false;
-}
-
-bool finds_foreign_template(const struct review *review, struct mistake *out)
-{
-    if (review->shell.is_line)
-        return false;
-    if (has_foreign_template(json_get_text(review->config, "command"))) {
-        buffer_append_string(&out->subject, "{{ ... }} in the command");
-        return true;
-    }
-    if (review->job->is_blind)
-        return false;
-
-    const cJSON *variable;
-    cJSON_ArrayForEach(variable, json_get(review->config, "env")) {
-        if (!cJSON_IsString(variable) || !has_foreign_template(variable->valuestring))
-            continue;
-        buffer_appendf(&out->subject, "{{ ... }} in the value of %s", variable->string);
-        out->remedy = "write `${param:NAME}` for a parameter, and for a secret";
-        out->general_fix = "${var:NAME}";
-        return true;
-    }
-    return false;
 }

@@ -25,6 +25,22 @@ static const struct script_token *end_of_options(const struct script_command *co
     return token;
 }
 
+/* Whether the command may have a terminal, never run without one, or detach by an option after an unknown one. */
+static bool may_do_without_terminal(const struct script *script, const struct script_command *command)
+{
+    const bool knows_terminals = strstr(script->text, "-t 0") != NULL || strstr(script->text, "-t 1") != NULL ||
+                                 strstr(script->text, "/dev/tty") != NULL || script_runs(script, " tty ");
+    const struct script_token whole = {.begin = command->first->begin, .end = command->end->begin};
+    const bool has_fallback = command->end->kind == WORD_ELSE && script_next(script, command) != NULL &&
+                              script_command_is(script_next(script, command), " docker ");
+    if (knows_terminals || has_fallback || command->is_nested || script_token_has(&whole, "--detach"))
+        return true;
+
+    /* After `docker exec` and its container, -d is an option of the program, as in psql -d. */
+    const bool is_exec = script_token_is(script_find_argument(command, " exec run "), " exec ");
+    return !is_exec && script_find_argument(command, " -d ") != NULL;
+}
+
 bool finds_docker_needs_terminal(const struct review *review, struct mistake *out)
 {
     if (review->shell.has_terminal)
@@ -43,11 +59,28 @@ bool finds_docker_needs_terminal(const struct review *review, struct mistake *ou
         const struct script_token *input = script_find_argument(&options, " -it -ti -i --interactive ");
         if (tty == NULL || input == NULL || script_find_argument(&options, " -d --detach ") != NULL)
             continue;
+        if (review->needs_proof && may_do_without_terminal(&review->shell.script, command))
+            continue;
 
         mistake_fix_line(review, tty[-1].end, tty->end, tty == input ? " -i" : "", out);
         return true;
     }
     return false;
+}
+
+/* Whether the command may get its answer or its -f in a way that the check does not follow. */
+static bool may_confirm(const struct script *script, const struct script_command *command)
+{
+    const struct script_token whole = {.begin = command->first->begin, .end = command->end->begin};
+    if (command->is_nested || script_runs(script, " yes ") || strstr(script->text, "|\n") != NULL)
+        return true;
+    if (script_token_has(&whole, "<") || script_token_has(&whole, "--force"))
+        return true;
+
+    for (const struct script_token *token = command->program; token < command->end; token++)
+        if (token->kind == WORD_PLAIN && strchr("$`", token->text[token->text[0] == '"']) != NULL)
+            return true;
+    return script_find_argument(command, " exec run --help -h --dry-run ") != NULL;
 }
 
 bool finds_prune_needs_force(const struct review *review, struct mistake *out)
@@ -59,6 +92,8 @@ bool finds_prune_needs_force(const struct review *review, struct mistake *out)
         if (verb == NULL || !script_token_is(verb - 1, " system builder buildx image container volume network "))
             continue;
         if (script_find_option(command, 'f') != NULL || script_find_argument(command, " --force --force=true ") != NULL)
+            continue;
+        if (review->needs_proof && may_confirm(&review->shell.script, command))
             continue;
 
         mistake_fix_line(review, verb->end, verb->end, " -f", out);

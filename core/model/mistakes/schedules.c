@@ -1,7 +1,9 @@
 /* Checks for cron expressions that are due more often than their author has meant. They read the text and not the
  * compiled schedule, because the spelling shows the intent: "0-59 2 * * *" is no mistake. */
 #include <stdio.h>
+#include <strings.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 #include "lib/shell/command_uses.h"
@@ -167,4 +169,53 @@ bool finds_either_day(const struct review *review, struct mistake *out)
     if (review->shell.is_line)
         mistake_only_explain("to require both, move the job to a YAML file and set day_match there", out);
     return is_found;
+}
+
+/* Whether the field is one day with a step that passes the end of the week, as "FRI/2" does. "MON/2" is three days. */
+static bool steps_beyond_week(const char *field)
+{
+    static const char *const names[] = {"SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"};
+    enum { WEEK_DAYS = sizeof names / sizeof *names };
+    const char *slash = strchr(field, '/');
+    if (slash == NULL || strpbrk(field, ",-*?") != NULL)
+        return false;
+
+    const long step = strtol(slash + 1, NULL, 10);
+    for (long day = 0; day < WEEK_DAYS; day++) {
+        const bool is_number = slash == field + 1 && (field[0] - '0') % WEEK_DAYS == day && field[0] <= '7';
+        if (is_number || strncasecmp(field, names[day], strlen(names[day])) == 0)
+            return step > 1 && day + step >= WEEK_DAYS;
+    }
+    return false;
+}
+
+/* The advice of lib/schedule has the interval, because it knows the next due time. */
+static void copy_interval(const struct warnings *warnings, struct mistake *out)
+{
+    auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
+    buffer_append_string(&text, "{}");
+    warnings_append(warnings, &text);
+    auto_json cJSON *all = cJSON_ParseWithLength(text.data, text.size);
+
+    for (struct warning_reader reader = warnings_of(all); warnings_next(&reader);)
+        if (strcmp(reader.warning.code, "use_repeating_interval") == 0 && reader.warning.fix != NULL)
+            buffer_append_string(&out->fix, reader.warning.fix);
+}
+
+bool finds_use_repeating_interval(const struct review *review, struct mistake *out)
+{
+    const cJSON *schedule = json_get(review->job->input, "schedule"), *item;
+    JOB_FILE_EACH_REFERENCE(item, schedule) {
+        struct expression expression;
+        if (!split(cJSON_GetStringValue(item), &expression) || !steps_beyond_week(expression.fields[WEEKDAY]))
+            continue;
+        if (mistake_is_stored_text(review, "schedule", item->valuestring))
+            continue;
+
+        copy_interval(review->warnings, out);
+        if (out->fix.size == 0)
+            mistake_only_explain("to count weeks, use a repeating interval such as R/2027-03-19T09:00/P2W", out);
+        return true;
+    }
+    return false;
 }

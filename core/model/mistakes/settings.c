@@ -1,19 +1,11 @@
-/* Checks for settings that mean something else than in other tools, or that a default cancels. */
+/* Checks for settings that mean something else than in other tools. */
 #include "lib/base/cleanup.h"
-#include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/options/secret_text.h"
 #include "model/mistakes/checks.h"
 
-enum { MINUTE_MS = 60 * 1000, RETRY_INTERVAL_MAX_MS = 7 * 24 * 60 * MINUTE_MS };
-
-static void write_duration(const char *field, int64_t ms, struct mistake *out)
-{
-    char text[DURATION_TEXT_SIZE];
-    duration_format(ms, text);
-    buffer_appendf(&out->fix, "%s: %s", field, text);
-}
+enum { MINUTE_MS = 60 * 1000 };
 
 bool finds_cpu_is_time(const struct review *review, struct mistake *out)
 {
@@ -33,74 +25,39 @@ bool finds_cpu_is_time(const struct review *review, struct mistake *out)
     return true;
 }
 
-bool finds_backoff_capped(const struct review *review, struct mistake *out)
+/* Writes 1 for each template and reference, because that is valid both within a string and as a value. Returns whether
+ * one stands outside of a string, where its value can also be several members. */
+static bool fill_placeholders(const char *body, struct buffer *out)
 {
-    const struct job_retry *retry = &review->job->spec->retry;
-    const bool should_grow = retry->max_attempts > 2 && retry->multiplier_thousandths > 1000;
-    if (!should_grow || retry->max_interval_ms > retry->initial_interval_ms)
-        return false;
-
-    /* A stored or exported job has both fields, so there only another multiplier than the default shows intent. */
-    const cJSON *policy = json_get(review->job->input, "retry_policy");
-    const bool lacks_limit =
-        json_get_given(policy, "multiplier") != NULL && json_get_given(policy, "max_interval") == NULL;
-    if (!lacks_limit && retry->multiplier_thousandths == review->job->default_multiplier_thousandths)
-        return false;
-
-    int64_t last_ms = retry->initial_interval_ms;
-    for (uint32_t attempt = 2; attempt < retry->max_attempts && last_ms < RETRY_INTERVAL_MAX_MS; attempt++)
-        last_ms = last_ms * retry->multiplier_thousandths / 1000;
-    write_duration("max_interval", last_ms < RETRY_INTERVAL_MAX_MS ? last_ms : RETRY_INTERVAL_MAX_MS, out);
-    return true;
-}
-
-bool finds_timeout_before_grace(const struct review *review, struct mistake *out)
-{
-    const struct job_spec *spec = review->job->spec;
-    if (spec->rules.ping_grace_ms <= spec->timeout_ms || spec->timeout_ms != review->job->default_timeout_ms)
-        return false;
-
-    char timeout[DURATION_TEXT_SIZE];
-    duration_format(spec->timeout_ms, timeout);
-    buffer_appendf(&out->subject, "the timeout of %s", timeout);
-    write_duration("timeout", spec->rules.ping_grace_ms, out);
-    return true;
-}
-
-bool finds_form_as_text(const struct review *review, struct mistake *out)
-{
-    (void)out;
-    const char *body = json_get_text(review->config, "body");
-    const size_t name_size = strcspn(body, "= \t\n{<\"");
-    if (name_size == 0 || body[name_size] != '=')
-        return false;
-    if (cJSON_GetObjectItem(json_get(review->config, "headers"), "Content-Type") != NULL) /* in any case of letters */
-        return false;
-
-    auto_buffer struct buffer shown = {.limit = JOB_DOCUMENT_MAX};
-    (void)secret_text_mask(body, SECRET_IN_CONTENT, &shown);
-    if (shown.failed != STATUS_OK)
-        return false;
-
-    /* Log lines and metrics have "=" too, but they are separated by spaces or newlines. */
-    const char *blank = strpbrk(shown.data, " \n");
-    return blank == NULL || strchr(blank, '=') == NULL || strchr(shown.data, '&') != NULL;
-}
-
-/* Writes 1 for each template and reference, because that is valid both within a string and as a value. */
-static void fill_placeholders(const char *body, struct buffer *out)
-{
+    bool is_in_string = false, has_bare_one = false;
     while (*body != '\0') {
         const bool is_template = strncmp(body, "{{", 2) == 0;
         if (!is_template && strncmp(body, "${", 2) != 0) {
-            buffer_append_char(out, *body++);
+            const size_t size = strnlen(body, *body == '\\' ? 2 : 1);
+            is_in_string ^= *body == '"';
+            buffer_append(out, body, size);
+            body += size;
             continue;
         }
 
+        has_bare_one |= !is_in_string;
         buffer_append_char(out, '1');
         body += strcspn(body, "}");
         body += strnlen(body, is_template ? 2 : 1);
     }
+    return has_bare_one;
+}
+
+/* "[ALERT] disk full" and "{ user { id } }" only begin like JSON, and a body can have one document in each line. */
+static bool is_broken_json(const char *text)
+{
+    const char *first = text + strspn(text, "{[ \t\r\n");
+    const bool has_bare_key = text[0] == '{' && first[script_name_size(first)] == ':' && strchr(first, '{') == NULL;
+    if (*first != '"' && *first != '\'' && !has_bare_key)
+        return false;
+
+    auto_json cJSON *first_document = cJSON_ParseWithOpts(text, NULL, false);
+    return first_document == NULL;
 }
 
 bool finds_invalid_json(const struct review *review, struct mistake *out)
@@ -119,9 +76,15 @@ bool finds_invalid_json(const struct review *review, struct mistake *out)
         return false;
 
     buffer_clear(&text);
-    fill_placeholders(body, &text);
+    const bool has_bare_placeholder = fill_placeholders(body, &text);
     if (text.failed != STATUS_OK)
         return false;
+
+    if (review->needs_proof) {
+        const bool is_unclear = strstr(body, "$${") != NULL || (has_bare_placeholder && strchr(body, '\'') == NULL);
+        const bool is_stored = mistake_is_stored_option(review, "body", json_get(review->config, "body"));
+        return !is_unclear && !is_stored && is_broken_json(text.data);
+    }
 
     auto_json cJSON *json = NULL;
     struct error ignored; /* its message can quote the body */

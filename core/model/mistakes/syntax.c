@@ -6,10 +6,44 @@
 #include "lib/shell/command_uses.h"
 #include "model/mistakes/checks.h"
 
+/* A shell reads a script line by line, so the text after exit or exec can be an archive or another language. */
+static bool ends_before_error(const struct script *script)
+{
+    SCRIPT_EACH_COMMAND(command, script) {
+        const struct script_token *first = command->first;
+        const bool always_runs = !command->is_nested && (first == script->tokens || first[-1].kind == WORD_THEN);
+        const bool is_after_and = first > script->tokens && script_token_is(first - 1, " && ");
+        const bool is_exec = strcmp(first->value, "exec") == 0 && first[1].kind == WORD_PLAIN;
+        if (always_runs && !is_after_and && (is_exec || script_command_is(command, " exit ")))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the text has a form that the shell gets or reads differently than lib/shell does. */
+static bool may_be_misread(const char *text)
+{
+    /* Chronos and Kubernetes remove the first $ of the first two. In a pattern of [[ ]], # begins no comment. */
+    if (strstr(text, "$${") != NULL || strstr(text, "$$(") != NULL || strstr(text, "(#") != NULL)
+        return true;
+
+    for (const char *at = text; *at != '\0'; at++) {
+        const bool is_shift = strncmp(at, "((", 2) == 0 && memmem(at, strcspn(at, ")\n"), "<<", 2) != NULL;
+        const bool continues_word = at > text && strncmp(at, "\\\n", 2) == 0 && !isspace((unsigned char)at[-1]) &&
+                                    !isspace((unsigned char)at[2]);
+        if (is_shift || continues_word)
+            return true;
+    }
+    return false;
+}
+
 bool finds_shell_syntax(const struct review *review, struct mistake *out)
 {
     const struct script *script = &review->shell.script;
     if (script->state != SCRIPT_INVALID)
+        return false;
+
+    if (review->needs_proof && (may_be_misread(script->text) || ends_before_error(script)))
         return false;
 
     out->at = script->error.at;
@@ -52,6 +86,9 @@ static void fix_missing_arrow(const struct review *review, const struct script_t
 bool finds_redirect_typo(const struct review *review, struct mistake *out)
 {
     for (const struct script_token *token = review->shell.script.tokens; token->kind != WORD_END; token++) {
+        const bool is_comparison = strncmp(token->begin, "((", 2) == 0 || script_token_is(token, " [[ ");
+        if (is_comparison && token->closing != NULL)
+            token = token->closing;
         if (token->text[0] != '2' && token->text[0] != '&')
             continue;
         if (mistake_lacks_arrow(token)) {
@@ -80,6 +117,26 @@ static bool keeps_escaped_percent(const struct script_token *token)
     return script_token_has(token, "$((") && (script_token_has(token, " \\%") || script_token_has(token, "RANDOM\\%"));
 }
 
+/* The text can also be a line for a crontab, or a pattern that finds one. */
+static bool reaches_date(const struct script *script, const struct script_token *token)
+{
+    if (strstr(script->text, "cron") != NULL)
+        return false;
+
+    for (uint32_t i = token->first_expansion; i < token->expansion_end; i++) {
+        const struct script_token inner = {.begin = script->expansions[i].begin, .end = script->expansions[i].end};
+        const bool is_arithmetic = script_token_has(token, "$((") && script->expansions[i].kind != EXPANSION_COMMAND;
+        if (script_token_has(&inner, "\\%") && (is_arithmetic || script_token_has(&inner, "date ")))
+            return true;
+    }
+
+    SCRIPT_EACH_COMMAND(command, script) {
+        if (token > command->program && token < command->end)
+            return script_command_is(command, " date ");
+    }
+    return false;
+}
+
 bool finds_escaped_percent(const struct review *review, struct mistake *out)
 {
     if (strchr(review->shell.script.text, '%') == NULL)
@@ -87,6 +144,8 @@ bool finds_escaped_percent(const struct review *review, struct mistake *out)
 
     for (const struct script_token *token = review->shell.script.tokens; token->kind != WORD_END; token++) {
         if (!keeps_escaped_percent(token))
+            continue;
+        if (review->needs_proof && !reaches_date(&review->shell.script, token))
             continue;
 
         if (review->job->source == MISTAKES_IN_ESCAPED_CRONTAB)
@@ -117,6 +176,12 @@ bool finds_crontab_fields(const struct review *review, struct mistake *out)
     if (program == first)
         return false;
 
+    /* ROOT, a program of physicists, runs such files. */
+    const bool may_be_macro =
+        script_token_has(program, ".C") || script_token_has(program, ".cxx") || script_token_has(program, ".root");
+    if (review->needs_proof && script_token_is(first, " root ") && may_be_macro)
+        return false;
+
     if (review->shell.is_line)
         out->remedy = "write";
     if (review->shell.is_line && script_token_is(first, " www-data nobody ") &&
@@ -137,6 +202,28 @@ bool finds_url_as_command(const struct review *review, struct mistake *out)
     return strncmp(word, "http://", 7) == 0 || strncmp(word, "https://", 8) == 0;
 }
 
+/* Whether the program may want this operator as an argument, as in `grep > genes.fasta` or `check disk > 90`. */
+static bool may_be_argument(const struct review *review, const cJSON *list, const cJSON *word)
+{
+    static const char programs[] = " [ adb awk cut egrep eval expr fgrep find grep join jq lxc parallel paste printf rg"
+                                   " runuser screen sed sg sort su sudo test tmux tr vagrant watch xargs ";
+
+    /* The entrypoint of an image can give its arguments to a shell. */
+    if (review->shell.place == SCRIPT_IN_CONTAINER && json_get_given(review->config, "exec") == NULL)
+        return true;
+    if (word == list->child)
+        return false;
+    for (const cJSON *before = list->child; before != word; before = before->next)
+        if (command_is_among(command_base_name(before->valuestring), programs))
+            return true;
+    if (command_is_among(word->valuestring, " 2>&1 >/dev/null "))
+        return false;
+
+    const char *next = cJSON_GetStringValue(word->next);
+    const bool is_value_of_option = word->prev->valuestring[0] == '-';
+    return next == NULL || is_value_of_option || !(isalpha((unsigned char)next[0]) || strchr("/.", next[0]) != NULL);
+}
+
 bool finds_argv_without_shell(const struct review *review, struct mistake *out)
 {
     const bool is_container = review->shell.place == SCRIPT_IN_CONTAINER;
@@ -146,18 +233,21 @@ bool finds_argv_without_shell(const struct review *review, struct mistake *out)
         out->general_fix = "sh -c 'PROGRAM ARGUMENT ...'";
     }
 
-    const cJSON *word;
-    cJSON_ArrayForEach(word, json_get(review->config, is_container ? "args" : "argv")) {
+    const cJSON *list = json_get(review->config, is_container ? "args" : "argv"), *word;
+    cJSON_ArrayForEach(word, list) {
         /* ssh passes its arguments to a shell. */
         if (!cJSON_IsString(word) || strstr(word->valuestring, "ssh") != NULL)
             return false;
 
         const char *before = cJSON_GetStringValue(word->prev);
         const bool is_delimiter = strcmp(word->valuestring, "|") == 0 && before != NULL && before[0] == '-';
-        if (!is_delimiter && command_is_among(word->valuestring, " | && || > >> 2>&1 >/dev/null ")) {
-            buffer_append_string(&out->subject, word->valuestring);
-            return true;
-        }
+        if (is_delimiter || !command_is_among(word->valuestring, " | && || > >> 2>&1 >/dev/null "))
+            continue;
+        if (review->needs_proof && may_be_argument(review, list, word))
+            continue;
+
+        buffer_append_string(&out->subject, word->valuestring);
+        return true;
     }
     return false;
 }

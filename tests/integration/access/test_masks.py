@@ -29,9 +29,9 @@ class Masks(TestCase):
         for name, value, secret in (("LINES", LINES, True), ("LONG", "/Xq7L" + "/deep" * 100, True), ("PLAIN", "plain text", False)):
             assert cls.node.put(f"/api/v1/variables/{name}", {"value": value, "secret": secret}).status == 201
 
-    def start(self, executor="shell", **config):
+    def start(self, executor="shell", ignore_advice=None, **config):
         job = self.node.create(name=f"job-{len(self.node.get('/api/v1/jobs').json['jobs'])}", schedule="@manually", executor=executor, config=config,
-                               retry_policy={"max_attempts": 1})
+                               retry_policy={"max_attempts": 1}, ignore_advice=ignore_advice)
         return self.node.trigger(job["id"])["id"]
 
     def output(self, run):
@@ -54,12 +54,13 @@ class Masks(TestCase):
 
     def test_a_reference_to_another_store_gets_no_mask(self):
         env = {"PASSWORD": "${vault:app/db#password}", "TOKEN": "${secret:hunter22}"}
-        run = self.node.ended(self.start(command='echo "$PASSWORD $TOKEN"', env=env))
+        run = self.node.ended(self.start(command='echo "$PASSWORD $TOKEN"', env=env, ignore_advice=["reference_stays_text"]))
         self.assertEqual(run["output"], f"{env['PASSWORD']} {MASK}\n")
         self.assertEqual(self.node.get(f"/api/v1/jobs/{run['job_name']}").json["config"]["env"], {**env, "TOKEN": MASK})
         config = {"url": "http://127.0.0.1:1/", "auth": {"type": "bearer", "token": "${vault:x}"}, "headers": {"X-Token": "${vault:x}"}}
-        job = self.node.post("/api/v1/jobs?dry_run=true", {"name": "hook", "schedule": "@manually", "webhook": config}).json
-        self.assertEqual((job["config"], ["another store" in warning for warning in job["warnings"]]), (config, [True, True]))
+        job = self.node.post("/api/v1/jobs?dry_run=true", {"name": "hook", "schedule": "@manually", "webhook": config,
+                                                           "ignore_advice": ["reference_stays_text"]}).json
+        self.assertEqual(job["config"], config)
 
     def test_live_output_across_two_reads(self):
         os.mkfifo(gate := self.folder / "gate")

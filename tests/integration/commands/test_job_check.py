@@ -28,7 +28,7 @@ class Check(CtlCase):
             "shell": ({"command": "#!/no/bash\ntrue"}, "/no/bash does not exist"),
             "interpreter": ({"command": f"cd {folder} && ./script"}, "needs /no/python"),
             "script": ({"command": "nice -n 5 sh job.sh", "cwd": folder}, f"{folder}/job.sh does not exist"),
-            "syntax": ({"command": "if true; then echo a"}, "correct the syntax"),
+            "syntax": ({"command": "if true; then echo a", "ignore_advice": ["shell_syntax"]}, "correct the syntax"),
             "cwd": ({"command": "true", "cwd": "/no/such"}, 'cannot enter the directory "/no/such"'),
             "log": ({"command": "true >>/no/such/log"}, "cannot write to /no/such/log"),
             "secret": ({"command": "true", "env": {"A": "${env:NO_SUCH}"}}, "NO_SUCH"),

@@ -115,11 +115,11 @@ class Parameters(CtlCase):
                 ("/env/A", 'declares no output "path"', {"env": {"A": "${output:checked.path}"}}),
                 ("/env/A", 'the parameter "zone"', {"env": {"A": "${param:zone}"}}),
                 ("/config/command", "$CHRONOS_PARAM_NAME", {"command": "echo ${param:region}"}),
+                ("/config/env", "nearly a reference", {"env": {"A": "${params:region}"}}),
                 ("/config/url", "host", {"webhook": "http://${param:region}.example.org/"})):
             with self.subTest(fields):
                 self.refused(self.send("wrong", "checked", **fields), field, contains)
         for contains, parents, fields in (("plain text", (), {"command": "echo ${param:region}"}),
-                                          ("nearly a reference", ("checked",), {"env": {"A": "${params:region}"}}),
                                           ("zone: has no default", ("checked",), {"params": ["region", "zone"]}),
                                           ("own schedule", ("checked",), {"env": {"A": "${param:region}"}, "schedule": "@daily"})):
             self.assertIn(contains, "".join(self.send("warned", *parents, query="?dry_run=true", **fields).json["warnings"]))

@@ -9,7 +9,7 @@ import unittest
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from support.ctl import CtlCase
+from support.ctl import DONE, REFUSED, CtlCase
 from support.file_node import FileNode, isolate
 from support.harness import wait_for
 from support.libraries import yaml
@@ -100,11 +100,9 @@ ROWS = [
     Row("every_hour", fields={"schedule": "0 * 29 2 *"}),
     Row("either_day", "true", "", {"schedule": "0 8 13 2 5"}),
     setting("cpu_is_time", {"limits": {"cpu": "500m"}}, """--config '{"limits": {"cpu": "500m"}}'""", fill=lambda fix: {"limits": None, **yaml.safe_load(fix)}),
-    setting("backoff_capped", {"retry_policy": {"max_attempts": 5, "initial_interval": "5m", "multiplier": 3}},
-            "--max-attempts 5 --retry-interval 5m --retry-multiplier 3"),
-    setting("timeout_before_grace", {"command": None, "ping": {"grace": "6h"}}, "--ping 6h"),
-    request("form_as_text", {"body": "task=clean&days=30"}),
     request("invalid_json", {"body": "{'name': 'value'}"}, fill=lambda fix: {"body": fix}),
+    setting("reference_stays_text", {"env": {"TO": "${var:THE-PLACE}"}}, fill=lambda fix: {"env": {"TO": fix.replace("NAME", "PLACE")}}),
+    setting("use_repeating_interval", {"schedule": "0 9 * * FRI/2"}, fill=lambda fix: {"schedule": fix}),
     setting("unknown_advice", {"ignore_advice": ["every_minut"]}, "--ignore-advice every_minut", fill=lambda fix: {"ignore_advice": [fix]}),
 ]
 
@@ -128,8 +126,6 @@ def follow(row, message):
             flags += shlex.split(text)
         elif text.startswith("TO="):
             job["env"] = dict([text.split("=")])
-        elif text.startswith("max_interval: "):
-            job["retry_policy"] = job["retry_policy"] | yaml.safe_load(text)
         elif re.match(r"\w+: ", text):
             job |= yaml.safe_load(text)
         elif text.startswith("#!") or text.endswith(";"):
@@ -159,8 +155,11 @@ class Corrections(CtlCase):
             (self.bin / name).symlink_to(shutil.which(name))
 
     def save(self, job):
-        """The stored form of the job, and its advice."""
+        """The stored form of the job, and its advice, which can be a refusal."""
         response = self.node.post("/api/v1/jobs?dry_run=true", job)
+        refusals = [{**one, "code": one["cause"]} for one in response.json.get("errors", []) if one.get("advice")]
+        if refusals:
+            return self.save({**job, "ignore_advice": [one["code"] for one in refusals]})[0], refusals
         self.assertEqual(response.status, 200, response)
         return response.json, [one for one in response.json.get("warning_details", []) if one.get("advice")]
 
@@ -178,7 +177,7 @@ class Corrections(CtlCase):
         self.assert_works(row, stored.get("config"))
 
     def test_each_check_has_a_row(self):
-        self.assertEqual(set(re.findall(r"{CHECK\w*\((?:\w+, )?(\w+)\)", (ROOT / "core/model/mistakes/mistakes.c").read_text())), {row.code for row in ROWS})
+        self.assertEqual(set(re.findall(r"{(?:CHECK|REFUSE)\w*\((?:\w+, )?(\w+)\)", (ROOT / "core/model/mistakes/mistakes.c").read_text())), {row.code for row in ROWS} | {"value_not_expanded"})  # it has no text to apply
 
     def test_in_yaml(self):
         for row in ROWS:
@@ -192,13 +191,14 @@ class Corrections(CtlCase):
         self.assertEqual((advice.get("fix"), "`" in advice["message"]), (None, False), advice)
 
     def test_in_flags(self):
-        def create(row, job, more):
+        def create(row, job, more, code=DONE):
             words = [f"{FLAGS[key]}={job[key]}" for key in job if key in FLAGS] + [f"--env={key}={value}" for key, value in job.get("env", {}).items()]
-            return self.ctl("job", "create", "a", "--dry-run", "-o", "json", *words, *shlex.split(row.flags), *more)
+            return self.ctl("job", "create", "a", "--dry-run", "-o", "json", *words, *shlex.split(row.flags), *more, code=code)
 
         for row in ROWS:
             with self.subTest(row.code, command=row.command):
-                message, = (line for line in create(row, job_of(row), [])[1].splitlines() if f"[{row.code}]" in line)
+                code = REFUSED if "cause" in self.save(job_of(row))[1][0] else DONE
+                message, = (line for line in create(row, job_of(row), [], code)[1].splitlines() if row.code in line)
                 self.assertNotRegex(message, r"`\w+: ")
                 if row.code in ("cpu_is_time", "argv_without_shell", "guard_hides_failure") or "strict" in row.fields:  # the advised flag replaces those of the row
                     row = replace(row, flags="", fill=None)

@@ -54,11 +54,11 @@ class Fields(PageCase):
 
     def test_a_new_job(self):
         with Node(environment={"CHRONOS_SCHEDULER_EXECUTION_TIMEOUT": "10m"}) as node:
-            page = self.show(node, "new?name=a&command=docker+exec+-it+db+true")
+            page = self.show(node, "new?name=a&command=find+.+-name+*.log")
             page.write("Schedule", "* 2 * * *")
-            page.sees(r"(?s)docker exec.*Apply the fix.*Environment")
+            page.sees(r"(?s)the shell expands.*Apply the fix.*Environment")
             page.press_moving("Save")
-            page.sees(r"(?s)a is saved\. Note: (?=.*docker exec)(?=.*0 2 \* \* \*)")
+            page.sees(r"(?s)a is saved\. Note: (?=.*the shell expands)(?=.*0 2 \* \* \*)")
             job = node.get("/api/v1/jobs/a").json
             self.assertEqual((job["timeout"], job["config"]["strict"]), ("10m", True))
             page.sees("All settings have their defaults")

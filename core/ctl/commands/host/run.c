@@ -146,6 +146,19 @@ static int add_identity(const cJSON *session, cJSON *job)
     return EXIT_CODE_OK;
 }
 
+static int add_ignored_advice(const struct arguments *arguments, cJSON *job)
+{
+    if (!arguments_has(arguments, "ignore-advice"))
+        return EXIT_CODE_OK;
+
+    cJSON *codes = cJSON_AddArrayToObject(job, "ignore_advice");
+    size_t cursor = 0;
+    for (const char *code; (code = arguments_next(arguments, "ignore-advice", &cursor)) != NULL;)
+        if (codes == NULL || !cJSON_AddItemToArray(codes, cJSON_CreateString(code)))
+            return complain_no_memory();
+    return EXIT_CODE_OK;
+}
+
 static int make_job(struct invocation *invocation, cJSON *job)
 {
     const struct arguments *arguments = &invocation->arguments;
@@ -160,6 +173,8 @@ static int make_job(struct invocation *invocation, cJSON *job)
     int code = add_command(arguments, pattern_count, job);
     if (code == EXIT_CODE_OK)
         code = add_placement(arguments, pattern_count, job);
+    if (code == EXIT_CODE_OK)
+        code = add_ignored_advice(arguments, job);
     if (code == EXIT_CODE_OK)
         code = host_call(invocation, "GET", "session", NULL, NULL, NULL, &session);
     if (code == EXIT_CODE_OK)
@@ -319,6 +334,7 @@ static const struct flag host_run_flags[] = {
     {"wait-for-absent", 0, FLAG_DURATION, "DURATION", "how long to wait for hosts that are offline (default 0s)"},
     {"wait-between", 0, FLAG_DURATION, "DURATION", "delay between the end of one host and the start of the next"},
     {"reboots", 0, FLAG_SWITCH, NULL, "the command reboots the host; the run succeeds when the host is back"},
+    {"ignore-advice", 0, FLAG_LIST, "CODE", "run the command despite this mistake; repeatable"},
     END_OF_FLAGS,
 };
 

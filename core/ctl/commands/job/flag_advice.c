@@ -22,23 +22,20 @@ static const struct spelling {
     {"on_node_loss: ", "--on-node-loss ", NULL},
     {"concurrency: ", "--concurrency ", NULL},
     {"day_match: ", "--day-match ", NULL},
-    {"timeout: ", "--run-timeout ", NULL},
-    {"max_interval: ", "--retry-max-interval ", NULL},
     {"cwd: ", "--cwd ", NULL},
     {"env_file: ", "--env-file ", NULL},
     {"webhook: {url: URL, method: GET}", "--webhook URL --method GET", NULL},
     {"command: PROGRAM ARGUMENT ...", "--command 'PROGRAM ARGUMENT ...'", NULL},
     {"nice: 10", "--config '{\"nice\": 10}'", NULL},
     {"env: {", "--env ", "="},
-    {"headers: {", "--header ", ": "},
 };
 
-static const struct spelling *find_spelling(const struct warning *warning)
+static const struct spelling *find_spelling(const char *fix)
 {
-    if (!warning->is_advice || warning->fix == NULL)
+    if (fix == NULL)
         return NULL;
     for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++)
-        if (strncmp(warning->fix, spellings[i].setting, strlen(spellings[i].setting)) == 0)
+        if (strncmp(fix, spellings[i].setting, strlen(spellings[i].setting)) == 0)
             return &spellings[i];
     return NULL;
 }
@@ -58,6 +55,32 @@ static void write_flag(const struct spelling *spelling, const char *fix, struct 
     buffer_appendf(out, "'%.*s%s%.*s'", (int)(colon - rest), rest, spelling->separator, (int)size, value);
 }
 
+static void append_as_flag(const char *sentence, const char *fix, struct buffer *out)
+{
+    const struct spelling *spelling = find_spelling(fix);
+    const char *place = spelling != NULL ? strstr(sentence, fix) : NULL;
+    if (place == NULL) {
+        buffer_append_string(out, sentence);
+        return;
+    }
+
+    buffer_append(out, sentence, (size_t)(place - sentence));
+    write_flag(spelling, fix, out);
+    buffer_append_string(out, place + strlen(fix));
+}
+
+void append_refusal_as_flags(const cJSON *error, struct buffer *out)
+{
+    const size_t begin = out->size;
+    append_as_flag(json_get_text(error, "message"), json_get_string(error, "fix"), out);
+
+    const char *setting = out->failed == STATUS_OK ? strstr(out->data + begin, "set ignore_advice: [") : NULL;
+    if (setting == NULL)
+        return;
+    out->size = (size_t)(setting - out->data);
+    buffer_appendf(out, "add --ignore-advice %s", json_get_text(error, "cause"));
+}
+
 void show_warnings_as_flags(const char *prefix, const cJSON *response)
 {
     auto_json cJSON *sentences = cJSON_CreateArray();
@@ -66,17 +89,9 @@ void show_warnings_as_flags(const char *prefix, const cJSON *response)
         if (strcmp(reader.warning.field, "/placement/node") == 0)
             reader.text = reader.message; /* It names the node. */
 
-        const struct spelling *spelling = find_spelling(&reader.warning);
-        const char *place = spelling != NULL ? strstr(reader.text, reader.warning.fix) : NULL;
         auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
-        if (place != NULL) {
-            buffer_append(&text, reader.text, (size_t)(place - reader.text));
-            write_flag(spelling, reader.warning.fix, &text);
-            buffer_append_string(&text, place + strlen(reader.warning.fix));
-        }
-
-        const bool is_rewritten = place != NULL && !text.failed;
-        (void)cJSON_AddItemToArray(sentences, cJSON_CreateString(is_rewritten ? text.data : reader.text));
+        append_as_flag(reader.text, reader.warning.is_advice ? reader.warning.fix : NULL, &text);
+        (void)cJSON_AddItemToArray(sentences, cJSON_CreateString(text.size > 0 ? text.data : reader.text));
     }
     show_warnings(prefix, sentences);
 }

@@ -73,6 +73,12 @@ bool job_file_cut(cJSON *job, const char *member, job_file_test is_cut, const vo
     const bool is_dependency = strcmp(member, "depends_on") == 0;
     cJSON *value = json_get(job, member), cut = {.type = cJSON_Array};
     bool done = true, is_empty;
+
+    /* The server does not see the parents as the file has them, so it must not judge the names of parameters. */
+    const bool has_parents = is_dependency && value != NULL;
+    if (has_parents && json_get(job, "changing") == NULL && cJSON_AddArrayToObject(job, "changing") == NULL)
+        return false;
+
     if (cJSON_IsArray(value)) {
         done = move_references(value, is_dependency, is_cut, arg, &cut);
         is_empty = cut.child != NULL && value->child == NULL;

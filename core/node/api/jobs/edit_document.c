@@ -192,6 +192,7 @@ static enum status parse_document(struct edit *edit, cJSON *input, const cJSON *
     struct field_errors *errors = edit->change.body.errors;
     enum status code = STATUS_NO_MEMORY;
     defaults.is_edited = edit->kind == EDIT_PATCH;
+    defaults.keeps_mistakes = edit->kind == EDIT_ROLLBACK;
     defaults.long_depends = change_is_drafted(&edit->change) ? NULL : &edit->long_depends; /* a scan has no draft */
     const bool is_valid = edit->allows_past ? job_finished_parse(input, stored, &defaults, ret, &code, errors)
                                             : job_document_parse(input, stored, &defaults, ret, &code, errors);

@@ -177,5 +177,5 @@ export function located(error, job) {
   const isOfOption = error.field === "/config" && valueAt(job.config, path) !== undefined;
   return isOfOption
     ? {field: `/config/${path.join("/")}`, message: rest}
-    : {field: longForm(error.field), message: error.message};
+    : {...error, field: longForm(error.field)};
 }
