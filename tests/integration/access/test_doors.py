@@ -28,7 +28,7 @@ TRUSTED = {"CHRONOS_SECURITY_TRUSTED_NETWORK": "true"}
 PROBES = {"GET /health", "GET /live", "GET /ready", "GET /version", "GET /metrics"}
 # They have a secret of their own, which the stranger must guess.
 WITH_SECRET = re.compile(r"\w+ /(ping|hook)/.*|POST /session|GET /session/oidc.*")
-CHANGE_NOTHING = {"DELETE /session", "POST /plans", "POST /jobs:format", "POST /files:read", "POST /schedules/validate"}
+CHANGE_NOTHING = {"DELETE /session", "POST /jobs:format", "POST /files:read", "POST /schedules/validate"}
 CLUSTER_CHANGES = {"POST /cluster/join", "POST /cluster/transfer-leadership", "DELETE /cluster/nodes/{node}", "POST /cluster/snapshot",
                    "POST /cluster/snapshots"}
 NGINX = """daemon off; user {user}; pid nginx.pid; error_log stderr; events {{}}
@@ -177,10 +177,10 @@ class Api(DoorCase):
     def call_each_route(self, node, strangers):
         """Returns, for each stranger, the routes that did not ask for a token."""
         document = node.get("/api/v1/openapi.json").json
-        hook = node.create(name="hook", hook={}, command="true", env={"DB_PASSWORD": PASSWORD})
+        hook = node.create(name="hook", hook={}, command=f"true {PASSWORD}", env={"DB_PASSWORD": PASSWORD})
         ping = node.create(name="ping", schedule="@yearly", ping={})
         run = node.ended(node.trigger("hook")["id"])["id"]
-        self.assertEqual(node.put("/api/v1/variables/KEY", {"value": "1"}).status, 201)
+        self.assertEqual(node.put("/api/v1/variables/KEY", {"value": PASSWORD}).status, 201)
         snapshot = node.post("/api/v1/cluster/snapshots").json["id"]
         secrets = [PASSWORD, hook["hook_url"].rsplit("/", 1)[1], ping["ping_url"].rsplit("/", 1)[1]]
         names = {"execution": run, "round": run, "snapshot": snapshot, "version": "1", "variable": "KEY", "executor": "shell"}
@@ -192,12 +192,10 @@ class Api(DoorCase):
             paths = {re.sub(r"\{(\w+)\}", lambda match, name=name: {**names, "job": name}.get(match[1], "guess"), pattern) for name in ("hook", "ping")}
             for method in {"GET", "POST", "PUT", "PATCH", "DELETE"} & {method.upper() for method in operations}:
                 route = f"{method} {pattern.removeprefix('/api/v1')}"
-                body = {"jobs": [job]} if "plans" in pattern else job if method in ("POST", "PUT", "PATCH") else None
+                body = job if method in ("POST", "PUT", "PATCH") else None
                 for who, path in ((who, path) for who in strangers for path in paths):
                     status, text = strangers[who].ask(method, path, body)
                     self.assertEqual([secret for secret in secrets if secret in text], [], (who, route))
-                    if route == "POST /plans":  # a viewer's plan compares the stored job, which has the URL
-                        self.assertIn(status, (200, 401), text)
                     if status != 401 and not WITH_SECRET.fullmatch(route):
                         found[who].add(route)
 

@@ -306,6 +306,7 @@ void send_request(enum http_method method, const char *path, const char *if_matc
     const char *query = strchr(path, '?');
     struct http_request request = {.token = {.slot = world.slot},
                                    .method = method,
+                                   .has_user = true, /* root */
                                    .headers = headers,
                                    .header_count = make_headers(if_match, headers),
                                    .path = {path, query != NULL ? (size_t)(query - path) : strlen(path)},

@@ -254,7 +254,7 @@ static void handle_plan(void *arg, const struct http_request *request, const str
 }
 
 const struct route plan_routes[] = {
-    {METHOD_POST, "/api/v1/plans", handle_plan, ROLE_VIEWER, NULL},
+    {METHOD_POST, "/api/v1/plans", handle_plan, ROLE_VIEWER | ROUTE_NOT_ANONYMOUS, NULL},
     {METHOD_POST, "/api/v1/plans:apply", handle_plan, ROLE_EDITOR, NULL},
     {.pattern = NULL},
 };

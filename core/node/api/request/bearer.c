@@ -254,7 +254,9 @@ enum status bearer_check_role(const struct api *api, const struct route *route, 
     const struct caller *caller = &api->caller;
     enum role needed = (enum role)(route->flags & ROUTE_ROLE);
     char scope[SCOPE_TEXT_SIZE];
-    if (needed != ROLE_NONE && caller->role >= needed) {
+    const bool is_anonymous = caller->name[0] == '\0' && caller->role != ROLE_ADMINISTRATOR;
+    const bool needs_name = is_anonymous && (route->flags & ROUTE_NOT_ANONYMOUS) != 0;
+    if (needed != ROLE_NONE && caller->role >= needed && !needs_name) {
         if ((route->flags & ROUTE_CLUSTER) == 0 || scope_is_all(&caller->scope))
             return STATUS_OK;
         return error_set(err, STATUS_FORBIDDEN, "%s; the scope of the token \"%s\" is %s",

@@ -21,6 +21,7 @@ enum route_flags {
     ROUTE_WHILE_DRAINING = 1024, /* a write that a node accepts while it shuts down */
     ROUTE_RECONNECTS = 2048,     /* brings a node without a leader back, so its own tokens need no confirmation then */
     ROUTE_OPEN_CLUSTER = 4096,   /* a node that is open to the network without tokens lets each caller use it */
+    ROUTE_NOT_ANONYMOUS = 8192,  /* shows what is masked for a viewer without a token */
     ROUTE_SIGN_IN = 64,          /* needs no token, but other methods of the same path do; its path has no parameters */
 };
 

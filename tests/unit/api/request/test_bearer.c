@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -161,14 +162,36 @@ static void test_anonymous(void **state)
 
 static void test_switched_off(void **state)
 {
+    struct {
+        char address[32];
+        bool is_network_trusted, has_user;
+        uint32_t user;
+        enum role role;
+    } rows[] = {
+        {"127.0.0.1:8080", false, true, 0, ROLE_ADMINISTRATOR},
+        {"127.0.0.1:8080", false, true, geteuid(), ROLE_ADMINISTRATOR},
+        {"127.0.0.1:8080", false, true, 12345678, ROLE_NONE},
+        {"127.0.0.1:8080", false, false, 0, ROLE_NONE},
+        {"0.0.0.0:8080", false, false, 0, ROLE_VIEWER},
+        {"0.0.0.0:8080", true, false, 0, ROLE_ADMINISTRATOR},
+    };
+    struct http_header header = {text_of("Authorization"), text_of("Basic of-a-proxy")};
     struct tokens *tokens = api.tokens;
-    const char *name;
     struct error err;
     (void)state;
     api.tokens = NULL;
-    assert_int_equal(ask(METHOD_DELETE, "/api/v1/jobs/x", NULL, NULL, &name, &err), STATUS_OK);
-    assert_int_equal(ask(METHOD_DELETE, "/api/v1/jobs/x", "Bearer x", NULL, &name, &err), STATUS_OK);
-    assert_int_equal(caller.role, ROLE_ADMINISTRATOR);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct http_request request = {
+            .path = text_of("/api/v1/jobs"), .headers = &header, .has_user = rows[i].has_user, .user = rows[i].user};
+        config.server.http_address = rows[i].address;
+        config.is_network_trusted = rows[i].is_network_trusted;
+        for (; request.header_count <= 1; request.header_count++) {
+            assert_int_equal(bearer_check(&api, &request, &caller, &err), STATUS_OK);
+            assert_int_equal(caller.role, rows[i].role);
+        }
+    }
+    config.server.http_address = NULL;
+    config.is_network_trusted = false;
     api.tokens = tokens;
 }
 
@@ -215,10 +238,14 @@ static void test_roles(void **state)
         if ((needed != ROLE_NONE) == is_open || needed >= ROLE_COUNT)
             fail_msg("%s %s has no role, or one that counts nowhere", http_method_name(route->method), route->pattern);
         for (int role = ROLE_NONE; role < ROLE_COUNT && !is_open; role++) {
-            struct caller known = {.name = "ci", .role = (enum role)role}, unknown = {.role = (enum role)role};
-            const bool is_allowed = role >= (int)needed;
-            assert_int_equal(bearer_check_role(&known, route, &err), is_allowed ? STATUS_OK : STATUS_FORBIDDEN);
-            assert_int_equal(bearer_check_role(&unknown, route, &err), is_allowed ? STATUS_OK : STATUS_UNAUTHENTICATED);
+            bool is_allowed = role >= (int)needed;
+            api.caller = (struct caller){.name = "ci", .role = (enum role)role};
+            assert_int_equal(bearer_check_role(&api, route, &err), is_allowed ? STATUS_OK : STATUS_FORBIDDEN);
+
+            if ((route->flags & ROUTE_NOT_ANONYMOUS) != 0)
+                is_allowed = role == ROLE_ADMINISTRATOR;
+            api.caller.name[0] = '\0';
+            assert_int_equal(bearer_check_role(&api, route, &err), is_allowed ? STATUS_OK : STATUS_UNAUTHENTICATED);
         }
     }
 }
