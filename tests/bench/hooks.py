@@ -20,7 +20,7 @@ from stuck import lateness  # noqa: E402
 
 ROUNDS, ROUND_S, FLOOD_S, TARGET_RATIO, TARGET_MS = 3, 2, 10, 0.5, 100
 SECRET = "only-for-this-benchmark"
-JOB = {"name": "called", "command": "true", "params": {"user": {"type": "number"}},
+JOB = {"name": "called", "command": "true", "concurrency": "allow", "params": {"user": {"type": "number"}},
        "hook": {"secret": "${var:HOOK}", "filter": {"X-GitHub-Event": "push"}, "params": {"user": "/params/user"}}}
 
 

@@ -482,7 +482,7 @@ class Field(Case):
         self.assertEqual(json.loads(self.out("job", "get", "j", "-o", "json"))["hook_url"], f"http://{self.node.address()}{url}")
         self.assertEqual(self.job("j")["hook"], {**SIGNED, "filter": {"/a": "1"}, "params": {"p": "/p"}, "in_order": True, "key": "k"})
         self.ctl("job", "update", "j", "--hook", "--hook-secret", "", "--remove-hook-filter", "/a")
-        self.assertEqual(self.job("j")["hook"], {"params": {"p": "/p"}, "key": "k"})
+        self.assertEqual(self.job("j")["hook"], {"params": {"p": "/p"}, "in_order": True, "key": "k"})
         plain, warning = self.ctl("job", "export")
         self.assertNotIn(url, plain)
         self.assertIn("--hook-urls keeps it", warning)

@@ -292,9 +292,9 @@ class People(CtlCase):
         self.assertRegex(run_on_terminal([CTL, "job", "list", "--wide"], env=self.variables()).stdout, "COMMAND\n.* true\n")
         self.assertIn("use people or plain", self.seen("status", code=USAGE, CHRONOSCTL_LAYOUT="nice"))
 
-        with Terminal([CTL, "job", "update", "a", "--schedule", "@yearly"], env=self.variables(), stderr=subprocess.PIPE) as terminal:
+        with Terminal([CTL, "job", "update", "a", "--schedule", "@yearly", "--max-concurrent", "2"], env=self.variables(), stderr=subprocess.PIPE) as terminal:
             self.assertRegex(terminal.end().stdout, "^Updated a")
-            self.assertRegex(terminal.process.communicate()[1], b"^chronosctl: warning: hook: ")
+            self.assertRegex(terminal.process.communicate()[1], b"^chronosctl: warning: [^\n]*limits only calls")
 
     def test_help_and_hints(self):
         for verb in "create", "update":

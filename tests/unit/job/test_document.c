@@ -869,7 +869,7 @@ static void test_placement(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char text[400], expected[200];
         (void)snprintf(text, sizeof text, "{" MINIMAL ",\"placement\":%s}", rows[i].given);
-        (void)snprintf(expected, sizeof expected, ",\"placement\":%s}", rows[i].kept);
+        (void)snprintf(expected, sizeof expected, ",\"placement\":%s,", rows[i].kept);
         struct job_document job = take(*state, text);
         assert_non_null(strstr(job.text.data, expected));
         assert_int_equal(job.spec.placement, rows[i].kind);

@@ -114,7 +114,7 @@ static void test_everything(void **state)
                        "\"2028-01-01T00:00:00.000Z\",\"max_runs\":5,\"disable_on_failure\":3,\"after_last\":\"delete\","
                        "\"jitter\":\"1m30s\",\"exclude\":[\"holidays\"],\"only\":[\"weekdays\"],"
                        "\"locks\":[\"db\",\"tape\"],\"notify\":[\"ops\"],\"warn_after\":\"1h\","
-                       "\"max_silence\":\"2d\"}"));
+                       "\"max_silence\":\"2d\",\"concurrency_covers\":\"round\"}"));
     assert_int_equal(rules->start_ms, INT64_C(1798790400000));
     assert_int_equal(rules->end_ms, INT64_C(1830297600000));
     assert_int_equal(rules->max_runs, 5);
