@@ -275,6 +275,10 @@ static void add_limits(const struct invocation *invocation, const cJSON *job)
         buffer_append_string(&text, "none");
     card_add(invocation, "timeout", CELL_PLAIN, text.data);
 
+    if (json_has_true(json_get(job, "hook"), "in_order") && !has_clock(job)) {
+        card_add(invocation, "overlap", CELL_PLAIN, "an event waits if the previous run is still going");
+        return;
+    }
     if (cJSON_GetArraySize(json_get(job, "depends_on")) == 0) {
         card_add(invocation, "overlap", CELL_PLAIN, "a new run is skipped if the previous run is still going");
         return;
