@@ -46,6 +46,7 @@ NO_SCHEMA = {
                                                            r"|^/weekly/\d+: day-of-week|\"@[A-Z]\w+\" is not a known macro",
     "the syntax of a regular expression": r"^/params/\w+/pattern",
     "a key or a line that no editor would write": r"its key must|each one line of",
+    "a classic mistake, which needs a parser": r"or set ignore_advice",
     "the executor checks it in code": r"^/config: ",
 }
 

@@ -181,14 +181,17 @@ static bool is_code(const char *text)
         if (strcmp(checks[i].code, text) == 0)
             return true;
 
-    /* Released versions had these checks, so stored jobs name them. */
-    static const char former[] =
-        " backoff_capped bash_redirect bash_syntax cleanup_skipped filter_fails_run form_as_text"
-        " line_hides_failure parameter_by_name pipe_hides_failure timeout_before_grace"
-        " unchecked_cd unknown_variable unset_variable words_after_cd ";
-    /* Other parts of the parser give this advice, because they know the time zone, the calendars or the other jobs. */
-    static const char others[] = " cleanup_may_not_run month_without_run output_may_be_missing zone_sign_reversed ";
-    return command_is_among(text, former) || command_is_among(text, others);
+    static const char *const others[] = {
+        /* Other parts of the parser give this advice, because they know the zone, the calendars or the other jobs. */
+        "cleanup_may_not_run", "month_without_run", "output_may_be_missing", "zone_sign_reversed",
+        /* Released versions had these checks, so stored jobs name them. */
+        "backoff_capped", "bash_redirect", "bash_syntax", "cleanup_skipped", "filter_fails_run", "form_as_text",
+        "line_hides_failure", "parameter_by_name", "pipe_hides_failure", "timeout_before_grace", "unchecked_cd",
+        "unknown_variable", "unset_variable", "words_after_cd"};
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        if (strcmp(others[i], text) == 0)
+            return true;
+    return false;
 }
 
 /* Also removes the advice that other parts of the parser have given. Without memory, the list stays as it is. */

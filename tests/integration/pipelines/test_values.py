@@ -105,7 +105,8 @@ class ValuesTest(TestCase):
 
     def test_references_are_text_until_a_job_above_declares_a_value(self):
         first = self.steps.create("shell", {"command": ":"}, name="late")
-        self.steps.below(first, "shell", {"command": 'echo "$A"', "env": {"A": "${output:late.a}"}}, name="late-env")
+        self.steps.below(first, "shell", {"command": 'echo "$A"', "env": {"A": "${output:late.a}"}}, name="late-env",
+                         ignore_advice=["reference_stays_text"])
         self.steps.below(first, "shell", {"command": "echo '${param:x}'"}, name="late-command")
         runs = self.steps.round(first, "late-env", "late-command")
         self.assertEqual([run["output"] for run in runs], ["${output:late.a}\n", "${param:x}\n"])
@@ -249,7 +250,8 @@ class ValuesTest(TestCase):
 
     def test_an_autonomous_job_has_its_defaults(self):
         job = self.steps.create("shell", {"command": 'printf %s "$A"; exit 3', "env": {"A": "${param:text}"}}, params={"text": {"default": NASTY}},
-                                skip_exit_codes=[3], schedule="@every 1s", placement={"hosts": ["web-1"]}, autonomous=True)
+                                skip_exit_codes=[3], schedule="@every 1s", placement={"hosts": ["web-1"]}, autonomous=True,
+                                ignore_advice=["reference_stays_text", "value_not_expanded"])
         self.addCleanup(self.node.delete, f"/api/v1/jobs/{job['id']}")
         run = self.steps.ended(job["name"], lambda run: run["status"] != "skipped")
         self.assertEqual((run["status"], run["reason"], run["output"]), ("success", "skips_rest", NASTY))

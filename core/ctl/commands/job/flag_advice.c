@@ -32,8 +32,6 @@ static const struct spelling {
 
 static const struct spelling *find_spelling(const char *fix)
 {
-    if (fix == NULL)
-        return NULL;
     for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++)
         if (strncmp(fix, spellings[i].setting, strlen(spellings[i].setting)) == 0)
             return &spellings[i];
@@ -57,7 +55,7 @@ static void write_flag(const struct spelling *spelling, const char *fix, struct 
 
 static void append_as_flag(const char *sentence, const char *fix, struct buffer *out)
 {
-    const struct spelling *spelling = find_spelling(fix);
+    const struct spelling *spelling = fix != NULL ? find_spelling(fix) : NULL;
     const char *place = spelling != NULL ? strstr(sentence, fix) : NULL;
     if (place == NULL) {
         buffer_append_string(out, sentence);

@@ -175,7 +175,5 @@ export function located(error, job) {
   const [, option = "", rest] = /^([\w.]+): (.+)$/s.exec(error.message) ?? [];
   const path = option.split(".");
   const isOfOption = error.field === "/config" && valueAt(job.config, path) !== undefined;
-  return isOfOption
-    ? {field: `/config/${path.join("/")}`, message: rest}
-    : {...error, field: longForm(error.field)};
+  return isOfOption ? {field: `/config/${path.join("/")}`, message: rest} : {...error, field: longForm(error.field)};
 }
