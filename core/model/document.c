@@ -180,8 +180,6 @@ static void read_when(struct parsing *p)
     from.start_ms = peek_start(p);
     from.options.allows_reboot = field_get(&p->fields, "autonomous") != NULL; /* autonomous_read checks its value */
     p->schedule = schedule_fields_compile(&p->fields, &from, p->defaults, !is_schedule_unchanged(p, &from));
-    if (p->stored != NULL && p->defaults->set == NULL && !is_schedule_unchanged(p, &from)) /* a patch has each field */
-        from.has_dst_rule = from.options.dst_gap != DST_GAP_FIRE || from.options.dst_overlap != DST_OVERLAP_FIRST;
     if (p->schedule != NULL)
         schedule_warn(p->schedule, &from, p->defaults->now_ms, &p->job->warnings);
     if (p->fields.errors->count != before)
@@ -784,7 +782,6 @@ static void warn_of_mistakes(struct parsing *p)
                                      .defaults = defaults,
                                      .errors = p->fields.errors,
                                      .default_timeout_ms = job_default_time_limit_ms(defaults->settings),
-                                     .default_multiplier_thousandths = defaults->settings->retry.multiplier_thousandths,
                                      .is_blind = defaults->set != NULL && defaults->set->is_blind};
     mistakes_warn(&job, &p->job->warnings);
 }

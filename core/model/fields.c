@@ -246,9 +246,9 @@ const struct job_field job_fields[] = {
      .help = "The notifiers send a problem only when it has lasted this long. It replaces their "
              "[threshold](../guides/notifications.md#thresholds)."},
     {.name = "ignore_advice", TEXTS(64, 64), .level = 5, IN_DOCUMENT,
-     FLAG(NAME, "ignore-advice", "CODE", "do not point out this mistake; repeatable"),
+     FLAG(NAME, "ignore-advice", "CODE", "accept this mistake: no advice and no refusal; repeatable"),
      .label = "Advice to ignore",
-     .help = "Codes of [advice](../guides/preflight.md#advice-on-classic-mistakes) that you do not want for this job, such as `curl_ignores_status`: at most 64."},
+     .help = "At most 64 codes of [mistakes](../guides/preflight.md#mistakes-that-are-refused) that this job may have, such as `curl_ignores_status`. Chronos then neither refuses the job nor gives advice."},
     {.name = "accepted_warnings", TEXTS(64, 64), .level = 8, IN_DOCUMENT,
      FLAG(NOTIFY, "accepted-warning", "ID", "do not report this warning of a success, or this kind of warning; repeatable"),
      .label = "Accepted warnings",

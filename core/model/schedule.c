@@ -68,7 +68,6 @@ void schedule_fields_read(const struct fields *fields, const char *default_zone,
     ret->timezone = field_string(fields, "timezone", default_zone);
     ret->options.dst_gap = (enum dst_gap)field_choice(fields, "dst_gap", DST_GAP_FIRE);
     ret->options.dst_overlap = (enum dst_overlap)field_choice(fields, "dst_overlap", DST_OVERLAP_FIRST);
-    ret->has_dst_rule = field_get(fields, "dst_gap") != NULL || field_get(fields, "dst_overlap") != NULL;
     ret->has_day_match = field_get(fields, "day_match") != NULL;
     ret->options.day_match = (enum day_match)field_choice(fields, "day_match", DAY_MATCH_ANY);
 }
@@ -188,7 +187,7 @@ void schedule_warn(const struct schedule *schedule, const struct schedule_fields
             warnings_add(warnings, "day_fields_ambiguous", "", "%s", days.data);
     }
     buffer_deinit(&days);
-    schedule_lint(schedule, from->has_dst_rule, warnings);
+    schedule_lint(schedule, warnings);
     schedule_advise_on_weeks(schedule, from->start_ms > now_ms ? from->start_ms - 1 : now_ms, warnings);
 }
 

@@ -12,7 +12,6 @@ struct schedule_fields {
     const char *timezone;
     struct schedule_options options;
     bool has_day_match; /* the member is present */
-    bool has_dst_rule;  /* dst_gap or dst_overlap is present */
     int64_t start_ms;   /* start_at, from which @every counts; 0: none */
 };
 

@@ -42,7 +42,7 @@ static void use_schedule(const struct schedule *schedule)
         CHECK(next > at);
         at = next;
     }
-    schedule_lint(schedule, false, &warnings);
+    schedule_lint(schedule, &warnings);
     CHECK(warnings.texts.failed == STATUS_OK);
     warnings_deinit(&warnings);
     if (schedule_check_reachable(schedule, now_ms, &err) == STATUS_OK)

@@ -76,7 +76,7 @@ static void lint_cron(const struct schedule *schedule, const struct cron *cron, 
         warn_if(warnings, (cron->uneven >> field & 1) != 0, "uneven_step", uneven_steps[field]);
 }
 
-void schedule_lint(const struct schedule *schedule, [[maybe_unused]] bool has_dst_rule, struct warnings *warnings)
+void schedule_lint(const struct schedule *schedule, struct warnings *warnings)
 {
     for (uint8_t i = 0; i < schedule->count; i++) {
         if (schedule->members[i].kind == MEMBER_CRON)

@@ -106,9 +106,8 @@ must_use enum status schedule_check_reachable(const struct schedule *schedule, i
 /* Appends the schedule in words: "every 15 minutes, Monday to Friday". */
 void schedule_describe(const struct schedule *schedule, struct buffer *out);
 struct warnings;
-/* Warns about valid schedules that are often mistakes. `has_dst_rule`: the user has chosen what happens at a clock
- * change. */
-void schedule_lint(const struct schedule *schedule, bool has_dst_rule, struct warnings *warnings);
+/* Warns about valid schedules that are often mistakes. */
+void schedule_lint(const struct schedule *schedule, struct warnings *warnings);
 /* Advises a repeating interval, beginning after now_ms, for FRI/2 and for @every with whole days. */
 void schedule_advise_on_weeks(const struct schedule *schedule, int64_t now_ms, struct warnings *warnings);
 

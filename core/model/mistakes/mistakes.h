@@ -30,8 +30,7 @@ struct mistakes_job {
     const struct job_defaults *defaults; /* NULL for a crontab */
     struct field_errors *errors;         /* NULL: no mistake is refused */
     int64_t default_timeout_ms;          /* of the jobs that have one by default */
-    uint32_t default_multiplier_thousandths;
-    bool is_blind; /* the advice must not depend on stored secrets */
+    bool is_blind;                       /* the advice must not depend on stored secrets */
     /* For a crontab: the value that its commands get from the node, or NULL. Optional. */
     const char *(*inherited)(const char *name);
     /* Whether the job, or a job before it, declares this parameter. Optional. */

@@ -49,9 +49,9 @@ enum {
 };
 /* An edit has changed the run, so the leader may have chosen a node too early. */
 #define RUN_FOLLOWED_EDIT (INT64_C(1) << 32)
-#define RUN_TAKES_REPORTS (INT64_C(1) << 40) /* level 5: REPEAT_UNREPORTED */
-#define RUN_REPEATS_CALL (INT64_C(1) << 41)  /* level 5: it has the `due_ms` of a failed call */
-#define STEP_IS_OWED (INT64_C(1) << 42)      /* level 10: a pause has skipped it, and policy_pause_owes_time */
+#define RUN_TAKES_REPORTS (INT64_C(1) << 40)    /* level 5: REPEAT_UNREPORTED */
+#define RUN_REPEATS_CALL (INT64_C(1) << 41)     /* level 5: it has the `due_ms` of a failed call */
+#define STEP_IS_OWED (INT64_C(1) << 42)         /* level 10: a pause has skipped it, and policy_pause_owes_time */
 #define RUN_IS_HELD_BY_ROUND (INT64_C(1) << 43) /* level 10: see state/rounds/holds.h */
 
 /* How a step counts in its round: an enum run_status, or one of these. RUN_PENDING: it has an open run, or is about to

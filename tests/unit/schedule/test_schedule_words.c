@@ -142,7 +142,7 @@ static void assert_warnings(const char *text, const char *zone, const char *cons
     struct schedule *schedule = schedule_of(text, zone, defaults);
     struct warnings warnings = {.count = 0};
     struct buffer json = {.limit = 1 << 16};
-    schedule_lint(schedule, false, &warnings);
+    schedule_lint(schedule, &warnings);
     buffer_append_string(&json, "{}");
     warnings_append(&warnings, &json);
     cJSON *response = cJSON_Parse(json.data);
@@ -211,7 +211,7 @@ static void test_lint_of_lists(void **state)
     struct schedule *schedule = NULL;
     struct error err = {0};
     assert_int_equal(schedule_parse(texts, 4, zone_of("Europe/Berlin"), defaults, 0, &schedule, &err), STATUS_OK);
-    schedule_lint(schedule, false, &warnings);
+    schedule_lint(schedule, &warnings);
     assert_int_equal(warnings.count, 2); /* each warning once */
     warnings_deinit(&warnings);
     schedule_free(schedule);

@@ -51,10 +51,8 @@ static bool read_stored(struct plan *plan, const struct plan_item *item, const s
 /* A stored job has each field, but some warnings ask for a field that the file lacks. */
 static void drop_defaults(cJSON *shown)
 {
-    static const char *const defaults[][2] = {{"dst_gap", "fire"}, {"dst_overlap", "first"}, {"day_match", "any"}};
-    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
-        if (json_has_string(shown, defaults[i][0], defaults[i][1]))
-            cJSON_DeleteItemFromObjectCaseSensitive(shown, defaults[i][0]);
+    if (json_has_string(shown, "day_match", "any"))
+        cJSON_DeleteItemFromObjectCaseSensitive(shown, "day_match");
 }
 
 /* The parser does not know the hosts. */

@@ -61,7 +61,7 @@ export function corrected(job, warning) {
 
   const [, name, text] = /^(\w+): (\S+)$/.exec(fix) ?? [];
   if (name && name === SETTINGS[code]?.at(-1)) return withValue(job, SETTINGS[code], text === "true" || text);
-  if (["every_minute", "every_hour", "either_day"].includes(code))
+  if (["every_minute", "every_hour", "either_day", "use_repeating_interval"].includes(code))
     return typeof job.schedule === "string" ? {...job, schedule: fix} : null;
   return field === "/config/command" ? correctCommand(job, warning) : null;
 }

@@ -23,7 +23,7 @@ import {ExecutorOptions} from "../parts/executor-options.js";
 import {ALERTS, HookFields, JobFields, OtherFields, RETRIES} from "../parts/job-fields.js";
 import {defaultsOf, formatJob, readFile, useFormatted, useJobFields} from "../parts/job-file.js";
 import {useQuestion} from "../parts/question.js";
-import {refusalsAt, useEarlyErrors, ZONES} from "../parts/refusals.js";
+import {ignoring, refusalsAt, useEarlyErrors, ZONES} from "../parts/refusals.js";
 import {Trial} from "../parts/trial.js";
 
 const EXAMPLES = [
@@ -428,7 +428,7 @@ function JobForm({name, query, described, now}) {
   const set = (one, next) => setJob({...job, [one]: next});
   const setConfig = (config) => setJob({...job, config});
   // Cron has no `strict`, and "stop; work; start" relies on that.
-  const onLine = ({schedule, config}) => change({job: {...job, schedule, config: {...job.config, argv: undefined, strict: false, ...config}}});
+  const onLine = ({schedule, config}) => change({line: config.command, job: {...job, schedule, config: {...job.config, argv: undefined, strict: false, ...config}}});
   const errors = problem?.errors ?? (edit ? earlyErrors : []);
   const errorOf = (...paths) => refusalsAt(paths, errors, {job, setJob, described});
   const {warnings} = review;
@@ -441,7 +441,8 @@ function JobForm({name, query, described, now}) {
     setProblem(null);
     try {
       const last = edit?.written && (await readJob(edit.written.text)); // the node may not have read the last key yet
-      const newest = withRoomForDelay(last ? fromFile(last.job, job) : job, base);
+      const isLine = Boolean(edit?.line) && edit.line === job.config?.command; // cron runs it, so Chronos does too
+      const newest = withRoomForDelay(last ? fromFile(last.job, job) : ignoring(job, isLine ? errors : []), base);
       const saved = await store(name, from, from === base ? newest : {...newest, version: from.version});
       forgetDraft(place);
       sayChanged(saved, `${saved.name} is saved.`, null, noted({warnings: [...(last?.warnings ?? fileWarnings), ...(saved.warnings ?? [])]}));
