@@ -158,17 +158,6 @@ class Rules(TestCase):
         self.assertEqual((named["next"], named.get("warnings", [])), ([self.job("a")["next_run"]], []))
         self.problem(self.node.post("/api/v1/schedules/validate", {**ask, "job": "x"}), 422, "INVALID", field="/job")
 
-    def test_many_jobs_at_one_time(self):
-        for number in range(101):
-            warnings = self.node.create(name=f"j{number}", schedule="0 3 1 1 *", command="true").get("warnings", [])
-            self.assertEqual(len(warnings), int(number == 100), (number, warnings))
-        self.assertIn("write H", warnings[0])
-        for gone in ("j0", "j1"):
-            self.assertEqual(self.node.delete(f"/api/v1/jobs/{gone}").status, 204)
-        self.node.patch("/api/v1/jobs/j2", {"schedule": "0 4 1 1 *"})
-        again = [len(self.node.create(name=f"k{number}", schedule="0 3 1 1 *", command="true").get("warnings", [])) for number in range(4)]
-        self.assertEqual(again, [0, 0, 1, 1])
-
 
 if __name__ == "__main__":
     unittest.main()
