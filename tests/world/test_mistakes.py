@@ -8,7 +8,7 @@ import re
 import subprocess
 import unittest
 
-from support.world import CtlCase
+from support.world import CtlCase, Fleet, Node, listens
 
 from support.ctl import DONE, REFUSED
 from support.offline_ctl import findings
@@ -354,6 +354,9 @@ class Refusals(CtlCase):
     BAD = document({"command": "docker system prune", "env": {"DAY": "{{ ds }}"}, "schedule": "0 9 * * FRI/2"})
     CODES = ["prune_needs_force", "foreign_template", "use_repeating_interval"]
 
+    def new_node(self):
+        return Node(listens())
+
     def causes(self, response):
         self.assertIn(response.status, (200, 201, 422), response)
         return [one["cause"] for one in response.json.get("errors", [])]
@@ -389,6 +392,15 @@ class Refusals(CtlCase):
         create = "job", "create", "a", "--schedule", "@daily", "--command", 'cd "$(dirname "$0")"'
         self.assertRegex(self.err(*create, code=REFUSED), "`--cwd /path/to/directory`; or add --ignore-advice script_directory")
         self.ctl(*create, "--ignore-advice", "script_directory")
+
+    def test_host_run_refuses_it_too(self):
+        with Fleet(self.node) as fleet:
+            fleet.add("web-1")
+            self.assertIn("redirect_typo", self.err("host", "run", "web-1", "--", "true 2>1", code=REFUSED))
+            self.ctl("host", "run", "web-1", "--cwd", str(self.node.work), "--ignore-advice", "redirect_typo", "--", "true 2>1")
+
+    def test_an_executor_for_mail_needs_no_plugin(self):
+        self.assertIn('write "executor": "smtp"', self.node.post("/api/v1/jobs", document({"executor": "email"})).json["detail"])
 
     def test_only_an_edit_of_the_mistake_is_refused(self):
         self.store_bad_job()
