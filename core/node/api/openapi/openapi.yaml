@@ -1450,6 +1450,9 @@ types:
     message: text
     cause?: text - a stable code
     subject?: Subject
+    advice?: boolean - true if the job is refused for a classic mistake; its `cause` in `ignore_advice` lets the job through
+    fix?: text - the corrected text
+    fix_line?: integer 1.. - fix replaces this line of the command, after its indentation
   Subject:
     kind: text - such as job, host or variable
     name: text
