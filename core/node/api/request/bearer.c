@@ -3,6 +3,7 @@
 #include "node/api/request/bearer.h"
 
 #include <assert.h>
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -130,7 +131,7 @@ const struct issued_token *bearer_find_copy(const struct api *api, const char *n
 static bool find_caller(const struct api *api, const uint8_t digest[TOKEN_DIGEST_SIZE], struct caller *ret)
 {
     const char *name = api->tokens != NULL ? tokens_find(api->tokens, digest) : NULL;
-    if (api->has_owner_token && memcmp(digest, api->owner_digest, TOKEN_DIGEST_SIZE) == 0)
+    if (api->has_owner_token && CRYPTO_memcmp(digest, api->owner_digest, TOKEN_DIGEST_SIZE) == 0)
         name = local_daemon;
     if (name != NULL && bearer_find_copy(api, name, digest) != NULL)
         name = NULL; /* the copy decides, so that its revocation counts on this node too */
