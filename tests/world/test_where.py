@@ -116,7 +116,7 @@ class MissingDirectory(Case):
 
 
 class Zones(Case):
-    environment = {"TZ": "Asia/Kolkata"}
+    environment = {"TZ": "Asia/Kolkata", "CHRONOS_SCHEDULER_TIMEZONE": "UTC"}  # as in an upgraded cluster
 
     def create(self, name, *flags, schedule="0 7 * * *", **more):
         return "".join(self.ctl("job", "create", name, "--schedule", schedule, "--command", "true", *flags, **more))
