@@ -1,11 +1,12 @@
 # ctest: tier=ci
 """A variable whose name suggests a secret is one, unless it says otherwise. That guess never fails a run (docs/guides/secrets.md)."""
 import json
+import re
 import unittest
 
 from support.world import Fleet, Node, listens
 
-from support.ctl import USAGE
+from support.ctl import REFUSED, USAGE
 from support.harness import Receiver, wait_for
 from support.world_cases.plans import ROOT_TOKEN, PlanCase, actions, job
 
@@ -67,6 +68,16 @@ class NewVariables(Case):
         self.assertIn("contains a secret", self.node.ended(self.node.trigger("writes")["id"])["error"])
         self.ctl("variable", "set", "CACHE_KEY", "other", code=USAGE)
 
+    def test_the_advice_of_an_export_keeps_the_kind(self):
+        self.call("PUT", "variables/CACHE_KEY", {"value": VALUE})
+        self.call("PUT", "variables/DB_PASSWORD", {"value": VALUE[::-1], "secret": True})
+        advice = re.findall(r"run: chronosctl (.+)", self.ctl("job", "export")[1])
+        self.out("variable", "delete", "CACHE_KEY", "DB_PASSWORD")
+        for words in advice:
+            self.ctl(*words.split(), stdin=VALUE)
+        self.check_output_passes("CACHE_KEY")
+        self.assertNotIn("secret_by_name", self.call("GET", "variables/DB_PASSWORD"))
+
     def test_on_a_host(self):
         self.enterContext(Fleet(self.node)).add("web-1")
         self.call("PUT", "variables/CACHE_KEY", {"value": VALUE})
@@ -82,6 +93,30 @@ class NewVariables(Case):
         self.call("PUT", "variables/CACHE_KEY", {"value": "another-value"})
         self.call("POST", f"executions/{run}/approve", {}, status=[200, 202])
         self.assertEqual(self.node.ended(run)["status"], "success")
+
+
+class DuringUpgrade(Case):
+    def new_node(self):
+        return Node(environment={LEVEL: "9"}).require_token(ROOT_TOKEN)
+
+    def test_secret_false_stays(self):
+        self.out("variable", "set", "CACHE_KEY", VALUE, "--secret=false")
+        self.apply(variables=[{"name": "SORT_TOKEN", "value": VALUE, "secret": False}])
+        self.assertEqual([self.form("CACHE_KEY"), self.form("SORT_TOKEN")], [(VALUE, False)] * 2)
+
+        self.assertEqual(self.node.stop(), 0)
+        self.node.kill9()
+        del self.node.environment[LEVEL]
+        self.node.start()
+        self.assertEqual([self.form("CACHE_KEY"), self.form("SORT_TOKEN")], [(VALUE, False)] * 2)
+        self.assertEqual(self.run_with("CACHE_KEY")["output"], VALUE + "\n")
+
+    def test_a_rotation_that_cannot_encrypt_fails(self):
+        version = self.call("PUT", "variables/DB_PASSWORD", {"value": VALUE})["version"]
+        for flags in ((), ("--dry-run",)):
+            out, err = self.ctl("variable", "rotate", *flags, code=REFUSED)
+            self.assertEqual((out, "older version" in err), ("", True), err)
+        self.assertEqual(self.call("GET", "variables/DB_PASSWORD")["version"], version)
 
 
 class StoredVariables(Case):

@@ -11,11 +11,13 @@
 #include "ctl/commands/node_keys.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/encoding.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
+#include "lib/base/messages/warnings.h"
 #include "lib/options/secret_name.h"
 
 enum { READ_MAX = PLUGIN_SECRET_MAX + 2 }; /* with the end of its line */
@@ -145,12 +147,30 @@ static int run_variable_set(struct invocation *invocation)
 
 /* --- another key --- */
 
+/* The server would accept the value again without encrypting it, so a dry run asks first. */
+static int check_encryption(struct invocation *invocation, const char *name)
+{
+    static const char body[] = "{\"value\":\"********\"}";
+    auto_buffer struct buffer path;
+    api_path(&path, kinds[KIND_VARIABLE].list, name, "?dry_run=true");
+    auto_json cJSON *answer = rest_try(invocation, &(struct request){.method = "PUT", .path = path.data, .body = body});
+
+    for (struct warning_reader reader = warnings_of(answer); warnings_next(&reader);)
+        if (strcmp(reader.warning.code, "secret_not_encrypted") == 0) {
+            complain(name, "%s", reader.text);
+            return EXIT_CODE_REFUSED;
+        }
+    return EXIT_CODE_OK;
+}
+
 /* The server encrypts the value anew when it gets the mask. */
 static int rotate_one(struct invocation *invocation, const char *name)
 {
     char etag[128];
     cJSON *present;
     int code = resource_find(invocation, KIND_VARIABLE, name, &present, etag);
+    if (code == EXIT_CODE_OK && json_get(present, "key") == NULL)
+        code = check_encryption(invocation, name);
     if (code == EXIT_CODE_OK && json_has_true(present, "secret")) /* else somebody has just changed it */
         code = store(invocation, name, etag, mask);
     cJSON_Delete(present);

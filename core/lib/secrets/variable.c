@@ -56,7 +56,7 @@ bool variable_document_is_by_name(const char *name, const cJSON *document)
 {
     if (json_has_true(document, "secret"))
         return json_has_true(document, VARIABLE_BY_NAME);
-    return !json_has_true(document, VARIABLE_PUBLIC) && variable_name_is_secret(name);
+    return !cJSON_IsFalse(json_get(document, VARIABLE_BY_NAME)) && variable_name_is_secret(name);
 }
 
 void variable_append_mark(const char *name, const struct variable *variable, struct buffer *document)
@@ -67,7 +67,7 @@ void variable_append_mark(const char *name, const struct variable *variable, str
         return;
 
     document->size--; /* the closing brace */
-    buffer_appendf(document, ",\"%s\":true}", is_public ? VARIABLE_PUBLIC : VARIABLE_BY_NAME);
+    buffer_appendf(document, ",\"" VARIABLE_BY_NAME "\":%s}", is_public ? "false" : "true");
 }
 
 static enum status read_document(const char *name, struct bytes document, cJSON **ret, struct variable *ret_variable,

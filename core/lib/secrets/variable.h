@@ -3,17 +3,17 @@
  *
  * A variable can also be secret only by its name. That is a guess, so it is masked, but must never fail a run. If it is
  * encrypted, its document has "secret_by_name". If not, the document is that of a plain variable, as older releases
- * have stored it. So a variable with such a name that is no secret has "public". */
+ * have stored it. So a variable with such a name that is no secret has "secret_by_name": false, which
+ * older releases ignore. */
 #ifndef CHRONOS_LIB_SECRETS_VARIABLE_H
 #define CHRONOS_LIB_SECRETS_VARIABLE_H
 
 #include "lib/base/json.h"
 #include "lib/secrets/keyring.h"
 
-/* From this feature level on, documents have these members. */
+/* From this feature level on, a value is encrypted because of its name. */
 enum { LEVEL_SECRET_NAMES = 10 };
 #define VARIABLE_BY_NAME "secret_by_name"
-#define VARIABLE_PUBLIC "public"
 
 /* Appends the document; encrypts the value if `is_secret`. NOT_FOUND: there is no key. */
 must_use enum status variable_write(const struct keyring *keyring, const char *name, const char *value, bool is_secret,
@@ -34,7 +34,7 @@ static inline bool variable_is_masked(const struct variable *variable)
 }
 bool variable_name_is_secret(const char *name);
 bool variable_document_is_by_name(const char *name, const cJSON *document); /* of a stored document */
-/* Adds to a written document what variable_look needs to find `is_by_name`. Only from LEVEL_SECRET_NAMES on. */
+/* Adds to a written document what variable_look needs to find `is_by_name`. */
 void variable_append_mark(const char *name, const struct variable *variable, struct buffer *document);
 
 /* Appends the value. Other errors than those of keyring_open: CORRUPT. Errors name the variable. */

@@ -2,11 +2,12 @@
 """Variables that jobs share: the next attempt gets a new value, secrets stay encrypted, and chronosctl takes them from standard input."""
 import os
 import signal
+import subprocess
 import unittest
 from pathlib import Path
 
 from support.ctl import DIFFERENT, NOT_FOUND, REFUSED, USAGE, CtlCase
-from support.harness import Node, TestCase, wait_for
+from support.harness import BUILD, Node, TestCase, wait_for
 from support.members import QuickCluster
 
 KEYS = ["0123456789abcdef" * 4, "fedcba9876543210" * 4]
@@ -61,6 +62,8 @@ class Variables(TestCase):
             self.assertIn("secrets.key_file", first.put("/api/v1/variables/PW", {"value": "s3cret", "secret": True}).json["detail"])
             by_name = first.put("/api/v1/variables/DB_PASSWORD", {"value": "s3cret"}).json
             self.assertEqual((by_name["value"], "key" in by_name, by_name["warning_details"][0]["code"]), ("********", False, "secret_not_encrypted"))
+            rotated = subprocess.run([BUILD / "bin/chronosctl", "-s", f"127.0.0.1:{first.port}", "variable", "rotate"], capture_output=True, text=True)
+            self.assertEqual((rotated.returncode, rotated.stdout, "secrets.key_file" in rotated.stderr), (1, "", True), rotated)
             for node in (first, second):
                 path = node.work / "keys"
                 path.write_text(KEYS[0] + "\n")

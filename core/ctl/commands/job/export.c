@@ -272,10 +272,9 @@ static void examine_item(struct secrets *secrets, enum kind kind, cJSON *job, bo
     buffer_init(&places, MASKED_TEXT_MAX);
     buffer_init(&safe, 8 * MASKED_TEXT_MAX);
     if (name != NULL && kind == KIND_VARIABLE && json_has_true(job, "secret"))
-        complain(
-            NULL,
-            "variable \"%s\": the export has no value; on another cluster, run: chronosctl variable set %s --secret",
-            name, name);
+        complain(NULL,
+                 "variable \"%s\": the export has no value; on another cluster, run: chronosctl variable set %s%s",
+                 name, name, json_has_true(job, "secret_by_name") ? "" : " --secret");
     if (name != NULL && job_append_references(&places, job) > 0) {
         append_job(&secrets->references, name, &places);
         secrets->reference_count++;

@@ -126,13 +126,13 @@ static bool wants_by_name(const struct variable_edit *v)
     if (v->wanted.says_secret && v->wanted.is_secret)
         return has_secret_name && v->wanted.is_by_name;
     if (v->wanted.says_secret)
-        return has_secret_name && !v->has_marks; /* the document could not say that it is public */
+        return false;
     return v->present != NULL ? v->before.is_by_name : has_secret_name;
 }
 
 static void finish_document(const struct variable_edit *v)
 {
-    if (v->has_marks)
+    if (v->has_marks || !v->after.is_secret)
         variable_append_mark(v->edit->name, &v->after, &v->edit->written);
     resource_append_tags(v->edit);
 }
@@ -167,7 +167,8 @@ static enum status try_key(struct variable_edit *v, struct state_view *view, str
     if (status != STATUS_CONFLICT)
         return status;
     warnings_add(&v->edit->warnings, "secret_not_encrypted", "/value",
-                 "is masked because of its name, but stored unencrypted: %s. Then run chronosctl variable rotate",
+                 "is masked because of its name, but stored unencrypted: %s. Once that is solved, chronosctl variable "
+                 "rotate encrypts it",
                  err->message);
     return STATUS_OK;
 }
@@ -314,7 +315,8 @@ static enum status build_variable(struct resource_edit *edit, struct state_view 
 static bool show_marks(cJSON *json)
 {
     const bool is_by_name = variable_document_is_by_name(json_get_text(json, "name"), json);
-    cJSON_DeleteItemFromObjectCaseSensitive(json, VARIABLE_PUBLIC);
+    if (!is_by_name)
+        cJSON_DeleteItemFromObjectCaseSensitive(json, VARIABLE_BY_NAME);
     if (!is_by_name || json_has_true(json, "secret"))
         return true;
 
