@@ -170,7 +170,7 @@ strict() {
         refuses inside rm /etc/chronos/installation.yaml &&
         says "security.strict: server.http.address 0.0.0.0:8080 listens beyond this machine" errors &&
         refuses inside sed -i 's/^    address: 0.0.0.0:8080/    address: 127.0.0.1:8080/' /etc/chronos/chronos.yaml &&
-        says "security.strict: every account of this machine can run commands" errors && ! errors | grep -F "became leader" &&
+        says "security.strict: this node runs commands, but its HTTP API requires no token" errors && ! errors | grep -F "became leader" &&
         inside chronos-setup tokens && restart && until_true 30 ctl job list
 }
 newer_data() {

@@ -8,8 +8,6 @@
 #include "ctl/commands/overview.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
-#include "lib/base/messages/warnings.h"
-#include "lib/base/text/safe.h"
 #include "ctl/commands/problem/mute.h"
 
 enum { STATUS_PROBLEMS = 10 };
@@ -33,17 +31,6 @@ static void append_drift(struct invocation *invocation, const cJSON *answer)
                    "\nDrift: %lld %s changed outside of the files; the next apply of the source undoes that.\n", count,
                    count == 1 ? "document was" : "documents were");
     (void)listing_show(invocation, (struct layout){.columns = columns}, rows); /* the output notes a failure */
-}
-
-/* It is no problem, because a cluster may be built that way on purpose. */
-static void append_open_port(struct invocation *invocation, const cJSON *cluster)
-{
-    for (struct warning_reader reader = warnings_of(cluster); warnings_next(&reader);)
-        if (strcmp(reader.warning.code, "cluster_port_open") == 0) {
-            buffer_append_string(&invocation->out, "\nWarning: ");
-            text_append_safe(&invocation->out, reader.text, strlen(reader.text), TEXT_ONE_LINE);
-            buffer_append_char(&invocation->out, '\n');
-        }
 }
 
 static int show_values(struct invocation *invocation, struct overview *overview, cJSON *drift)
@@ -94,7 +81,6 @@ static int run_status(struct invocation *invocation)
         overview_append(invocation, &overview, &invocation->out);
         mutes_append(invocation, NULL);
         append_drift(invocation, drift);
-        append_open_port(invocation, overview.cluster);
     } else if (invocation->format == FORMAT_NAME) {
         append_names(invocation, json_get(overview.attention, "attention"));
     } else {

@@ -227,10 +227,17 @@ static void answer_asterisk(struct http_server *server, struct http_token token)
     http_respond(server, token, &response);
 }
 
-static void describe_peer(struct connection *connection, struct http_request *request)
+/* A plain proxy_pass of nginx adds no forwarding header. But it asks HTTP/1.0 to close, which that does anyway. */
+static bool is_from_nginx(const struct request_head *head)
 {
+    return head->is_version_1_0 && !head->keep_alive && http_header_get(&head->request, "Connection").data != NULL;
+}
+
+static void describe_peer(struct connection *connection, struct request_head *head)
+{
+    struct http_request *request = &head->request;
     request->is_loopback_peer = connection->is_loopback;
-    if (connection->has_user && request_is_relayed(request))
+    if (connection->has_user && (request_is_relayed(request) || is_from_nginx(head)))
         connection->has_user = false; /* for its later requests too */
     request->has_user = connection->has_user;
     request->user = connection->user;
@@ -245,7 +252,7 @@ static void dispatch(struct connection *connection, struct request_head *head, s
     struct slot *slot = &server->slots[connection->slot];
     slot->generation++;
     request->token = (struct http_token){connection->slot, slot->generation};
-    describe_peer(connection, request);
+    describe_peer(connection, head);
     request->is_late = server_is_late(server);
     request->body = body;
     request->body_left_out = connection->body_left_out;
@@ -346,7 +353,7 @@ static bool take_head(struct connection *connection, struct bytes block, size_t 
         memcpy(connection->request_id, head->request.request_id, sizeof connection->request_id);
     else
         make_request_id(connection);
-    describe_peer(connection, &head->request); /* `admit` must see the same caller as the handler */
+    describe_peer(connection, head); /* `admit` must see the same caller as the handler */
     bool has_body = head->is_chunked || head->content_length > 0;
     connection->body_part = has_body && server->config.kept_part != NULL ? server->config.kept_part(&head->request) : 0;
     connection->body_factor =

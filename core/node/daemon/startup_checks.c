@@ -158,9 +158,9 @@ enum status checks_shell(const struct config *config, bool is_start, config_repo
         return STATUS_OK;
     enum status status = error_set(
         err, STATUS_INVALID,
-        "security.strict: every account of this machine can run commands as this node, since the HTTP API "
-        "requires no token; set auth.tokens_file (`chronosctl token generate NAME` makes a token and its "
-        "line), or executors.shell: false, or security.strict: false%s",
+        "security.strict: this node runs commands, but its HTTP API requires no token; set auth.tokens_file "
+        "(`chronosctl token generate NAME` makes a token and its line), or executors.shell: false, or "
+        "security.strict: false%s",
         is_start ? "" : "; a copy of the configuration is checked without the installation.yaml beside the original");
     report(arg, err->message);
     return status;

@@ -23,6 +23,7 @@ HERE, HERE_V6 = "10.77.0.1", "fd77::1"
 PORT = 8080
 LINK = re.compile(r"#/sign-in/first/(\w+)")
 PASSWORD = "the-password-of-a-job"
+PIPED = ("bash", "-c", 'exec "$@" > >(cat) 2>&1', "bash")
 TOKEN = "t" * 40
 TRUSTED = {"CHRONOS_SECURITY_TRUSTED_NETWORK": "true"}
 PROBES = {"GET /health", "GET /live", "GET /ready", "GET /version", "GET /metrics"}
@@ -172,7 +173,8 @@ class Api(DoorCase):
     def local_strangers(self, node):
         return {"another account": account("127.0.0.1"), "the Unix socket": account(node.work / "api.sock"),
                 "nginx of another account": self.nginx(8081, "nobody nogroup"),
-                "nginx of root": self.nginx(8082, "root", "proxy_set_header X-Forwarded-For $remote_addr;")}
+                "a plain nginx of root": self.nginx(8083, "root"),
+                "nginx of root": self.nginx(8082, "root", "proxy_http_version 1.1; proxy_set_header X-Forwarded-For $remote_addr;")}
 
     def call_each_route(self, node, strangers):
         """Returns, for each stranger, the routes that did not ask for a token."""
@@ -283,7 +285,9 @@ class Api(DoorCase):
     def test_the_refusal_says_how_to_get_a_token(self):
         create = ("job", "create", "--name", "a", "--schedule", "@yearly", "--command", "true")
         with HandStarted():
-            advice = re.search(r"`chronosctl ([^`]+)`", self.ctl(*create, user=NOBODY, code=1))[1]
+            refusal = self.ctl(*create, user=NOBODY, code=1)
+            self.assertEqual(refusal.count("CHRONOS_TOKEN"), 1, refusal)
+            advice = re.search(r"`chronosctl ([^`]+)`", refusal)[1]
             token = re.search(r"chr_\w+", self.ctl(*shlex.split(advice)))[0]
             self.ctl(*create, user=NOBODY, CHRONOS_TOKEN=token)
             self.ctl("token", "delete", "NAME")
@@ -308,6 +312,61 @@ class Owner(DoorCase):
             node.create(name="a", schedule="@yearly", command="true")
             self.sign_in(node)
             self.assertEqual(node.log_path.stat().st_mode & 0o077, 0)
+
+    def follow_the_log(self, node, user=0):
+        advice = wait_for(lambda: re.search(r"logs no link.*`chronosctl ([^`]+)`", node.log()), "the advice")[1]
+        self.assertNotRegex(node.log(), LINK)
+        token = re.search(r"chr_\w+", self.ctl(*shlex.split(advice), user=user))[0]
+        self.assertEqual(account("127.0.0.1").role({"Authorization": f"Bearer {token}"}), "administrator")
+
+    def test_a_pipe_gets_no_link(self):
+        self.addCleanup(shutil.rmtree, f"/tmp/chronos-{ALICE}")
+        for user, environment in ((0, {}), (ALICE, {"SUDO_UID": str(ALICE)})):
+            with self.subTest(environment), HandStarted(environment=environment, wrapper=PIPED) as node:
+                self.follow_the_log(node, user)
+                node.stop()
+
+    def test_the_file_of_another_user_gets_no_link(self):
+        with self.of_user(ALICE) as node:
+            self.follow_the_log(node, ALICE)
+
+        node = HandStarted()
+        node.log_path.touch(0o600)
+        os.chown(node.log_path, NOBODY, NOBODY)
+        with node:
+            self.follow_the_log(node)
+
+    def test_a_configured_log_file_becomes_private(self):
+        node = HandStarted()
+        node.log_path.touch(0o644)
+        node.environment["CHRONOS_LOGGING_OUTPUT"] = str(node.log_path)
+        with node:
+            self.sign_in(node)
+            self.assertEqual(node.log_path.stat().st_mode & 0o077, 0)
+
+    def test_a_restarted_node_with_jobs_logs_no_link(self):
+        with HandStarted() as node:
+            node.create(name="a", schedule="@yearly", command="true")
+            node.stop()
+            self.follow_the_log(node.start())
+
+    def test_a_terminal_gets_the_link(self):
+        reader, terminal = os.openpty()
+        node = HandStarted(prepare=lambda: os.dup2(terminal, 2))
+        with open(node.log_path, "ab") as log, subprocess.Popen(["cat"], stdin=reader, stdout=log) as screen:
+            try:
+                with node:
+                    self.sign_in(node)
+            finally:
+                screen.terminate()
+                os.close(reader)
+                os.close(terminal)
+
+    def test_the_log_of_a_container_gets_the_link(self):
+        node = HandStarted(wrapper=(*PIPED, "unshare", "--pid", "--mount-proc", "--kill-child")).spawn()
+        self.addCleanup(node.close)
+        self.addCleanup(node.kill9)
+        self.sign_in(node)
 
     def test_after_sudo_the_user_has_a_token_file_and_a_link(self):
         self.addCleanup(shutil.rmtree, f"/tmp/chronos-{ALICE}")
@@ -362,7 +421,7 @@ class ClusterPort(DoorCase):
 
     def test_an_existing_node_admits_only_through_the_api(self):
         first = self.member(0, HERE).start()
-        self.assertIn(f"the cluster port {HERE}:7000 is open to all", self.ctl("status", "--check"))
+        self.assertEqual(self.ctl("status", "--check").count(f"the cluster port {HERE}:7000 is open to all"), 1)
         first.stop()
         self.require_tokens(first).start()
         wait_for(lambda: "without a token" in self.ctl("status", CHRONOS_TOKEN=TOKEN), "the problem")

@@ -526,7 +526,7 @@ class StartTest(ConfigCase):
 
     def test_commands_without_tokens(self):
         """security.strict refuses them, except on a data directory of 0.1.0, which allowed them. A trusted network gets a warning."""
-        warning, refusal = "insecure: every account of this machine can run commands", "security.strict: every account of this machine"
+        warning, refusal = "insecure: every account of this machine can run commands", "security.strict: this node runs commands"
         config = "security: {strict: true}\n"
         refused = self.node(config)
         refused.spawn()

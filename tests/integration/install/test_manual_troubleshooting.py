@@ -45,7 +45,7 @@ class Starts(ManualCase):
         host.shell("systemctl stop other; rm /etc/chronos/installation.yaml /etc/chronos/tokens")
 
         config.write_text(right.replace("0.0.0.0", "127.0.0.1") + "security: {strict: true}\n")
-        self.refuses(host, 78, page.says("security.strict: every account of this machine can run commands"))
+        self.refuses(host, 78, page.says("security.strict: this node runs commands, but its HTTP API requires no token"))
         host.shell(page["setup tokens"])
         self.starts(host)
 

@@ -487,6 +487,7 @@ class Page(PageCase):
             page.sees("0 jobs")
             page.press("Sign out")
             page.sees("Sign in to Chronos")
+            page.sees("If the node's log has a sign-in link, open it")
 
     def test_a_token_ends(self):
         """What was written is still there after the next sign-in."""

@@ -1,11 +1,14 @@
 #include "node/api/access/first_sign_in.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/auth/owner_token.h"
 #include "lib/base/logging.h"
+#include "lib/base/process/socket_owner.h"
 #include "node/api/access/access_internal.h"
 #include "node/api/request/users.h"
 #include "state/resources/rows.h"
@@ -68,29 +71,59 @@ static bool is_empty(const struct api *api)
     return !has_data;
 }
 
-/* With `chronos 2>node.log`, each account could usually read the link. False: it still can. */
-static bool hide_log(const struct config *config)
+/* Only the container's runtime reads the output of process 1. */
+static bool is_log_of_container(const struct stat *log)
 {
-    const bool is_stdout = strcmp(config->logging.output, "stdout") == 0;
-    if (!is_stdout && strcmp(config->logging.output, "stderr") != 0)
-        return true; /* the node has created the file */
-
-    const int fd = is_stdout ? STDOUT_FILENO : STDERR_FILENO;
-    struct stat file;
-    if (fstat(fd, &file) != 0)
-        return false;
-    if (!S_ISREG(file.st_mode) || (file.st_mode & (S_IRGRP | S_IROTH)) == 0)
-        return true;
-    return fchmod(fd, file.st_mode & S_IRWXU) == 0;
+    static const char *const outputs[] = {"/proc/1/fd/1", "/proc/1/fd/2"};
+    struct stat output;
+    for (size_t i = 0; i < sizeof outputs / sizeof *outputs; i++)
+        if (stat(outputs[i], &output) == 0 && output.st_dev == log->st_dev && output.st_ino == log->st_ino)
+            return true;
+    return false;
 }
 
-/* The owner of such a node has other ways in, so a missing link needs no warning. An owner whom the node cannot
- * recognize needs the link at each start. */
+/* False: other accounts may read what is written to `fd`. A pipe or socket can end anywhere, as in the file of `tee` or
+ * in the journal. */
+static bool make_private(int fd)
+{
+    struct stat log;
+    if (fstat(fd, &log) != 0)
+        return false;
+    if (!S_ISREG(log.st_mode))
+        return isatty(fd) || is_log_of_container(&log);
+    if (!user_is_own_or_root(log.st_uid) && log.st_uid != owner_token_user())
+        return false;
+    return (log.st_mode & (S_IRGRP | S_IROTH)) == 0 || fchmod(fd, log.st_mode & S_IRWXU) == 0;
+}
+
+static bool hide_log(const char *output)
+{
+    if (strcmp(output, "stdout") == 0)
+        return make_private(STDOUT_FILENO);
+    if (strcmp(output, "stderr") == 0)
+        return make_private(STDERR_FILENO);
+
+    const int fd = open(output, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const bool is_private = make_private(fd);
+    (void)close(fd); /* nothing was written */
+    return is_private;
+}
+
+/* The owner of a node without tokens can always use chronosctl, so a missing link is no warning. An owner whom the node
+ * cannot recognize gets the link at each start. */
 static bool may_offer_to_owner(const struct api *api)
 {
-    if (!api->has_owner_token && !is_empty(api))
-        return false;
-    return hide_log(api->config.config);
+    const bool is_too_late = !api->has_owner_token && !is_empty(api);
+    if (!is_too_late && hide_log(api->config.config->logging.output))
+        return true;
+
+    LOG_INFO(
+        "this node logs no link that signs in",
+        LOG_STRING("reason", is_too_late ? "it has data" : "other accounts may read this log"),
+        LOG_HINT("if the web page asks for a token, run `chronosctl token create NAME --role administrator` here"));
+    return false;
 }
 
 /* The code is in the fragment, which browsers and link previews do not send. Each logging.level shows the line. */

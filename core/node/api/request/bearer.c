@@ -246,7 +246,7 @@ static enum status check_stranger(const struct caller *caller, const struct rout
         err, STATUS_UNAUTHENTICATED, "token_needed", NO_SUBJECT,
         "a token is needed: without one, this node trusts only its own user and root on its machine, "
         "and no proxy or webhook. One of them can run `chronosctl token create NAME --role %s` there. "
-        "Put the token into CHRONOS_TOKEN, or send the header \"Authorization: Bearer <token>\"",
+        "To use that token, send the header \"Authorization: Bearer <token>\"",
         role_name((enum role)(route->flags & ROUTE_ROLE)));
 }
 

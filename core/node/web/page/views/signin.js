@@ -102,6 +102,9 @@ export function SignIn() {
     ways.includes("password") &&
       h("p", null, h("button", {type: "button", onClick: () => setWithToken(!withToken)}, withToken ? "Use a name and a password" : "Use a token")),
     server.caller && h("p", null, h("button", {type: "button", onClick: goOnReading}, "Go on without signing in")), // who may read
-    withToken && h("p", {className: "quiet"}, "An administrator makes a token with ", h("code", null, "chronosctl token create NAME"), "."),
+    withToken && h("p", {className: "quiet"},
+      "If the node's log has a sign-in link, open it. Otherwise an administrator creates a token with ",
+      h("code", null, "chronosctl token create NAME --role ROLE"), ".",
+    ),
   );
 }
