@@ -282,6 +282,15 @@ class Acceptance(Case):
         self.trigger("backup")
         self.assertEqual(self.warnings("warning_kind"), ["output"])
 
+    def test_a_run_does_not_show_an_accepted_warning(self):
+        self.job("backup")
+        self.prints(NOT_FOUND)
+        for accepted in *self.warnings("warning_id"), "missing_command":
+            self.out("job", "update", "backup", "--accepted-warning", accepted)
+            run = self.api("GET", "/executions/" + self.prints(NOT_FOUND))
+            self.assertNotIn("did not find", json.dumps(run))
+        self.assertIn("warning", self.api("GET", "/executions/" + self.prints(TRACEBACK.format("KeyError"))))
+
     def test_a_typo_is_refused(self):
         self.job("backup")
         for word in ("ouput", "output-", "output-3f2a9c1", "output-3F2A9C1B", "-3f2a9c1b", 'output","x'):

@@ -39,6 +39,7 @@ struct success {
     bool is_watched; /* a crontab line, whose host mails the output itself */
     bool is_idle;    /* it had nothing to do */
     bool has_job;    /* false: the job may be deleted */
+    bool is_excused; /* the job has accepted the warning of its report, so the run does not show it */
     const struct run_report *report;
     struct run_warning warning; /* the caller sets what describes the run */
     const char *mark;           /* a warning for the run that its report lacks; NULL: none */
@@ -149,6 +150,12 @@ static uint32_t error_lines_beyond(const struct run_report *report, enum warning
     return has_own_lines && !breaks_silence ? report->warning.error_lines.beyond_id : 0;
 }
 
+static void excuse(const struct apply *a, struct success *success)
+{
+    enum { LEVEL_EXCUSED_RUNS = 10 }; /* before it, a run keeps an accepted warning of its report */
+    success->is_excused = a->level >= LEVEL_EXCUSED_RUNS && report_has_warning(success->report);
+}
+
 /* Fills in the id and the text of the success's warning, unless that is one for error words. The id stays "" if it has
  * none, or an accepted one. *ret_error_lines is the hash of the other lines with error words, or 0. */
 static enum status classify(struct apply *a, struct success *success, uint32_t *ret_error_lines)
@@ -168,13 +175,16 @@ static enum status classify(struct apply *a, struct success *success, uint32_t *
         breaks_silence = false;
     if (kind == WARNING_NONE || list_has(accepted, warning_kind_name(kind)))
         kind = breaks_silence ? WARNING_OUTPUT : WARNING_NONE;
-    if (kind == WARNING_NONE)
+    if (kind == WARNING_NONE) {
+        excuse(a, success);
         return STATUS_OK;
+    }
 
     struct run_warning *warning = &success->warning;
     warning_id_format(kind, hash_of_warning(report, kind, breaks_silence), warning->id);
     if (list_has(accepted, warning->id)) {
         warning->id[0] = '\0';
+        excuse(a, success);
         *ret_error_lines = error_lines_beyond(report, kind, breaks_silence);
         return STATUS_OK;
     }
@@ -385,10 +395,13 @@ enum status warnings_judge_run(struct apply *a, struct open_run *run, const stru
     TRY(or_absent(judge(a, &success)));
 
     /* A run shows one warning, so the mark replaces one that is accepted. */
+    struct attempt_record *last = &run->history[run->history_count - 1];
     if (success.mark != NULL && report_has_warning(report))
-        (void)snprintf(run->history[run->history_count - 1].error, ERROR_TEXT_SIZE, "%s", success.mark);
+        (void)snprintf(last->error, ERROR_TEXT_SIZE, "%s", success.mark);
     else if (success.mark != NULL)
         end->warning = success.mark;
+    else if (success.is_excused)
+        last->cause[0] = last->error[0] = '\0';
     return STATUS_OK;
 }
 
@@ -417,6 +430,8 @@ enum status warnings_judge_host_run(struct rollout *r, struct host_run *run, con
     if (success.mark != NULL) {
         memcpy(run->facts.cause, WARNING_MARK, sizeof WARNING_MARK);
         (void)snprintf(run->error, sizeof run->error, "%s", success.mark);
+    } else if (success.is_excused) {
+        run->facts.cause[0] = run->error[0] = '\0';
     }
     return STATUS_OK;
 }
