@@ -15,7 +15,7 @@ struct run_output_value {
     char *value;         /* NULL: not set */
     size_t size;
     bool is_optional;
-    bool is_list;  /* the command is strict, and a step takes its items from this output */
+    bool is_list;  /* a step takes its items from this output of a webhook or a strict command */
     bool is_loose; /* its line in the file was indented, or had `export` or a space before "=" */
 };
 

@@ -72,6 +72,15 @@ static bool has_nul(const char *at, const char *end)
     return false;
 }
 
+/* Some services send an array as a text, which the step with `each` reads too. */
+static bool is_array(const cJSON *value)
+{
+    cJSON *inner = cJSON_IsString(value) ? cJSON_ParseWithOpts(value->valuestring, NULL, true) : NULL;
+    const bool has_array = cJSON_IsArray(value) || cJSON_IsArray(inner);
+    cJSON_Delete(inner);
+    return has_array;
+}
+
 static bool take(struct run_outputs *outputs, size_t index, const cJSON *document, const char *text, char *why,
                  size_t why_size)
 {
@@ -87,6 +96,13 @@ static bool take(struct run_outputs *outputs, size_t index, const cJSON *documen
                        : string == NULL ? "null"
                                         : "a text with NUL",
                        pointer);
+        return false;
+    }
+    if (outputs->items[index].is_list && !is_array(found)) {
+        (void)snprintf(why, why_size,
+                       "the output %.70s is a list, and the value at \"%.120s\" is not a JSON array; the run's output "
+                       "has the response",
+                       name, pointer);
         return false;
     }
     run_outputs_set(outputs, name, strlen(name), string != NULL ? string : text,

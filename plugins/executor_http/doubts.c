@@ -44,18 +44,6 @@ static bool has_false_success(const cJSON *json)
     return cJSON_IsFalse(cJSON_GetObjectItem(json, "success")) || cJSON_IsFalse(cJSON_GetObjectItem(json, "ok"));
 }
 
-bool body_denies_success(const char *data, size_t size)
-{
-    if (memmem(data, size, "false", strlen("false")) == NULL) {
-        return false; /* Most responses need no parsing. */
-    }
-
-    cJSON *json = cJSON_ParseWithLength(data, size);
-    const bool denies_success = has_false_success(json);
-    cJSON_Delete(json);
-    return denies_success;
-}
-
 static bool json_reports_failure(const char *data, size_t size)
 {
     /* Most responses have none of these words, and need no parsing. */

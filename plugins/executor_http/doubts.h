@@ -6,9 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* True if the body is a JSON object whose `ok` or `success` is false. That sign is certain. */
-bool body_denies_success(const char *data, size_t size);
-/* The warning of such a body, and of one whose `status` is "error" or "failed", which may be about something else. */
+/* The warning of a body that denies its success (denial.h), which is certain, and of one whose `status` is "error" or
+ * "failed", which may be about something else. */
 #define DOUBT_OF_REPORTED_FAILURE                                                                                      \
     "the status is good, but the JSON body reports a failure; with assert.json, such a run fails"
 

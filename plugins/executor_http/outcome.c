@@ -300,7 +300,7 @@ static bool accepts_failure(const struct transfer *t, const char *warning, const
 }
 
 /* The check of a job without `assert`. */
-static bool is_free_of_failure(const struct transfer *t, const char *body, char *why, size_t size)
+static bool is_free_of_failure(const struct transfer *t, char *why, size_t size)
 {
     char room[DOUBT_SIZE];
     const char *php_error = doubt_of_body_end(&t->body_end, room);
@@ -311,7 +311,7 @@ static bool is_free_of_failure(const struct transfer *t, const char *body, char 
 
     /* A long body has the warning about its field `error` instead. */
     const bool accepts_error = t->doubt == t->doubt_room && warning_is_accepted(t->job.accepted_warnings, t->doubt);
-    if (accepts_error || !body_denies_success(body, t->answer_size)) {
+    if (accepts_error || !t->denial.is_found) {
         return true;
     }
     return accepts_failure(t, DOUBT_OF_REPORTED_FAILURE, REPORTS_FAILURE, why, size);
@@ -325,9 +325,9 @@ static bool is_good_body(const struct transfer *t, long status, const char *body
     }
     if (!t->is_notification) {
         /* A job that lists a status such as 409 in success_codes expects the body of an error. */
-        return status >= 300 || is_free_of_failure(t, body, why, size);
+        return status >= 300 || is_free_of_failure(t, why, size);
     }
-    if (body_denies_success(body, t->answer_size)) {
+    if (t->denial.is_found) {
         (void)snprintf(why, size, REPORTS_FAILURE);
         return false;
     }

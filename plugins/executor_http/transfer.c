@@ -15,10 +15,9 @@
 
 enum {
     STATUS_BAD_REQUEST = 400,
-    SHARED_REPEATS = 2, /* later repeats open a connection, whose first request a working server accepts */
-    KEEPALIVE_S = 60,   /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
-    FAILURE_BYTES_MAX = 64 << 10, /* of a body that may report a failure, with a stack trace */
-    DRAIN_BYTES = 8 << 20         /* read beyond the output limit, so that the connection can be reused */
+    SHARED_REPEATS = 2,   /* later repeats open a connection, whose first request a working server accepts */
+    KEEPALIVE_S = 60,     /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
+    DRAIN_BYTES = 8 << 20 /* read beyond the output limit, so that the connection can be reused */
 };
 #define RETRY_AFTER_MAX_MS (INT64_C(24) * 3600 * 1000)
 
@@ -104,15 +103,14 @@ static bool will_redirect(const struct transfer *t, long status)
     return t->job.follow_redirects && t->has_location && is_redirect_status(status) && t->redirects < REDIRECTS_MAX;
 }
 
-/* Keeps the beginning of the content for assertions, for outputs, and to find a reported failure. */
+/* Keeps the beginning of the content for assertions and for outputs. */
 static void keep_answer(struct transfer *t, const char *data, size_t size)
 {
     size_t room = t->answer_room == 0 ? 4096 : t->answer_room;
-    const bool needs_all = assertions_exist(&t->job.assertions) || t->job.outputs.count > 0 || t->is_notification;
-    const size_t limit = needs_all ? (size_t)ANSWER_CHECKED_MAX : (size_t)FAILURE_BYTES_MAX;
 
-    size = size < limit - t->answer_size ? size : limit - t->answer_size;
-    if (t->answer_lost) {
+    size = size < ANSWER_CHECKED_MAX - t->answer_size ? size : ANSWER_CHECKED_MAX - t->answer_size;
+    const bool is_needed = assertions_exist(&t->job.assertions) || t->job.outputs.count > 0;
+    if (!is_needed || t->answer_lost) {
         return;
     }
     while (room <= t->answer_size + size) {
@@ -150,6 +148,7 @@ static size_t on_body(char *data, size_t one, size_t size, void *arg)
         if (!t->has_body && t->doubt == NULL) {
             t->doubt = doubt_of_body(data, size, t->doubt_room);
         }
+        denial_read(&t->denial, data, size);
         body_end_add(&t->body_end, data, size);
         t->has_body = true;
     }
@@ -520,6 +519,7 @@ bool transfer_prepare(struct transfer *t)
     t->retry_after_ms = 0;
     t->curl_error[0] = t->denied[0] = '\0';
     t->answer_size = 0;
+    t->denial = (struct denial){.is_found = false};
     t->answer_lost = t->has_response = t->is_handle_clean = false;
     watch_stream(t);
     return set_limits(t) && set_protocol(t) && set_reuse(t) && set_callbacks(t) && set_method(t) && set_request(t);

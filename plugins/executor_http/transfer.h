@@ -6,6 +6,7 @@
 #include <chronos/ext/draft/claim.h>
 
 #include "breaker.h"
+#include "denial.h"
 #include "doubts.h"
 #include "groups.h"
 #include "http_job.h"
@@ -82,6 +83,7 @@ struct transfer {
     const char *doubt; /* about the last response; see doubts.h */
     char doubt_room[DOUBT_SIZE];
     struct body_end body_end;
+    struct denial denial;
     bool has_location, has_body, cut;
     bool is_resolved, has_begun_tls;
     bool sent, repeat_refused; /* see on_send */

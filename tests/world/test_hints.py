@@ -14,7 +14,8 @@ RESPONSES = {
     "/get-only": (405, {}, b""),
     "/refused": (200, {}, b'{"data": {}, "status": "error"}'),
     "/not-ok": (200, {}, b'{"ok": false}'),
-    "/long-not-ok": (200, {}, b'\n{"trace": "' + b"a" * 50000 + b'", "Success": false}'),
+    "/long-not-ok": (200, {}, b'\n{"trace": "' + b'a\\"}\\\\' * 300000 + b'", "d": [{"a": 1}], "Success" : false }'),
+    "/not-ok-and-long": (200, {}, b'{"ok":false,"d":"' + b"x" * 70000 + b'"}'),
     "/exists": (409, {}, b'{"ok": false}'),
     "/bots": (200, {}, b"<html><noscript>This site requires Javascript</noscript>"),
     "/locked": (200, {}, b'\n{"error": "database is locked"}'),
@@ -24,7 +25,8 @@ RESPONSES = {
     **{f"/empty-{i}": (200, {}, body) for i, body in enumerate((
         b'{"error": null}', b'{"error": ""}', b'{"error": {}}', b'{"error": false}', b'{"error": "None"}',
         b'{"error": {"code": 0, "message": "OK"}}',
-        b'{"error":{"code":0,"message":""}}', b'{"error": {"details": [], "cause": {"id": null}}}', b'{"last": {"error": "a"}}', b"No Fatal error: all is well"))},
+        b'{"error":{"code":0,"message":""}}', b'{"error": {"details": [], "cause": {"id": null}}}', b'{"last": {"error": "a"}}', b"No Fatal error: all is well",
+        b'{"last": {"a": 1, "ok": false}, "ok": true}', b'{"said": "\\",\\"ok\\":false,"}', b'[{"ok": false}]', b'{"ok": "false", "is ok": false}'))},
     "/cached": (200, {"Age": "86400"}, b"done"),
     "/fine": (200, {"Age": "0"}, b'{"status": "ok", "errors": 0, "last": {"status": "error"}, "dry_run": false}'),
 }
@@ -229,15 +231,16 @@ class Hints(CtlCase):
         receiver = self.enterContext(Receiver(lambda path, nth: RESPONSES[path]))
         self.fleet = self.enterContext(FleetWithWebhooks(self.node))
         self.fleet.add("web-1")
-        for path, words in (("/not-ok", "reports a failure"), ("/long-not-ok", "reports a failure"), ("/php", "PHP"), ("/php-text", "PHP")):
+        for path, words in (("/not-ok", "reports a failure"), ("/long-not-ok", "reports a failure"), ("/not-ok-and-long", "reports a failure"),
+                            ("/php", "PHP"), ("/php-text", "PHP")):
             for place in {}, {"placement": {"hosts": ["web-1"]}}:
                 with self.subTest(path, **place):
                     url = receiver.url + path
                     run = self.run_once(webhook=url, accepted_warnings=["output", "executor-00000000"], **place)
                     self.assertEqual((run["status"], words in run["error"]), ("failed", True), run)
                     self.out("job", "update", run["job_name"], "--add-accepted-warning", advised_id(run))
-                    self.assertEqual(self.fleet.run(run["job_name"])["status"], "success")
-                    self.assertEqual(self.run_once(webhook=url, accepted_warnings=["executor"], **place)["status"], "success")
+                    for accepted in self.fleet.run(run["job_name"]), self.run_once(webhook=url, accepted_warnings=["executor"], **place):
+                        self.assertEqual((accepted["status"], accepted.get("warning"), accepted.get("error")), ("success", None, None))
         self.assertEqual(self.node.get("/api/v1/attention").json.get("run_warnings", []), [])
 
     def test_the_ids_that_jobs_have_stored_keep_their_results(self):

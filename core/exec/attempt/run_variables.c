@@ -153,7 +153,8 @@ static bool begin_list(struct run_variables *variables, const struct attempt *at
     const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
     if (values.accepted_warnings != NULL)
         variables->params[variables->count++] = make_param(PARAM_ACCEPTED_WARNINGS, NULL, values.accepted_warnings);
-    if (values.lists != NULL && strict_run_is_wanted(dispatcher_component(attempt->dispatcher)->id, run))
+    const char *executor = dispatcher_component(attempt->dispatcher)->id;
+    if (values.lists != NULL && (strcmp(executor, "http") == 0 || strict_run_is_wanted(executor, run)))
         variables->params[variables->count++] = make_param(PARAM_LISTS, NULL, values.lists);
 
     run->params = variables->params;
@@ -163,7 +164,8 @@ static bool begin_list(struct run_variables *variables, const struct attempt *at
 
 bool run_variables_give_rules(struct run_variables *variables, const struct attempt *attempt, struct chronos_run *run)
 {
-    if (run_values_of(buffer_bytes(&attempt->values)).accepted_warnings == NULL)
+    const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
+    if (values.accepted_warnings == NULL && values.lists == NULL)
         return true;
     return begin_list(variables, attempt, 0, run);
 }

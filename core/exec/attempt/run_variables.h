@@ -21,7 +21,7 @@ bool executor_takes_run_variables(const char *executor);
  * out of memory. */
 must_use bool run_variables_give(struct run_variables *variables, const struct attempt *attempt,
                                  struct chronos_run *run);
-/* The same for an executor that takes no variables: it gets only the accepted warnings. */
+/* The same for an executor that takes no variables: it gets only the accepted warnings and the lists. */
 must_use bool run_variables_give_rules(struct run_variables *variables, const struct attempt *attempt,
                                        struct chronos_run *run);
 void run_variables_deinit(struct run_variables *variables);

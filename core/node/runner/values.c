@@ -323,11 +323,11 @@ static enum status add_lists(struct state_view *view, const struct open_run *run
     return words->failed ? error_no_memory(err) : STATUS_OK;
 }
 
-/* Finds the outputs of a command from which a step below it takes its items. */
+/* Finds the outputs of a command or webhook from which a step below it takes its items. */
 static enum status find_lists(const struct runner *runner, const struct job *job, const struct open_run *run,
                               struct buffer *words, struct error *err)
 {
-    if (job->outputs.size == 0 || !command_is_among(job->executor, " shell kubernetes "))
+    if (job->outputs.size == 0 || !command_is_among(job->executor, " shell kubernetes http "))
         return STATUS_OK;
 
     struct state_view view;
