@@ -90,6 +90,11 @@ class ItemsCase(Case):
     def alerts(self):
         return [(event["event"], event["job"]) for event in self.events()]
 
+    def ctl_says(self, *words, code=0):
+        done = subprocess.run([BUILD / "bin" / "chronosctl", "--server", f"http://{self.node.address()}", *words], check=False, capture_output=True, text=True)
+        self.assertEqual(done.returncode, code, done)
+        return done.stdout + done.stderr
+
     def edit(self, job, **fields):
         self.api("PATCH", f"/jobs/{job}", fields)
 
@@ -247,15 +252,39 @@ class Lists(ItemsCase):
     def test_a_webhook_must_give_an_array(self):
         value = None
         source = self.enterContext(Receiver(lambda path, nth: (200, {}, json.dumps({"customers": value}).encode())))
-        self.node.create(name="list", schedule="@manually", webhook=source.url, outputs={"list": "/customers"})
+        self.node.create(name="list", schedule="@manually", webhook=source.url, outputs={"list": "/customers"}, retry_policy={"max_attempts": 2})
         self.step("extract", depends_on=["list"], params=["who"], each="${output:list.list}")
         self.step("report", depends_on=["extract"], gather=True)
-        for value in "try again later", "", 7, False, {"who": "a"}:
-            self.assertEqual((self.play()[0], self.did()), ("failed", []), value)
-            self.assertIn("not a JSON array", self.node.executions("extract")[0]["error"])
+        for value in "try again later", "", 7, False, {"who": "a"}, "[429] slow down":
+            self.start()
+            self.node.clock.step(120)
+            self.assertEqual((self.end()[1]["list"], self.did()), ("failed", []), value)
+            run = self.node.executions("list")[0]
+            self.assertEqual(("not a JSON array" in run["error"], len(run["attempts"])), (True, 2))
         value = []
-        self.resume(**{"from": ["list"]})
+        self.ctl_says(*re.search("to go on: chronosctl (.*)", self.ctl_says("round", "get", self.round))[1].split())
+        self.node.clock.step(1)
         self.assertEqual((self.end()[0], self.did()), ("success", ["report"]))
+        value = '["a"]'
+        self.assertEqual((self.play()[0], self.did()), ("success", ["extract-a", "report"]))
+
+    def test_the_advice_for_the_invalid_list_of_a_last_step_gets_a_new_one(self):
+        self.step("list", LISTS, outputs=["list", "token"])
+        self.step("extract", depends_on=["list"], params=["who"], each="${output:list.list}")
+        for had_items in False, True:
+            self.lists("b" if had_items else "a\na")
+            self.play()
+            if had_items:
+                self.lists("a\na")
+                self.resume(**{"from": ["list"]})
+                self.end()
+            self.resume(status=409)
+            [advice] = re.findall("chronosctl (.*)", self.ctl_says("round", "get", self.round))
+            self.lists("a")
+            self.did()
+            self.ctl_says(*advice.split())
+            self.node.clock.step(1)
+            self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["extract-a", "list"], []))
 
     def test_an_item_stays_text(self):
         self.pipeline("$(touch x)\n`touch x`;touch x")
@@ -363,8 +392,7 @@ class ChangedOutputs(ItemsCase):
         self.add_output(written)
 
     def follow(self, text):
-        words = re.search("chronosctl (.*)", text)[1].split()
-        subprocess.run([BUILD / "bin" / "chronosctl", "--server", f"http://{self.node.address()}", *words], check=True, capture_output=True)
+        self.ctl_says(*re.search("chronosctl (.*)", text)[1].split())
         self.node.clock.step(1)
         self.assertEqual((self.end()[0], [value for _, _, value in self.gathered()], self.problems()), ("success", ["5"] * 3, []))
 
@@ -374,7 +402,9 @@ class ChangedOutputs(ItemsCase):
         error = self.node.executions("report")[0]["error"]
         self.assertIn(words, error)
         self.resume(status=409)
-        self.follow(error)
+        advice = re.search("to go on: (.*)", self.ctl_says("round", "get", self.round))[1]
+        self.assertIn(advice, error)
+        self.follow(advice)
 
     def test_a_retry_of_the_round_is_refused(self):
         self.break_an_item()
@@ -391,9 +421,18 @@ class ChangedOutputs(ItemsCase):
         self.break_an_item()
         self.follow(f"chronosctl round retry {self.round} --from extract --all")
 
-    def test_a_retry_of_the_item_fails_the_gathering_step(self):
+    def test_a_retry_of_the_item_is_refused(self):
         self.break_an_item()
-        self.resume(self.item("b"))
+        self.resume(self.item("b"), status=409)
+        [problem] = self.problems()
+        said = [self.ctl_says("retry", target, code=1) for target in ("extract", "load", problem["id"])]
+        said += [re.search("to go on: (.*)", self.ctl_says("round", "get", one))[1] for one in (self.round, self.item("b"))]
+        [advice] = {re.search("chronosctl .*", text)[0] for text in (*said, problem["command"])}
+        self.follow(advice)
+
+    def test_an_item_that_is_repeated_from_a_step_fails_the_gathering_step(self):
+        self.break_an_item()
+        self.resume(self.item("b"), **{"from": ["load"]})
         self.the_gathering_step_fails("2 of 3 items have succeeded without the output load.cents")
 
     def test_an_edit_during_the_round_fails_the_gathering_step(self):

@@ -2177,6 +2177,7 @@ types:
     expected_at?: time - the expected end of an open round, based on the usual durations
     deadline?: Deadline - the most urgent deadline of its steps
     can_resume?: boolean - true if the round has steps that `resume` would repeat by default; not in lists
+    resume_command?: text - with `can_resume`, the command that helps if a resume without `from` would be refused because of a list or the outputs of its items
     steps?: list of Step - parents come first
     is_truncated?: boolean - steps, edges or outputs are left out
   Correction:

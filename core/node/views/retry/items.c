@@ -9,6 +9,7 @@
 #include "lib/base/messages/cause.h"
 #include "lib/base/value_reference.h"
 #include "model/lineage.h"
+#include "model/scope.h"
 #include "node/views/rounds/items.h"
 #include "state/rows/members.h"
 #include "state/sets/items.h"
@@ -248,24 +249,48 @@ static enum status check_gathered(struct round_reader *r, const struct resume_re
                            output.job.name, output.name, output.lacking, remedy);
 }
 
+static enum status check_reader(struct round_reader *r, const struct resume_request *request,
+                                const struct resume_plan *plan, uint64_t serial, char remedy[PROBLEM_REMEDY_SIZE])
+{
+    struct job_spec reader = {.serial = 0};
+    uint64_t fan_out = 0;
+    TRY(or_absent(state_get_spec(r->view, serial, &reader, r->err)));
+    TRY(state_find_fan_out(r->view, serial, &fan_out, r->err));
+    if (fan_out != 0 && fan_out != serial)
+        return STATUS_OK; /* It reads the outputs of its own item. */
+
+    for (const char *use = NULL; (use = texts_next(reader.rules.value_uses, use)) != NULL;)
+        TRY(or_absent(check_gathered(r, request, plan, use, remedy)));
+    return STATUS_OK;
+}
+
 /* Checks the outputs of items that the steps of the plan read. */
 static enum status check_readers(struct round_reader *r, const struct resume_request *request,
                                  const struct resume_plan *plan, char remedy[PROBLEM_REMEDY_SIZE])
 {
-    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++) {
-        if (step->action != RESUME_RUN && step->action != RESUME_FOLLOW)
-            continue;
-
-        struct job_spec reader = {.serial = 0};
-        uint64_t fan_out = 0;
-        TRY(or_absent(state_get_spec(r->view, step->serial, &reader, r->err)));
-        TRY(state_find_fan_out(r->view, step->serial, &fan_out, r->err));
-        if (fan_out != 0 && fan_out != step->serial)
-            continue; /* It reads the outputs of its own item. */
-        for (const char *use = NULL; (use = texts_next(reader.rules.value_uses, use)) != NULL;)
-            TRY(or_absent(check_gathered(r, request, plan, use, remedy)));
-    }
+    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++)
+        if (step->action == RESUME_RUN || step->action == RESUME_FOLLOW)
+            TRY(check_reader(r, request, plan, step->serial, remedy));
     return STATUS_OK;
+}
+
+/* The success of an item starts the steps that gather in its parent round. With `from`, the retry may give this item
+ * the output that it lacks. */
+static enum status check_readers_of_parent(struct round_reader *r, const struct resume_request *request,
+                                           char remedy[PROBLEM_REMEDY_SIZE])
+{
+    if (request->from_count > 0 || !round_other_is_visible(r, &r->round.row.parent))
+        return STATUS_OK;
+
+    struct round_reader parent = {.view = r->view, .scope = r->scope, .err = r->err, .round.id = r->round.row.parent};
+    const struct resume_plan no_steps = {.count = 0};
+    __attribute__((cleanup(lineage_deinit))) struct lineage below;
+    lineage_init(&below, r->view, &children_table);
+    lineage_add_links(&below, (uint64_t)r->round.row.first);
+    for (const struct relative *at = lineage_next(&below, NULL); at != NULL; at = lineage_next(&below, at))
+        if (scope_has_job(r->view, at->serial, r->scope))
+            TRY(check_reader(&parent, request, &no_steps, at->serial, remedy));
+    return below.status && below.status != STATUS_TOO_MANY ? lineage_error(&below, r->err) : STATUS_OK;
 }
 
 enum status retry_check_items(struct round_reader *r, const struct resume_request *request,
@@ -274,6 +299,8 @@ enum status retry_check_items(struct round_reader *r, const struct resume_reques
     ret_remedy[0] = '\0';
     if (r->round.row.has_summaries)
         TRY(check_readers(r, request, plan, ret_remedy));
+    if (round_is_item(&r->round.row))
+        TRY(check_readers_of_parent(r, request, ret_remedy));
     if (request->mark_count == 0) /* a mark can supply another list */
         return check_list(r, plan, ret_remedy);
 

@@ -183,7 +183,9 @@ enum status items_find_invalid_list(struct round_reader *r, uint64_t serial, str
     struct job_spec spec;
     struct step_row step;
     TRY(state_get_step(r->view, &r->round.id, serial, &step, r->err));
-    if (step.summary != SUMMARY_NO_LIST || step.end.status != RUN_FAILED || step.open > 0)
+    /* Only a step with dependents gets SUMMARY_NO_LIST. */
+    const bool has_no_list = (uint64_t)step.fan_out == serial && !step_has_items(&step);
+    if (!has_no_list || step.end.status != RUN_FAILED || step.open > 0)
         return STATUS_NOT_FOUND;
 
     struct job_row source;

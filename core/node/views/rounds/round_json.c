@@ -9,6 +9,7 @@
 #include "node/job/json_slice.h"
 #include "model/scope.h"
 #include "node/views/private_params.h"
+#include "node/views/retry/items.h"
 #include "node/views/rounds/items.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/correction.h"
@@ -304,24 +305,32 @@ static enum status write_step(struct round_reader *r, struct graph *graph, const
     return status;
 }
 
-static bool can_resume(const struct round_reader *r)
+static void write_resume(struct round_reader *r, struct json_writer *w)
 {
-    const int64_t *counts = r->counts;
-    struct resume_plan plan = {.count = 0};
-    struct error ignored; /* a resume reports it */
     int64_t broken = 0;
     for (int status = 0; status < RUN_STATUS_COUNT; status++)
-        broken += status != RUN_PENDING && status != RUN_RUNNING && status != RUN_SUCCESS ? counts[status] : 0;
-    const bool works =
-        broken > 0 && round_plan_resume(r, &(struct resume_request){.from = NULL}, &plan, &ignored) == STATUS_OK;
+        broken += status != RUN_PENDING && status != RUN_RUNNING && status != RUN_SUCCESS ? r->counts[status] : 0;
+
+    const struct resume_request request = {.from = NULL};
+    struct resume_plan plan = {.count = 0};
+    struct error ignored; /* a resume reports it */
+    const bool can_resume = broken > 0 && round_plan_resume(r, &request, &plan, &ignored) == STATUS_OK;
+    write_flag(w, "can_resume", can_resume);
+
+    char remedy[PROBLEM_REMEDY_SIZE];
+    struct round_reader quiet = {.view = r->view, .scope = r->scope, .err = &ignored, .round = r->round};
+    if (can_resume && retry_check_items(&quiet, &request, &plan, remedy) && remedy[0] != '\0') {
+        char command[sizeof "chronosctl " + PROBLEM_REMEDY_SIZE];
+        (void)snprintf(command, sizeof command, "chronosctl %s", remedy);
+        json_member_string(w, "resume_command", command);
+    }
     resume_plan_deinit(&plan);
-    return works;
 }
 
 static enum status write_graph(struct round_reader *r, struct graph *graph, struct json_writer *w)
 {
     enum status status = begin_round(r, w);
-    write_flag(w, "can_resume", can_resume(r));
+    write_resume(r, w);
     graph_mark_critical(graph);
     begin_steps(w);
     for (uint32_t i = 0; i < graph->count && status == STATUS_OK; i++)
