@@ -306,6 +306,25 @@ class ConcurrencyCoversTheRound(BlockingCase):
             self.assertEqual(self.statuses(name), ["success", "success", "skipped", "success", "skipped", "pending"], name)
         self.assertEqual(self.statuses("queue_all"), ["success"] * 3 + ["pending"] * 3)
 
+    def test_each_view_says_that_a_run_waits_for_the_round(self):
+        self.takes(600)
+        self.pipeline("dump")
+        self.pipeline("free", concurrency_covers="run")
+        runs = []
+        for _ in range(3):
+            runs.append(self.node.trigger("dump")["id"])
+            self.step(2)
+        self.assertEqual(self.statuses("dump"), ["success", "pending", "skipped"])
+
+        for name, holds in ("dump", True), ("free", False), ("dump-load", False):
+            summary = self.node.get(f"/api/v1/jobs/{name}?overview=true").json["summary"]
+            self.assertEqual(any("one run waits for their round" in sentence for sentence in summary), holds, summary)
+        card, explained, skipped = (" ".join(self.out(*words).split()) for words in (("job", "get", "dump"), ("job", "explain", "dump"), ("run", "get", runs[2])))
+        self.assertIn("one run waits for their round", card)
+        self.assertIn(f"The step dump-load of the earlier round {runs[0]}", explained)
+        self.assertIn("still waiting for the end of a round", explained)
+        self.assertNotIn("was still running", card + explained + skipped)
+
     def test_what_holds_nothing_back(self):
         free = {"allow": {"concurrency": "allow"}, "run": {"concurrency_covers": "run"}, "off": {"one_round_at_a_time": False},
                 "team": {"tags": {"team": "a"}, "step": {"tags": {"team": "b"}}}, "approval": {}, "calls": {"calls": {"dependents": True}}}

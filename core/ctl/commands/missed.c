@@ -80,7 +80,7 @@ static void add_skipped_row(struct table *table, const cJSON *run)
     table_cell(table, CELL_PLAIN, "1");
     table_cell(table, CELL_PLAIN, reason);
     table_cell(table, CELL_PLAIN, json_get_string(run, "completed_at"));
-    if (rollout_was_missed(run) && json_get_string(run, "error") != NULL)
+    if ((rollout_was_missed(run) || reason_parse(reason) == REASON_OVERLAP) && json_get_string(run, "error") != NULL)
         table_cellf(table, CELL_PLAIN, "%s: %s", id != NULL ? id : "The run", json_get_string(run, "error"));
     else
         table_cellf(table, CELL_PLAIN, "%s was skipped. %s", id != NULL ? id : "The run",

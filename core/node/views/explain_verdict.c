@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/json_get.h"
+#include "model/scope.h"
 #include "node/views/host_runs.h"
 #include "node/views/quarantine.h"
 #include "lib/base/clock.h"
@@ -16,6 +17,7 @@
 #include "node/views/run_json.h"
 #include "state/resources/team.h"
 #include "state/rounds/correction.h"
+#include "state/rounds/read.h"
 #include "state/tables.h"
 
 enum { VERDICT_TEXT_MAX = 64 << 20 };
@@ -262,9 +264,37 @@ static enum status say_step(struct explain_context *e, const struct found_run *r
 
 static enum status say_pause(struct explain_context *e, struct verdict *verdict);
 
+/* NOT_FOUND: the run waits for no step that the caller sees. */
+static enum status say_round_in_front(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+{
+    struct state_view *view = e->timetable.view;
+    struct id front;
+    struct open_run step;
+    TRY(step_in_front_find(view, &run->execution, &front, e->err));
+    TRY(state_get_open(view, &front, &step, e->err));
+    if (e->scope == NULL || step.serial == e->timetable.job.serial || !scope_has_job(view, step.serial, e->scope))
+        return STATUS_NOT_FOUND;
+
+    char round[ID_TEXT_SIZE], id[ID_TEXT_SIZE];
+    struct job_spec spec;
+    id_format(EXECUTION_ID_PREFIX, run_round(&step), round);
+    id_format(EXECUTION_ID_PREFIX, &front, id);
+    TRY(state_get_spec(view, step.serial, &spec, e->err));
+    verdict_judge(verdict, EXPLAIN_WAITING, reason_name(REASON_WAITING));
+    verdict_say(verdict, "The step %s of the earlier round %s has not ended. It waits for the run %s.", spec.name,
+                round, id);
+    return STATUS_OK;
+}
+
 static enum status say_wait(struct explain_context *e, const struct found_run *run, enum reason reason,
                             struct verdict *verdict)
 {
+    if (reason == REASON_WAITING && run->trigger != TRIGGER_DEPENDENCY) {
+        const enum status of_round = say_round_in_front(e, run, verdict);
+        if (of_round != STATUS_NOT_FOUND)
+            return of_round;
+    }
+
     char text[ID_TEXT_SIZE];
     struct id front;
     const enum status status = run_in_front_find(e->timetable.view, &run->execution, &front, e->err);
@@ -305,6 +335,12 @@ static void say_calendar_times(const struct explain_context *e, const cJSON *exe
 /* A missing ping is no failed start, because that job starts elsewhere. */
 static void judge_unstarted(struct verdict *verdict, const struct found_run *run, enum reason reason, const char *error)
 {
+    if (reason == REASON_OVERLAP && error != NULL) { /* The run in front was waiting, and not running. */
+        verdict_judge(verdict, EXPLAIN_SKIPPED, reason_name(reason));
+        verdict_say(verdict, "It was skipped, because %s.", error);
+        return;
+    }
+
     const bool has_failed = found_run_failed_to_start(run) && reason != REASON_NO_PING;
     verdict_judge_reason(verdict, has_failed ? EXPLAIN_FAILED_TO_START : EXPLAIN_SKIPPED, reason);
     if (reason == REASON_PARENT && error != NULL)
@@ -334,7 +370,8 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
     } else if (run->status == RUN_PENDING) {
         status = say_wait(e, run, reason, verdict);
     } else if (run->status == RUN_SKIPPED || !has_started) {
-        judge_unstarted(verdict, run, reason, json_get_string(execution, "error"));
+        const bool is_about_hosts = reason == REASON_OVERLAP && json_get(execution, "hosts") != NULL;
+        judge_unstarted(verdict, run, reason, is_about_hosts ? NULL : json_get_string(execution, "error"));
     } else {
         verdict_judge(verdict, EXPLAIN_RAN, NULL);
         say_end(verdict, run, execution);

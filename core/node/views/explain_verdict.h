@@ -10,8 +10,9 @@ struct explain_context {
     const struct zone *zone; /* of the newest version */
     struct zone_loader zones;
     int64_t now_ms;
-    const char *host; /* the one that the caller asks about; NULL: none */
-    uint32_t *budget; /* jobs above this one that may still be looked at */
+    const char *host;          /* the one that the caller asks about; NULL: none */
+    uint32_t *budget;          /* jobs above this one that may still be looked at */
+    const struct scope *scope; /* of the caller; NULL: no other job is named for it */
     struct error *err;
 };
 

@@ -365,8 +365,8 @@ static void describe_detail(struct description *d)
         add_clause(d, "the host was lost during the run");
     else if (has_status(d, "cancelled") && d->reason == REASON_USER)
         continue_label(d, "by a person");
-    else if (d->reason == REASON_PARENT && error != NULL)
-        add_clause(d, error); /* The error names the parent. */
+    else if ((d->reason == REASON_PARENT || d->reason == REASON_OVERLAP) && error != NULL)
+        add_clause(d, error); /* The error names the parent, or what the run in front was waiting for. */
     else
         add_reason(d);
 }

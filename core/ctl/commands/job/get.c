@@ -194,6 +194,8 @@ static void append_skips(struct invocation *invocation, const cJSON *skips)
                    (int)json_get_int(skips, "runs", 0));
     if (reason == REASON_NO_NODE)
         buffer_append_string(&text, ", mainly because no node could run the job");
+    else if (reason == REASON_OVERLAP)
+        buffer_append_string(&text, ". The main reason: Another run of the job, or its round, had not ended.");
     else
         buffer_appendf(&text, ". The main reason: %s", reason_sentence(reason));
     card_add(invocation, "skipped", CELL_PLAIN, text.data);

@@ -30,9 +30,8 @@ struct window {
 struct explaining {
     struct explain_context context;
     struct window window;
-    struct found_runs runs;    /* of the window */
-    struct found_runs above;   /* times in it at which a job above this one ran or was due */
-    const struct scope *scope; /* of the caller */
+    struct found_runs runs;  /* of the window */
+    struct found_runs above; /* times in it at which a job above this one ran or was due */
     uint32_t budget;
     struct json_writer w;
 };
@@ -105,7 +104,7 @@ static void write_verdict(struct explaining *e, const struct verdict *verdict)
 {
     const struct timetable *timetable = &e->context.timetable;
     if (verdict->detail.size > 0)
-        private_params_cut_text((struct param_reader){timetable->view, e->scope, timetable->job.serial},
+        private_params_cut_text((struct param_reader){timetable->view, e->context.scope, timetable->job.serial},
                                 verdict->detail.data);
     json_member_string(&e->w, "result", explain_result_name(verdict->result));
     json_member_string(&e->w, "reason", verdict->reason);
@@ -309,9 +308,9 @@ static enum status answer(struct explaining *e, const char *at)
 enum status explain_write(const struct explain_query *query, struct state_view *view, struct buffer *out,
                           struct error *err)
 {
-    struct explaining e = {.context = {.now_ms = query->now_ms, .zones = query->zones, .err = err},
-                           .scope = &query->scope,
-                           .w = json_writer_on(out)};
+    struct explaining e = {
+        .context = {.now_ms = query->now_ms, .zones = query->zones, .scope = &query->scope, .err = err},
+        .w = json_writer_on(out)};
     e.context.budget = &e.budget;
     e.context.host = query->host[0] != '\0' ? query->host : NULL;
     enum status status =

@@ -19,6 +19,7 @@
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/nodes/match.h"
+#include "state/rounds/holds.h"
 #include "state/rounds/zone.h"
 #include "state/tables.h"
 #include "state/words/placement.h"
@@ -106,6 +107,25 @@ static void describe_limits(const struct job_spec *spec, struct buffer *out)
     buffer_append_string(out, overlaps[is_queued_step ? CONCURRENCY_QUEUE_ALL : spec->concurrency]);
     if (is_queued_step)
         buffer_append_string(out, " if a parent starts it, and is skipped otherwise");
+}
+
+/* Writes nothing if the job's rounds hold no run back. */
+static enum status describe_hold(struct state_view *view, const struct job_spec *spec, struct buffer *out,
+                                 struct error *err)
+{
+    enum round_hold hold;
+    TRY(state_choose_hold(view, spec->serial, &hold, err));
+    if (hold == HOLD_NONE && !spec->rules.one_round_at_a_time)
+        return STATUS_OK;
+
+    buffer_append_string(out, "if only later steps are still going, ");
+    if (hold == HOLD_NONE || spec->concurrency == CONCURRENCY_QUEUE_ALL || spec->rules.every_run_counts)
+        buffer_append_string(out, "a new run waits for their round");
+    else
+        buffer_append_string(out, "one run waits for their round, and the others are skipped");
+    if (hold != HOLD_NONE && spec->rules.has_hook)
+        buffer_append_string(out, ", but events of the hook do not wait for it");
+    return STATUS_OK;
 }
 
 /* This node knows its own sandbox and list, even before it has announced its users. */
@@ -203,6 +223,10 @@ enum status job_summary_append(const struct api *api, struct state_view *view, u
         describe_limits(&spec, &sentence);
         end_sentence(&w, &sentence);
     }
+
+    TRY(describe_hold(view, &spec, &sentence, err));
+    if (sentence.size > 0)
+        end_sentence(&w, &sentence);
 
     TRY(describe_end(api, &spec, &sentence, err));
     if (sentence.size > 0)
