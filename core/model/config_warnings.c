@@ -1,5 +1,6 @@
 #include "model/config_warnings.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -41,13 +42,41 @@ static void warn_of_unlisted(const char *text, const char *pointer, struct warni
     }
 }
 
+/* Such as "${secrets.KEY}" and "${var: KEY}". Terraform and Spring expand the first form, and bash the second. */
+static bool has_wrong_separator(const char *text)
+{
+    static const char *const forms[] = {"${secrets.", "${secret.", "${vars.", "${var.", "${env.", "${var: ", "${env: "};
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        const char *at = strstr(text, forms[i]);
+        if (at != NULL && (at == text || at[-1] != '$') && isalpha((unsigned char)at[strlen(forms[i])]))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the option has plain values, and no script or content. */
+static bool has_plain_values(const char *pointer)
+{
+    static const char *const options[] = {"/config/env", "/config/headers", "/config/auth", "/config/url",
+                                          "/config/password"};
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+        if (strncmp(pointer, options[i], strlen(options[i])) == 0)
+            return true;
+    return false;
+}
+
+static bool is_nearly_reference(const char *text, const char *pointer)
+{
+    return secret_text_has_near_miss(text) || (has_plain_values(pointer) && has_wrong_separator(text));
+}
+
 static void warn_of_references(const cJSON *value, const char *pointer, bool is_on_hosts, struct warnings *warnings)
 {
     char inner[ERROR_FIELD_SIZE];
     const cJSON *member;
     if (cJSON_IsString(value) && !is_on_hosts)
         warn_of_unlisted(value->valuestring, pointer, warnings);
-    if (cJSON_IsString(value) && secret_text_has_near_miss(value->valuestring))
+    if (cJSON_IsString(value) && is_nearly_reference(value->valuestring, pointer))
         warnings_add(
             warnings, "reference_stays_text", pointer,
             "looks like a reference to a secret but is plain text; write ${env:NAME} or ${var:NAME}, with letters, "

@@ -69,7 +69,8 @@ class Implied(CtlCase):
         self.assertEqual(self.node.create(name="typed", **WEBHOOK, body="a=1", headers={"content-type": "text/csv"})["config"]["headers"], {"content-type": "text/csv"})
 
     def test_only_a_form_gets_the_type_of_a_form(self):
-        bodies = {"text={{ .JobName }}&at=1": FORM, "q=a b": FORM, "level=info msg=done": None, "cpu,host=a load=1": None, '{"a": "b=c"}': None, "done": None}
+        bodies = {"text={{ .JobName }}&at=1": FORM, "q=a b": FORM, "level=info msg=done": None, "cpu,host=a load=1": None, '{"a": "b=c"}': None, "done": None,
+                  "YWJjZA==": None, "YWJjZGU=": None, "day=": FORM, "data=YWJjZA==": FORM}
         for i, (body, wanted) in enumerate(bodies.items()):
             self.assertEqual(at(self.node.create(name=f"body-{i}", **WEBHOOK, body=body), "config/headers/Content-Type"), wanted, body)
         self.assertNotIn("headers", self.patch("body-0", body='{"a": 1}')["config"])

@@ -35,6 +35,18 @@ def retried(command):
     return {"command": command, "timeout": "10m", "retry_policy": {"max_attempts": 3}}
 
 
+def with_env(command="run", **env):
+    return {"command": command, "env": env}
+
+
+def with_argv(*words):
+    return {"executor": "shell", "argv": list(words)}
+
+
+def mail(**texts):
+    return {"executor": "smtp", "config": {"host": "127.0.0.1", "from": "a@example.com", "to": ["b@example.com"], "subject": "a", "body": "b", **texts}}
+
+
 # The code, a command or the fields of a job, and the corrected text.
 MISTAKES = [
     ("shell_syntax", "if check; then backup", "fi"),
@@ -128,6 +140,23 @@ MISTAKES = [
     ("value_not_expanded", {"command": "run", "params": {"day": {"default": "$(date +%F)"}}}, None),
     ("value_not_expanded", {"command": "run", "params": {"day": {}}, "each": [{"day": "{{.ScheduledTime}}"}]}, None),
     ("use_repeating_interval", {"command": "run", "schedule": "0 9 * * FRI/2"}, "R/2035-01-05T09:00/P2W"),
+    ("use_repeating_interval", {"command": "run", "schedule": "0 9 * 1-6 FRI/3"}, None),
+    *(("argv_without_shell", with_argv("touch", word), "command: PROGRAM ARGUMENT ...") for word in ("/srv/b-$(date +%F).tgz", "/srv/$CHRONOS_SCHEDULED_DATE")),
+    ("foreign_template", with_argv("gpg", "${{ secrets.KEY }}"), "$CHRONOS_PARAM_NAME"),
+    ("foreign_template", "load {{ var.value.x }}", "$CHRONOS_PARAM_NAME"),
+    ("foreign_template", "# {{ params.day }}\nload {{ ds }}", "$CHRONOS_SCHEDULED_DATE"),
+    *(("foreign_template", with_env(A=value), "${var:NAME}") for value in ("${{ env.KEY }}", "${{ github.sha }}", '${{ secrets["KEY"] }}')),
+    *(("foreign_template", mail(body=f"Of {text}\n"), "{{.ScheduledTime}}") for text in ("{{ ds }}", "{{.Date}}", "{{.JobName}} {{.ScheduledDate}}")),
+    ("foreign_template", mail(subject="Of {{ params.day }}"), "${param:NAME}"),
+    *(("value_not_expanded", mail(**{option: f"Of {text}"}), "{{.ScheduledTime}}")
+      for option in ("subject", "body") for text in ("$(date +%F)", "$CHRONOS_SCHEDULED_DATE")),
+    *(("env_not_expanded", with_env(TARGET=value), None) for value in ("${BACKUP_KEY:-x}", "`cat /srv/a`")),
+    ("invalid_json", {"webhook": URL, "body": '{"d":{{.ScheduledTime}}}'}, '"{{.ScheduledTime}}"'),
+    ("webhook_not_expanded", {"webhook": URL, "body": '{"e":"$CHRONOS_SCHEDULED_DATE"}'}, "{{.ScheduledTime}}"),
+    ("webhook_not_expanded", {"webhook": URL, "body": '{"t":"${TOKEN}"}'}, "${var:NAME}"),
+    ("webhook_not_expanded", {"webhook": URL + "?d=$CHRONOS_SCHEDULED_DATE"}, "{{.ScheduledTime}}"),
+    ("unknown_parameter", with_parameter("run $CHRONOS_PARAM_customer"), "$CHRONOS_PARAM_CUSTOMER"),
+    ("reference_stays_text", with_env(A="${file:key}"), "${file:/path}"),
     ("unknown_advice", {"command": "run", "ignore_advice": ["every_minut"]}, "every_minute"),
 ]
 
@@ -173,15 +202,12 @@ SOUND = [
     "ssh -o 'ProxyCommand a | b' db1 backup",
     "docker system prune -af", "yes | docker volume prune", "docker exec app restic prune",
     f"wget -qO- {URL}", f"wget -N {URL}", f"wget {URL} && load",
+    "unbuffer docker exec -it a b", "run\n!", "# was {{ ds }}\nrun # and {{ params.day }}",
+    f"chronosctl job create x --schedule @daily --webhook {URL} --body '{{{{.ScheduledTime}}}}'",
+    with_argv("sh", "-c", "touch /srv/$CHRONOS_SCHEDULED_DATE"), with_argv("flock", "lock", "-c", "$HOME/run"), with_argv("ssh", "db1", "touch", "$(date +%F)"),
+    mail(subject="{{.JobName}} costs $5", body="{{ .ScheduledTime }} {{'{{'}}.Title}} {{other}}"),
+    {"webhook": URL, "body": '{"n": {{.Attempt}}, "$set": "$USD", "run": "ls $HOME"}'},
 ]
-
-
-def with_env(command="run", **env):
-    return {"command": command, "env": env}
-
-
-def with_argv(*words):
-    return {"executor": "shell", "argv": list(words)}
 
 
 # Each has the code of its error.
@@ -195,8 +221,10 @@ CANNOT_BE_RIGHT = [
     ("unknown_parameter", with_parameter('rm -r "/srv/$CHRONOS_PARAM_CUSTOMR"')), ("script_directory", 'cd "$(dirname "$0")" && ./run'),
     *(("foreign_template", command) for command in ("run {{ params.day }}", "run --day '{{ ds }}'", 'grep "${{ secrets.KEY }}" a')),
     *(("foreign_template", with_env(KEY=value)) for value in ("${{ secrets.KEY }}", "${{ env.KEY }}", "/srv/{{ ds }}", "{{.JobName}}")),
-    ("foreign_template", with_argv("run", "--day={{ ds }}")),
-    *(("reference_stays_text", with_env(KEY=value)) for value in ("${vault:a/b}", "${var:DB-PASS}", "${evn:KEY}", "${secret:key}", "${params.day}", "${param:day}")),
+    ("foreign_template", with_argv("run", "--day={{ ds }}")), ("foreign_template", {"webhook": URL, "body": '{"day": "{{ ds }}"}'}),
+    ("foreign_template", mail(body="Of {{.Date}}")), ("value_not_expanded", mail(subject="Of $(date +%F)")),
+    *(("reference_stays_text", with_env(KEY=value)) for value in ("${vault:a/b}", "${var:DB-PASS}", "${evn:KEY}", "${secret:key}",
+                                                                  "${secrets:KEY}", "${params.day}", "${param:day}")),
     ("reference_stays_text", {"webhook": URL, "headers": {"Authorization": "Bearer ${vault:a/b}"}}),
     *(("env_not_expanded", with_env(TARGET=value)) for value in ("$HOME/dumps", "$PATH:/opt/bin", "${APP}", "$BACKUP_DIR", "dump-$(date +%F)")),
     ("env_not_expanded", with_env(PGPASSWORD="$DB_PASSWORD")),
@@ -224,6 +252,8 @@ MAY_BE_RIGHT = [
     *(with_env(PASSWORD=value) for value in ("$ECRET99", "a-$XY9/b", "$2y$10$ABC/DE", "$argon2id$v=19$m=64,t=3$AB$CD", "x_$(k9", "$ANSIBLE_VAULT;1.1")),
     with_env(TOPIC="$SYS/broker/#"), with_env(LD_LIBRARY_PATH="$ORIGIN/../lib"), with_env(AWS_CONFIG_FILE="~/.aws/config"), with_env(NAMES="$A1 $HOME"),
     with_env(BORG_PASSCOMMAND="cat $HOME/key"), with_env('ssh db1 "ls $TARGET"', TARGET="$HOME/dumps"), with_env('rsync a "db1:$TO"', TO="$HOME/a"),
+    with_env(ANSIBLE_REMOTE_TMP="$HOME/.ansible/tmp"), with_env(npm_config_cache="${HOME}/.npm"), mail(body="Run: tar cf $(date +%F).tar a"),
+    {"webhook": URL, "body": '{"source":{"query":{"match":{"a":"{{params.q}}"}}}}'}, lenient("run\n!"),
     with_env(TEMPLATE="Hello {{ params.name }}"), with_env(LOG="${date:yyyy/MM}"), with_env(OTEL="$${env:PORT:-80}"),
     *({"webhook": URL + rest} for rest in ("?$filter=a%20eq%201&$top=5", "/$count", "?Qualifier=$LATEST", "/$web/a")),
     *({"webhook": URL, "body": body} for body in ("[ALERT] disk full", "{ user { id } }", '{"a": 1}\n{"a": 2}\n')),
@@ -351,7 +381,7 @@ class Mistakes(CtlCase):
 
 
 class Refusals(CtlCase):
-    BAD = document({"command": "docker system prune", "env": {"DAY": "{{ ds }}"}, "schedule": "0 9 * * FRI/2"})
+    BAD = document({"command": "docker system prune", "env": {"DAY": "{{ ds }}"}, "schedule": "0 9 * * FRI/2", "concurrency_covers": "run"})
     CODES = ["prune_needs_force", "foreign_template", "use_repeating_interval"]
 
     def new_node(self):
@@ -428,6 +458,47 @@ class Refusals(CtlCase):
         for name in "a", "b":
             self.ctl("job", "delete", name, "--yes")
         self.assertIn("[prune_needs_force]", "".join(self.ctl("job", "import", "-f", export)))
+
+    def test_the_export_of_a_new_job_is_no_excuse(self):
+        self.node.create(**document("true"))
+        copy = {**json.loads(self.out("job", "get", "a", "-o", "json")), "name": "b", "id": None}
+        copy["config"]["command"] = 'gpg --passphrase "${{ secrets.KEY }}" -c f'
+        self.assertIn("ignore_advice: [foreign_template]", "".join(self.ctl("job", "apply", "-f", self.file("b.json", json.dumps(copy)), code=REFUSED)))
+
+    def test_a_correction_fits_its_place(self):
+        for fields, words in ((with_env(A="${vars:KEY}"), "exactly var:"), (with_env(A="${VAR:KEY}"), "exactly var:"), (with_env(A="${var:A-B}"), "only letters"),
+                              (with_argv("run", "{{ ds }}"), "command in place of argv"), (with_argv("gpg", "${{ secrets.KEY }}"), "command in place of argv"),
+                              ({"command": "run", "schedule": "0 9 * 1-6 FRI/3"}, "months")):
+            self.assertIn(words, self.node.post("/api/v1/jobs", document(fields)).json["errors"][0]["message"])
+
+    def test_a_reference_with_a_wrong_separator_gets_a_warning(self):
+        for value in "${secrets.KEY}", "${var.KEY}", "${var: KEY}":
+            for fields, codes in (with_env(A=value), ["reference_stays_text"]), (f"echo '{value}' >main.tf", []):
+                details = self.node.post("/api/v1/jobs?dry_run=true", document(fields)).json.get("warning_details", [])
+                self.assertEqual([one["code"] for one in details if one["code"] == "reference_stays_text"], codes, fields)
+
+    def store_pipeline(self, command):
+        """Returns its file with another name for the parameter."""
+        jobs = [document("true", params={"day": {"default": "x"}}), {"name": "b", "depends_on": ["a"], **lenient(command)}]
+        self.ctl("job", "apply", "-f", self.file("jobs.json", json.dumps(jobs)))
+        jobs[0]["params"] = {"date": {"default": "x"}}
+        return jobs
+
+    def test_a_parameter_that_a_later_command_reads_is_in_use(self):
+        jobs = self.store_pipeline('echo "/data/$CHRONOS_PARAM_DAY"')
+        self.assertEqual(self.patch({"params": {"day": None}}), ["value_in_use"])
+        for changed in jobs, jobs[:1], [jobs[0], {**jobs[1], "description": "new"}]:
+            for command in "diff", "apply":
+                self.assertIn('the parameter "day"', "".join(self.ctl("job", command, "-f", self.file("jobs.json", json.dumps(changed)), code=REFUSED)))
+
+        jobs[1]["command"] = 'echo "/data/$CHRONOS_PARAM_DATE"'
+        self.ctl("job", "apply", "-f", self.file("jobs.json", json.dumps(jobs)), "--fail-on", "advice")
+
+    def test_a_parameter_that_a_later_command_can_do_without_gets_a_warning(self):
+        jobs = self.store_pipeline('echo "${CHRONOS_PARAM_DAY:-today}"')
+        self.assertIn('the parameter "day"', "".join(self.ctl("job", "apply", "--dry-run", "-f", self.file("jobs.json", json.dumps(jobs)))))
+        warnings = self.node.patch("/api/v1/jobs/a", {"params": {"day": None}}).json["warning_details"]
+        self.assertIn("parameter_missing", [one["code"] for one in warnings])
 
     def test_a_viewer_can_review_a_stored_job_whose_mistake_is_masked(self):
         job = document(with_env(TOKEN="${vault:a/b}x"))

@@ -69,13 +69,16 @@ static void advise(const struct schedule *schedule, union member member, int64_t
     format_interval(schedule->zone, first_ms, days, interval);
     const bool has_one_time_of_day = member.kind != MEMBER_CRON || (__builtin_popcountll(member.cron.minutes) == 1 &&
                                                                     __builtin_popcount(member.cron.hours) == 1);
+    const bool lacks_months = member.kind == MEMBER_CRON && __builtin_popcount(member.cron.months) < 12;
+    const bool is_whole = schedule->count == 1 && has_one_time_of_day && !lacks_months;
     const struct warning advice = {.code = "use_repeating_interval",
                                    .field = "/schedule",
-                                   .fix = schedule->count == 1 && has_one_time_of_day ? interval : NULL,
+                                   .fix = is_whole ? interval : NULL,
                                    .is_advice = true,
                                    .has_no_prefix = true};
-    warnings_put(warnings, &advice, "%s; to run every %" PRId64 " day%s at the same local time, write %s", fault, days,
-                 days == 1 ? "" : "s", interval);
+    warnings_put(warnings, &advice, "%s; to run every %" PRId64 " day%s at the same local time, write %s%s", fault,
+                 days, days == 1 ? "" : "s", interval,
+                 lacks_months ? ", and put the months into a calendar for `only`" : "");
 }
 
 static void advise_on_cron(const struct schedule *schedule, union member member, int64_t now_ms,

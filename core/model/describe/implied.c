@@ -9,6 +9,7 @@
 
 #define FORM_TYPE "application/x-www-form-urlencoded"
 #define TEXT_TYPE "text/plain; charset=utf-8"
+#define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define COVERS "concurrency_covers"
 
 /* A file may spell a boolean as text, such as "yes". */
@@ -40,13 +41,24 @@ static const char *find_blank(const char *body)
     return NULL;
 }
 
+/* Whether the only "=" signs are the padding of base64. Without a capital, "day=" is more likely an empty field. */
+static bool is_base64(const char *body)
+{
+    const size_t size = strspn(body, CAPITALS "abcdefghijklmnopqrstuvwxyz0123456789+/-_");
+    const size_t padding = strspn(body + size, "=");
+    const char *rest = body + size + padding;
+    if (rest[strspn(rest, "\r\n")] != '\0' || (size + padding) % 4 != 0)
+        return false;
+    return padding == 2 || strpbrk(body, CAPITALS) != NULL;
+}
+
 /* Whether the body is such as a=1&b=2. Log lines and metrics have "=" too, but spaces or newlines separate their pairs.
  */
 static bool sends_form(const cJSON *job)
 {
     const char *body = body_of(job);
     const size_t name_size = strcspn(body, "= \t\n{<\",");
-    if (name_size == 0 || body[0] == '[' || body[name_size] != '=')
+    if (name_size == 0 || body[0] == '[' || body[name_size] != '=' || is_base64(body))
         return false;
 
     const char *blank = find_blank(body);

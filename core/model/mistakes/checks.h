@@ -40,6 +40,8 @@ struct review {
      * the stored job has. */
     bool needs_proof;
 };
+/* Fills in `shell`. Free its script with script_deinit. */
+void review_read_script(struct review *review);
 
 /* A check may fill in each member. For the others, the row of the table applies. */
 struct mistake {
@@ -107,6 +109,7 @@ bool mistake_is_quoted(const struct script_token *token);
 /* Whether one of the job's schedules is due in each minute of an hour. */
 bool mistake_is_due_each_minute(const struct review *review);
 
+bool mistake_is_ignored(const cJSON *ignored, const char *code); /* `ignored` is the job's ignore_advice */
 /* False for a job whose mistakes were accepted before: an export, a rollback, or a line of a crontab. */
 bool mistakes_may_refuse(const struct mistakes_job *job);
 /* Whether the stored job has this text somewhere in that field, this value in that option, or the same script. */
@@ -118,6 +121,10 @@ bool mistake_is_stored_script(const struct review *review);
 bool mistake_names_code(const char *name);
 /* Whether the command may give the values of its variables to a shell, as eval and ssh do. */
 bool mistake_evaluates_values(const struct review *review);
+/* Returns the first form of a shell that gives a value of the run, such as $(date) or $CHRONOS_JOB_NAME; or NULL. */
+const char *mistake_find_run_value(const char *text);
+/* What a webhook or an e-mail has in place of that form. NULL: nothing. */
+const char *mistake_placeholder_for(const char *run_value);
 
 /* True if the job has the mistake. */
 typedef bool mistake_check(const struct review *review, struct mistake *out);

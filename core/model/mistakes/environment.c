@@ -1,6 +1,7 @@
 /* Checks for variables that nothing expands, or that mean something else in a job. */
 #include <ctype.h>
 #include <stdio.h>
+#include <strings.h>
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -109,17 +110,42 @@ bool finds_script_directory(const struct review *review, struct mistake *out)
 
 /* --- in options --- */
 
-/* Whether the text has $NAME or $(command) at its beginning or after a separator. */
+/* As in ${NAME:-x} and ${NAME:?}. */
+static bool has_operator(const char *dollar)
+{
+    const size_t size = dollar[1] == '{' ? strspn(dollar + 2, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") : 0;
+    return size >= 2 && dollar[2 + size] == ':' && strspn(dollar + 3 + size, "-=?+") > 0;
+}
+
+static bool has_backticks(const char *text)
+{
+    const char *at = strchr(text, '`');
+    if (at == NULL || (at > text && strchr(":/=-_", at[-1]) == NULL))
+        return false;
+    return (islower((unsigned char)at[1]) || at[1] == '/') && strchr(at + 1, '`') != NULL;
+}
+
+/* Whether the text has a variable or a command at its beginning or after a separator. */
 static bool expects_shell(const char *text)
 {
     char name[VARIABLE_SIZE];
     for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
         if (at > text && strchr(" :/=-_\"", at[-1]) == NULL)
             continue;
-        if (read_variable(at, name) || (at[1] == '(' && islower((unsigned char)at[2])))
+        if (read_variable(at, name) || has_operator(at) || (at[1] == '(' && islower((unsigned char)at[2])))
             return true;
     }
-    return false;
+    return has_backticks(text);
+}
+
+/* Whether the variable belongs to a program that expands variables in its settings, or to a script that starts one. */
+static bool may_be_expanded_by_reader(const char *name)
+{
+    static const char *const prefixes[] = {"ansible_", "npm_config_", "pnpm_", "yarn_", "spring_", "log4j_", "otel_"};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (strncasecmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+            return true;
+    return strstr(name, "_OPTS") != NULL;
 }
 
 /* Whether "$NAME" can hardly be anything but a variable. $SYS is a topic of MQTT, the linker reads $ORIGIN, and
@@ -281,6 +307,8 @@ bool finds_env_not_expanded(const struct review *review, struct mistake *out)
         if (command_is_among(variable->string,
                              " BASH_ENV ENV PS1 PS4 GIT_SSH_COMMAND ")) /* a shell expands these later */
             continue;
+        if (review->needs_proof && may_be_expanded_by_reader(variable->string))
+            continue;
         if (review->needs_proof && (mistake_evaluates_values(review) || !surely_expects_shell(review, "env", variable)))
             continue;
 
@@ -329,26 +357,52 @@ static bool is_value_for_shell(const struct review *review, const cJSON *option,
     return !review->needs_proof || surely_expects_shell(review, option->string, value);
 }
 
-static bool has_value_for_shell(const struct review *review, const cJSON *option)
+/* Returns the text, or NULL. */
+static const char *find_value_for_shell(const struct review *review, const cJSON *option)
 {
     const cJSON *value;
     cJSON_ArrayForEach(value, option)
         if (is_value_for_shell(review, option, value))
-            return true;
-    return is_value_for_shell(review, option, option);
+            return value->valuestring;
+    return is_value_for_shell(review, option, option) ? option->valuestring : NULL;
+}
+
+/* A body can have a script or a template for its receiver, so this is never proof, and needs a variable that begins a
+ * value. Returns the text from there on, or NULL. */
+static const char *find_variable_in_body(const struct review *review)
+{
+    const char *body = json_get_text(review->config, "body");
+    if (review->needs_proof)
+        return NULL;
+
+    char name[VARIABLE_SIZE];
+    for (const char *at = strchr(body, '$'); at != NULL; at = strchr(at + 1, '$')) {
+        const bool begins_value = at == body || strchr("\"=", at[-1]) != NULL;
+        if (begins_value && read_variable(at, name) && (at[1] == '{' || secret_name(name, strlen(name))))
+            return at;
+    }
+    return mistake_find_run_value(body);
 }
 
 bool finds_webhook_not_expanded(const struct review *review, struct mistake *out)
 {
-    static const char *const options[] = {"url", "headers", "auth"};
+    static const char *const options[] = {"url", "headers", "auth", "body"};
     if (review->job->is_blind)
         return false;
 
-    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
-        if (has_value_for_shell(review, json_get(review->config, options[i]))) {
-            (void)snprintf(out->field, sizeof out->field, "/config/%s", options[i]);
-            buffer_appendf(&out->subject, "$NAME or $(...) in %s", options[i]);
-            return true;
-        }
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        const char *text = strcmp(options[i], "body") == 0
+                               ? find_variable_in_body(review)
+                               : find_value_for_shell(review, json_get(review->config, options[i]));
+        if (text == NULL)
+            continue;
+
+        const char *run_value = mistake_find_run_value(text);
+        if (run_value != NULL && strcmp(options[i], "auth") != 0)
+            out->general_fix = mistake_placeholder_for(run_value);
+        (void)snprintf(out->field, sizeof out->field, "/config/%s", options[i]);
+        buffer_appendf(&out->subject, "$NAME or $(...) in %s", options[i]);
+        return true;
+    }
     return false;
 }

@@ -161,7 +161,7 @@ enum { CHECK_COUNT = sizeof checks / sizeof *checks };
 
 /* --- ignore_advice --- */
 
-static bool is_ignored(const cJSON *ignored, const char *code)
+bool mistake_is_ignored(const cJSON *ignored, const char *code)
 {
     const cJSON *item;
     JOB_FILE_EACH_REFERENCE(item, ignored) {
@@ -209,7 +209,7 @@ static void remove_ignored(const cJSON *ignored, struct warnings *warnings)
 
     warnings_deinit(warnings);
     for (struct warning_reader reader = warnings_of(all); warnings_next(&reader);)
-        if (!is_code(reader.warning.code) || !is_ignored(ignored, reader.warning.code))
+        if (!is_code(reader.warning.code) || !mistake_is_ignored(ignored, reader.warning.code))
             warnings_copy(warnings, &reader);
 }
 
@@ -396,7 +396,7 @@ static void try_to_refuse(const struct review *review, const struct check *check
     const bool is_of_script = check->field == NULL;
     if (!mistakes_may_refuse(review->job) || (is_of_script && mistake_is_stored_script(review)))
         return;
-    if (is_ignored(json_get(review->job->input, "ignore_advice"), check->code))
+    if (mistake_is_ignored(json_get(review->job->input, "ignore_advice"), check->code))
         return;
 
     struct review strict = *review;
@@ -404,7 +404,7 @@ static void try_to_refuse(const struct review *review, const struct check *check
     (void)run_check(&strict, NULL, check, NULL);
 }
 
-static void read_script(struct review *review)
+void review_read_script(struct review *review)
 {
     const char *executor = review->job->spec->executor;
     if (strcmp(executor, "shell") == 0)
@@ -419,7 +419,7 @@ static void read_script(struct review *review)
 void mistakes_warn(const struct mistakes_job *job, struct warnings *warnings)
 {
     struct review review = {.job = job, .config = json_get(job->input, "config"), .warnings = warnings};
-    read_script(&review);
+    review_read_script(&review);
     bool has_target[TARGET_COUNT];
     find_targets(&review, has_target);
 

@@ -5,12 +5,11 @@
 #include "lib/base/json_get.h"
 #include "lib/shell/calls.h"
 #include "model/mistakes/checks.h"
+#include "model/mistakes/lost_parameter.h"
 #include "state/rows/members.h"
 
-#define PREFIX "CHRONOS_PARAM_"
-
 enum {
-    VARIABLE_SIZE = sizeof PREFIX + 64,
+    VARIABLE_SIZE = sizeof PARAMETER_PREFIX + 64,
     READS_JUDGED_MAX = 64, /* each one may need a search of the pipeline */
     INNER_SCRIPTS_MAX = 16,
 };
@@ -30,7 +29,7 @@ static bool read_name(const char *dollar, char out[VARIABLE_SIZE])
 
 static bool has_prefix(const char *variable)
 {
-    return strncmp(variable, PREFIX, strlen(PREFIX)) == 0;
+    return strncmp(variable, PARAMETER_PREFIX, strlen(PARAMETER_PREFIX)) == 0;
 }
 
 /* Cuts a name that is too long. */
@@ -55,7 +54,7 @@ static enum mistakes_answer has_parameter(const struct review *review, const cha
 
 static void append_variable_of(const char *parameter, struct buffer *out)
 {
-    buffer_append_string(out, "$" PREFIX);
+    buffer_append_string(out, "$" PARAMETER_PREFIX);
     for (; *parameter != '\0'; parameter++)
         buffer_append_char(out, (char)toupper((unsigned char)*parameter));
 }
@@ -107,10 +106,15 @@ static bool reads_unknown_parameter(const struct review *review, const char *dol
     if (!read_name(dollar, variable) || !has_prefix(variable))
         return false;
 
-    const char *name = variable + strlen(PREFIX);
+    const char *name = variable + strlen(PARAMETER_PREFIX);
     const char *after = strstr(dollar, variable) + strlen(variable);
     const bool has_default = dollar[1] == '{' && *after != '}';
-    if (has_default || has_parameter(review, name) != MISTAKES_NO)
+    if (has_default)
+        return false;
+
+    const enum mistakes_answer answer = has_parameter(review, name);
+    const bool has_wrong_case = answer == MISTAKES_YES && strpbrk(name, "abcdefghijklmnopqrstuvwxyz") != NULL;
+    if (answer != MISTAKES_NO && !has_wrong_case)
         return false;
     if (json_get(json_get(review->config, "env"), variable) != NULL)
         return false;
@@ -120,7 +124,12 @@ static bool reads_unknown_parameter(const struct review *review, const char *dol
         return false;
 
     buffer_appendf(&out->subject, "$%s", variable);
-    advise_declared_name(review, name, out);
+    if (has_wrong_case) {
+        out->consequence = "is not set, because the variable of a parameter has only capitals";
+        append_variable_of(name, &out->fix);
+    } else {
+        advise_declared_name(review, name, out);
+    }
     return true;
 }
 

@@ -3,6 +3,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "lib/shell/calls.h"
 #include "model/mistakes/checks.h"
 
 static bool has_input(const struct review *review, const struct script_command *command)
@@ -41,13 +42,22 @@ static bool may_do_without_terminal(const struct script *script, const struct sc
     return !is_exec && script_find_argument(command, " -d ") != NULL;
 }
 
+static bool gets_terminal(const struct script_command *command)
+{
+    SCRIPT_EACH_CALL(call, command) {
+        if (strcmp(call.name, "unbuffer") == 0)
+            return true;
+    }
+    return false;
+}
+
 bool finds_docker_needs_terminal(const struct review *review, struct mistake *out)
 {
     if (review->shell.has_terminal)
         return false;
 
     SCRIPT_EACH_COMMAND(command, &review->shell.script) {
-        if (!script_command_is(command, " docker "))
+        if (!script_command_is(command, " docker ") || gets_terminal(command))
             continue;
         const struct script_token *verb = script_find_argument(command, " exec run compose ");
         if (verb == NULL || script_token_is(verb, " compose "))

@@ -213,7 +213,10 @@ bool finds_use_repeating_interval(const struct review *review, struct mistake *o
             continue;
 
         copy_interval(review->warnings, out);
-        if (out->fix.size == 0)
+        if (!is_any(expression.fields[MONTH]) || !is_any(expression.fields[DAY]))
+            mistake_only_explain(
+                "to count weeks, use a repeating interval, and put the months or days into a calendar for `only`", out);
+        else if (out->fix.size == 0)
             mistake_only_explain("to count weeks, use a repeating interval such as R/2027-03-19T09:00/P2W", out);
         return true;
     }

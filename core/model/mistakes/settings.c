@@ -25,9 +25,18 @@ bool finds_cpu_is_time(const struct review *review, struct mistake *out)
     return true;
 }
 
+/* Whether the placeholder gives a text that is no value of JSON without quotes. */
+static bool gives_text(const char *placeholder)
+{
+    const char *name = placeholder + 2 + strspn(placeholder + 2, " ");
+    return strncmp(name, ".ScheduledTime", 14) == 0 || strncmp(name, ".JobID", 6) == 0 ||
+           strncmp(name, ".ExecutionID", 12) == 0;
+}
+
 /* Writes 1 for each template and reference, because that is valid both within a string and as a value. Returns whether
- * one stands outside of a string, where its value can also be several members. */
-static bool fill_placeholders(const char *body, struct buffer *out)
+ * one stands outside of a string, where its value can also be several members. A placeholder that lacks
+ * its quotes becomes x, and gets its correction. */
+static bool fill_placeholders(const char *body, struct buffer *out, struct mistake *mistake)
 {
     bool is_in_string = false, has_bare_one = false;
     while (*body != '\0') {
@@ -40,8 +49,13 @@ static bool fill_placeholders(const char *body, struct buffer *out)
             continue;
         }
 
-        has_bare_one |= !is_in_string;
-        buffer_append_char(out, '1');
+        const bool lacks_quotes = is_template && !is_in_string && gives_text(body);
+        if (lacks_quotes) {
+            mistake->remedy = "put each placeholder for a text in quotes, as in";
+            mistake->general_fix = "\"{{.ScheduledTime}}\"";
+        }
+        has_bare_one |= !is_in_string && !lacks_quotes;
+        buffer_append_char(out, lacks_quotes ? 'x' : '1');
         body += strcspn(body, "}");
         body += strnlen(body, is_template ? 2 : 1);
     }
@@ -62,7 +76,6 @@ static bool is_broken_json(const char *text)
 
 bool finds_invalid_json(const struct review *review, struct mistake *out)
 {
-    (void)out;
     const char *body = json_get_text(review->config, "body");
     const char *type = cJSON_GetStringValue(cJSON_GetObjectItem(json_get(review->config, "headers"), "Content-Type"));
     body += strspn(body, " \t\r\n");
@@ -76,7 +89,7 @@ bool finds_invalid_json(const struct review *review, struct mistake *out)
         return false;
 
     buffer_clear(&text);
-    const bool has_bare_placeholder = fill_placeholders(body, &text);
+    const bool has_bare_placeholder = fill_placeholders(body, &text, out);
     if (text.failed != STATUS_OK)
         return false;
 

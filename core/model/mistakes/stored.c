@@ -18,6 +18,15 @@ static bool is_converted(const cJSON *input)
     return has_limits_of_line && json_has_string(input, "on_node_loss", "fail");
 }
 
+/* Whether the job has the defaults that only this release gives. Such a job has passed the checks, so a mistake in its
+ * export was written afterwards. One of these values alone can also come from an edit of an older job. */
+static bool is_of_this_release(const cJSON *input)
+{
+    const bool has_new_overlaps =
+        json_has_string(input, "concurrency_covers", "round") || json_has_string(input, "concurrency", "allow");
+    return has_new_overlaps && json_has_string(input, "on_node_loss", "retry_policy");
+}
+
 bool mistakes_may_refuse(const struct mistakes_job *job)
 {
     if (job->errors == NULL || job->defaults->keeps_mistakes)
@@ -27,7 +36,7 @@ bool mistakes_may_refuse(const struct mistakes_job *job)
     if (job->defaults->is_edited)
         return true;
 
-    const bool is_imported = job->stored == NULL && job_file_is_exported(job->input);
+    const bool is_imported = job->stored == NULL && job_file_is_exported(job->input) && !is_of_this_release(job->input);
     return !is_imported && !is_converted(job->input);
 }
 

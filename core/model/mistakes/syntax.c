@@ -37,12 +37,23 @@ static bool may_be_misread(const char *text)
     return false;
 }
 
+/* Bash accepts "!" without a command, and lib/shell does not. */
+static bool has_bare_negation(const struct script *script)
+{
+    for (const struct script_token *token = script->tokens; token->kind != WORD_END; token++)
+        if (script_token_is(token, " ! ") && (token[1].kind == WORD_END || script_token_is(token + 1, " ; \n ")))
+            return true;
+    return false;
+}
+
 bool finds_shell_syntax(const struct review *review, struct mistake *out)
 {
     const struct script *script = &review->shell.script;
     if (script->state != SCRIPT_INVALID)
         return false;
 
+    if ((review->needs_proof || review->shell.is_bash) && has_bare_negation(script))
+        return false;
     if (review->needs_proof && (may_be_misread(script->text) || ends_before_error(script)))
         return false;
 
@@ -224,6 +235,32 @@ static bool may_be_argument(const struct review *review, const cJSON *list, cons
     return next == NULL || is_value_of_option || !(isalpha((unsigned char)next[0]) || strchr("/.", next[0]) != NULL);
 }
 
+/* Whether this word lets a later one be a script, a pattern or a template. */
+static bool may_expand_later_words(const char *word)
+{
+    static const char programs[] = " ash awk bash chronosctl dash envsubst fish grep ksh make parallel perl pwsh rg"
+                                   " runuser screen sed sg sh su sudo systemd-run tmux watch zsh ";
+    return command_is_among(command_base_name(word), programs) || command_is_among(word, " -c -lc -ec --command ");
+}
+
+/* This is never proof, because any program may expand its arguments itself. */
+static bool has_word_for_shell(const cJSON *list)
+{
+    const cJSON *word;
+    cJSON_ArrayForEach(word, list) {
+        const char *text = word->valuestring;
+        if (may_expand_later_words(text))
+            return false;
+
+        const char *at = mistake_find_run_value(text);
+        if (at == NULL)
+            at = strstr(text, "$HOME/");
+        if (at != NULL && at < text + strcspn(text, " \n")) /* after a blank, the word is more likely a command */
+            return true;
+    }
+    return false;
+}
+
 bool finds_argv_without_shell(const struct review *review, struct mistake *out)
 {
     const bool is_container = review->shell.place == SCRIPT_IN_CONTAINER;
@@ -249,5 +286,10 @@ bool finds_argv_without_shell(const struct review *review, struct mistake *out)
         buffer_append_string(&out->subject, word->valuestring);
         return true;
     }
-    return false;
+
+    const bool may_have_shell = is_container && json_get_given(review->config, "exec") == NULL;
+    if (review->needs_proof || may_have_shell || !has_word_for_shell(list))
+        return false;
+    buffer_append_string(&out->subject, "the text $NAME or $(...)");
+    return true;
 }

@@ -53,6 +53,39 @@ bool mistake_evaluates_values(const struct review *review)
            has_evaluation(json_get(review->config, "args"));
 }
 
+/* --- values of the run --- */
+
+static bool begins_with(const char *text, const char *begin)
+{
+    return strncmp(text, begin, strlen(begin)) == 0;
+}
+
+const char *mistake_find_run_value(const char *text)
+{
+    for (const char *at = strpbrk(text, "$`"); at != NULL; at = strpbrk(at + 1, "$`")) {
+        const bool is_date = begins_with(at, "$(date") || begins_with(at, "`date");
+        const bool is_variable = begins_with(at, "$CHRONOS_") || begins_with(at, "${CHRONOS_");
+        if ((is_date || is_variable) && (at == text || at[-1] != '$'))
+            return at;
+    }
+    return NULL;
+}
+
+const char *mistake_placeholder_for(const char *run_value)
+{
+    static const char *const pairs[][2] = {
+        {"date", "{{.ScheduledTime}}"},      {"CHRONOS_SCHEDULED_", "{{.ScheduledTime}}"},
+        {"CHRONOS_PARAM_", "${param:NAME}"}, {"CHRONOS_JOB_NAME", "{{.JobName}}"},
+        {"CHRONOS_JOB_ID", "{{.JobID}}"},    {"CHRONOS_EXECUTION_ID", "{{.ExecutionID}}"},
+        {"CHRONOS_ATTEMPT", "{{.Attempt}}"}, {"CHRONOS_FENCING_NUMBER", "{{.FencingNumber}}"}};
+
+    const char *name = run_value + strspn(run_value, "$`({");
+    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
+        if (begins_with(name, pairs[i][0]))
+            return pairs[i][1];
+    return NULL;
+}
+
 /* --- the texts of the config --- */
 
 struct config_text {
@@ -98,9 +131,15 @@ static bool may_be_script(const struct config_text *text)
     return command_is_among(text->option, " command argv entrypoint args stdin ") || mistake_names_code(text->name);
 }
 
+static bool is_mail_text(const struct review *review, const char *option)
+{
+    return strcmp(review->job->spec->executor, "smtp") == 0 && command_is_among(option, " subject body ");
+}
+
 /* --- templates --- */
 
-/* Returns the first "{{" that one of the names follows, or NULL. A name without a final "." or "_" is a whole word. */
+/* Returns the first "{{" that one of the names follows, or NULL. A name without a final ".", "_" or "[" is a whole
+ * word. */
 static const char *find_template(const char *text, const char *const *names)
 {
     for (const char *at = strstr(text, "{{"); at != NULL; at = strstr(at + 1, "{{")) {
@@ -109,19 +148,20 @@ static const char *find_template(const char *text, const char *const *names)
             const size_t size = strlen(*name);
             if (strncmp(word, *name, size) != 0)
                 continue;
-            if (strchr("._", word[size - 1]) != NULL || script_name_size(word + size) == 0)
+            if (strchr("._[", word[size - 1]) != NULL || script_name_size(word + size) == 0)
                 return at;
         }
     }
     return NULL;
 }
 
+#define DATE_NAMES "ds", "ds_nodash", "ts_nodash", "execution_date", "logical_date", "data_interval_"
+
 /* Of GitHub Actions, Argo and Airflow. */
 static const char *find_foreign_template(const char *text)
 {
-    static const char *const names[] = {
-        "params.",   "inputs.",   "secrets.",       "vars.",        "var.value.",     "dag_run.", "ds",
-        "ds_nodash", "ts_nodash", "execution_date", "logical_date", "data_interval_", NULL};
+    static const char *const names[] = {"params.", "inputs.",  "secrets.", "vars.",    "var.value.", "params[",
+                                        "inputs[", "secrets[", "vars[",    "dag_run.", DATE_NAMES,   NULL};
     static const char *const after_dollar[] = {"env.", "github.", "matrix.", "needs.", "steps.", NULL};
 
     const char *at = find_template(text, names);
@@ -137,6 +177,46 @@ static const char *find_placeholder(const char *text)
     static const char *const names[] = {".ScheduledTime", ".JobID",         ".JobName", ".ExecutionID",
                                         ".Attempt",       ".FencingNumber", NULL};
     return find_template(text, names);
+}
+
+/* Such as {{.Date}}. The executor for webhooks refuses these itself. */
+static const char *find_unknown_placeholder(const char *text)
+{
+    static const char *const any[] = {".", NULL};
+    for (const char *at = find_template(text, any); at != NULL; at = find_template(at + 2, any)) {
+        const char *name = strchr(at, '.') + 1;
+        if (script_name_size(name) > 0 && !begins_with(name, "Event") && find_placeholder(at) != at)
+            return at;
+    }
+    return NULL;
+}
+
+static bool is_in_comment(const struct script *script, const char *at)
+{
+    const char *mark = at;
+    while (mark > script->text && *mark != '#' && *mark != '\n')
+        mark--;
+    if (*mark != '#')
+        return false;
+
+    for (const struct script_token *token = script->tokens; token->kind != WORD_END && token->begin <= at; token++)
+        if (at < token->end && (token->kind == WORD_PLAIN || script_is_redirection(token)))
+            return false;
+    return true;
+}
+
+static bool is_script(const struct review *review, const struct config_text *text)
+{
+    return review->shell.script.state == SCRIPT_VALID && review->shell.script.text == text->text;
+}
+
+static const char *find_outside_comments(const struct review *review, const struct config_text *text,
+                                         const char *(*find)(const char *))
+{
+    const char *at = find(text->text);
+    while (at != NULL && is_script(review, text) && is_in_comment(&review->shell.script, at))
+        at = find(at + strcspn(at, "\n"));
+    return at;
 }
 
 /* Whether the template at `at` is the whole text, all that a pair of quotes has, or the value after "=". */
@@ -155,10 +235,10 @@ static bool stands_alone(const char *text, const char *at)
 /* Programs that search for templates, write them, or expand them. */
 static bool handles_templates(const char *script)
 {
-    static const char *const parts[] = {"sed ",  "grep",     "awk ",     "perl ",   "rg ",      "ansible", "salt",
-                                        "helm ", "argo ",    "airflow",  "gh ",     "git ",     "j2",      "jinja",
-                                        "nomad", "mustache", "templat",  "gomplat", "--format", "render",  "tmpl",
-                                        ".tpl",  "replace",  "workflow", NULL};
+    static const char *const parts[] = {
+        "sed ",     "grep",   "awk ", "perl ", "rg ",     "ansible",  "salt",       "helm ",        "argo ",
+        "airflow",  "gh ",    "git ", "j2",    "jinja",   "nomad",    "mustache",   "templat",      "gomplat",
+        "--format", "render", "tmpl", ".tpl",  "replace", "workflow", "chronosctl", "/api/v1/jobs", NULL};
     return has_any(script, parts);
 }
 
@@ -184,9 +264,10 @@ static bool is_argument(const struct script *script, const char *at)
 
 static bool is_certain_template(const struct review *review, const struct config_text *text, const char *at)
 {
-    const struct script *script = &review->shell.script;
-    if (script->state == SCRIPT_VALID && script->text == text->text)
-        return is_argument(script, at);
+    if (is_script(review, text))
+        return is_argument(&review->shell.script, at);
+    if (is_mail_text(review, text->option))
+        return !handles_templates(text->text);
     if (strchr(text->text, '\n') != NULL && strcmp(text->option, "statement") != 0)
         return false;
     if (command_is_among(text->option, " auth env environment headers url password statement "))
@@ -201,6 +282,42 @@ static bool is_certain_template(const struct review *review, const struct config
     return !handles_templates(text->text) && !command_is_among(text->option, " command stdin ");
 }
 
+/* A receiver such as Elasticsearch expands {{params.q}} itself. */
+static bool may_be_for_receiver(const struct review *review, const struct config_text *text, const char *at)
+{
+    static const char *const names[] = {"params.", "inputs.", "vars.", "params[", "inputs[", "vars[", NULL};
+    if (!command_is_among(text->option, " body payload ") || is_mail_text(review, text->option))
+        return false;
+
+    const bool has_dollar = at > text->text && at[-1] == '$';
+    return !has_dollar && review->job->spec->rules.param_names.size == 0 && find_template(at, names) == at;
+}
+
+static void advise_on_template(const struct review *review, const struct config_text *text, const char *at,
+                               struct mistake *out)
+{
+    const bool is_date = find_template(at, (const char *const[]){DATE_NAMES, "dag_run.logical_date", NULL}) == at;
+    const bool is_command = strcmp(text->option, "command") == 0 || is_script(review, text);
+    const bool is_argv = !is_command && strcmp(text->option, "argv") == 0;
+
+    if (is_date && command_is_among(review->job->spec->executor, " shell container kubernetes ")) {
+        out->remedy = is_argv ? "use command in place of argv, and for the date of the run write"
+                              : "for the date of the run, let the command read";
+        out->general_fix = "$CHRONOS_SCHEDULED_DATE";
+    } else if (is_date) {
+        out->remedy = "write `${param:NAME}` for a value, and for the date";
+        out->general_fix = "{{.ScheduledTime}}";
+    } else if (is_argv) {
+        out->remedy = "use command in place of argv, put a secret into env, and for a parameter write";
+    } else if (is_mail_text(review, text->option)) {
+        out->remedy = "for a parameter, write";
+        out->general_fix = "${param:NAME}";
+    } else if (!is_command) {
+        out->remedy = "write `${param:NAME}` for a parameter, and for a variable or secret";
+        out->general_fix = "${var:NAME}";
+    }
+}
+
 static bool has_foreign_template(const struct review *review, const struct config_text *text, struct mistake *out)
 {
     const bool is_command = strcmp(text->option, "command") == 0;
@@ -208,15 +325,17 @@ static bool has_foreign_template(const struct review *review, const struct confi
         return false;
 
     const char *executor = review->job->spec->executor;
-    const char *at = find_foreign_template(text->text);
-    const bool is_placeholder = at == NULL && command_is_among(executor, " shell container ");
+    const bool is_mail = is_mail_text(review, text->option);
+    const char *at = find_outside_comments(review, text, find_foreign_template);
+    const bool is_placeholder = at == NULL && (is_mail || command_is_among(executor, " shell container "));
     if (is_placeholder)
-        at = find_placeholder(text->text);
-    if (at == NULL)
+        at = find_outside_comments(review, text, is_mail ? find_unknown_placeholder : find_placeholder);
+    if (at == NULL || (review->needs_proof && may_be_for_receiver(review, text, at)))
         return false;
 
     /* In a body or an input, a template is often the content. */
-    const bool gets_advice = command_is_among(text->option, " command env environment ") && !is_placeholder;
+    const bool gets_advice =
+        is_mail || (command_is_among(text->option, " command env environment ") && !is_placeholder);
     if ((review->needs_proof || !gets_advice) && !is_certain_template(review, text, at))
         return false;
 
@@ -225,19 +344,18 @@ static bool has_foreign_template(const struct review *review, const struct confi
     else
         buffer_appendf(&out->subject, "{{ ... }} in the value of %.40s", text->name);
 
-    if (is_placeholder) {
+    if (is_placeholder && is_mail) {
+        out->consequence = "is no placeholder of Chronos, and stays text";
+        out->remedy = "write `${param:NAME}` for a value, or a placeholder such as";
+        out->general_fix = "{{.ScheduledTime}}";
+    } else if (is_placeholder) {
+        const bool is_argv = strcmp(text->option, "argv") == 0 && !is_script(review, text);
         out->consequence = "stays text, because this executor has no placeholders";
-        out->remedy = "read a variable of the run, such as";
+        out->remedy = is_argv ? "use command in place of argv, and read a variable of the run, such as"
+                              : "read a variable of the run, such as";
         out->general_fix = "$CHRONOS_SCHEDULED_TIME";
-    } else if (find_template(at, (const char *const[]){"params.", "inputs.", "secrets.", "vars.", NULL}) == at) {
-        out->remedy = is_command ? NULL : "write `${param:NAME}` for a parameter, and for a secret";
-        out->general_fix = is_command ? NULL : "${var:NAME}";
     } else {
-        const bool has_variables = command_is_among(executor, " shell container kubernetes ");
-        out->remedy = "write `${param:NAME}` for a value, and for the date";
-        out->general_fix = has_variables ? "$CHRONOS_SCHEDULED_DATE" : "{{.ScheduledTime}}";
-        if (has_variables)
-            out->remedy = "for the date of the run, let the command read";
+        advise_on_template(review, text, at, out);
     }
     return true;
 }
@@ -254,7 +372,8 @@ static bool names_known_store(const char *text, bool needs_path)
 {
     for (const char *at = strstr(text, "${"); at != NULL; at = strstr(at + 2, "${")) {
         const bool is_escaped = at > text && at[-1] == '$';
-        const size_t size = strncmp(at, "${secret:", 9) == 0 ? strcspn(at, "}") : secret_other_store_size(at);
+        const bool is_secret = begins_with(at, "${secret:") || begins_with(at, "${secrets:");
+        const size_t size = is_secret ? strcspn(at, "}") : secret_other_store_size(at);
         if (size > 0 && !is_escaped && (!needs_path || memchr(at, '/', size) != NULL))
             return secret_text_names_other_store(text);
     }
@@ -269,21 +388,35 @@ static bool uses_value_without_source(const struct review *review, const char *t
     return !may_have_source && value_reference_is_in((struct bytes){text, strlen(text)});
 }
 
+/* Whether a text that begins like a reference of this kind is none. */
+static bool has_bad_name(const char *text, const char *begin)
+{
+    for (const char *at = strstr(text, begin); at != NULL; at = strstr(at + 1, begin))
+        if (secret_reference_size(at) == 0 && (at == text || at[-1] != '$'))
+            return true;
+    return false;
+}
+
 static bool has_broken_reference(const struct review *review, const struct config_text *text, struct mistake *out)
 {
     /* For bash, "${file:start:3}" and "${op:n}" are parts of a variable. */
-    const bool is_script = may_be_script(text);
-    if (names_known_store(text->text, is_script)) {
+    const bool is_code = may_be_script(text);
+    if (names_known_store(text->text, is_code)) {
         out->consequence = "names another store of secrets, and stays plain text";
         out->remedy = "let that store write a file and use `${file:/path}`, or write";
-    } else if (!is_script && references_has_typo(text->text)) {
+    } else if (!is_code && references_has_typo(text->text)) {
         out->remedy = "write `${output:JOB.NAME}` or";
         out->general_fix = "${param:NAME}";
-    } else if (!is_script && uses_value_without_source(review, text->text)) {
+    } else if (!is_code && uses_value_without_source(review, text->text)) {
         out->consequence = "stays plain text, because neither this job nor one before it declares params or outputs";
         mistake_only_explain("declare the value", out);
-    } else if (is_script || !secret_text_has_near_miss(text->text)) {
+    } else if (is_code || !secret_text_has_near_miss(text->text)) {
         return false;
+    } else if (has_bad_name(text->text, "${file:")) {
+        out->remedy = "write an absolute path, as in";
+        out->general_fix = "${file:/path}";
+    } else if (!has_bad_name(text->text, "${var:") && !has_bad_name(text->text, "${env:")) {
+        out->remedy = "begin it with exactly var:, env: or file:, as in";
     }
 
     buffer_appendf(&out->subject, "the value of %.40s", text->name);
@@ -309,16 +442,14 @@ bool finds_reference_stays_text(const struct review *review, struct mistake *out
     return false;
 }
 
-/* --- defaults and sets --- */
+/* --- defaults, sets and e-mail --- */
 
 static bool has_unexpanded_value(const struct review *review, struct bytes values, const char *field,
                                  struct mistake *out)
 {
-    static const char *const shell_forms[] = {"$(date", "`date", "$CHRONOS_", "${CHRONOS_", NULL};
-
     for (struct value value = {.name = NULL}; values_next(values, &value);) {
         const bool is_placeholder = find_placeholder(value.text) != NULL;
-        if (!is_placeholder && !has_any(value.text, shell_forms))
+        if (!is_placeholder && mistake_find_run_value(value.text) == NULL)
             continue;
 
         const bool is_read_again =
@@ -336,6 +467,27 @@ static bool has_unexpanded_value(const struct review *review, struct bytes value
     return false;
 }
 
+/* A body can quote a command for its reader, so only the subject gives proof. */
+static bool has_unexpanded_mail_text(const struct review *review, const char *option, struct mistake *out)
+{
+    if (!is_mail_text(review, option) || review->job->is_blind)
+        return false;
+    const char *at = mistake_find_run_value(json_get_text(review->config, option));
+    if (at == NULL)
+        return false;
+    if (review->needs_proof &&
+        (strcmp(option, "body") == 0 || mistake_is_stored_option(review, option, json_get(review->config, option))))
+        return false;
+
+    (void)snprintf(out->field, sizeof out->field, "/config/%s", option);
+    buffer_appendf(&out->subject, "$NAME or $(...) in the %s", option);
+    out->consequence = "is sent as it is written, because no shell expands it";
+    out->remedy = "use a placeholder or a parameter, as in";
+    const char *placeholder = mistake_placeholder_for(at);
+    out->general_fix = placeholder != NULL ? placeholder : "{{.JobName}}";
+    return true;
+}
+
 bool finds_value_not_expanded(const struct review *review, struct mistake *out)
 {
     const struct job_rules *rules = &review->job->spec->rules;
@@ -345,5 +497,5 @@ bool finds_value_not_expanded(const struct review *review, struct mistake *out)
     for (struct value_set set = {.key = 0}; sets_next(rules->sets, &set);)
         if (has_unexpanded_value(review, set.values, "each", out))
             return true;
-    return false;
+    return has_unexpanded_mail_text(review, "subject", out) || has_unexpanded_mail_text(review, "body", out);
 }

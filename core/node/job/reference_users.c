@@ -1,7 +1,11 @@
 #include "node/job/reference_users.h"
 
+#include "lib/base/cleanup.h"
 #include "lib/base/jobs/job_file_values.h"
+#include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "model/lineage.h"
+#include "model/mistakes/lost_parameter.h"
 #include "model/references.h"
 #include "model/scope.h"
 #include "state/rounds/values.h"
@@ -86,7 +90,7 @@ static void add_in_use_error(struct search *s, uint64_t user, const char *use, s
     const bool is_own =
         dot != NULL
             ? lineage_find(&s->before, (struct bytes){use, (size_t)(dot - use)}, &spec) && spec.serial == s->serial
-            : lineage_read(&s->before, s->serial, &spec) && texts_have(spec.rules.param_names, use);
+            : lineage_read(&s->before, s->serial, &spec) && value_names_have(spec.rules.param_names, use);
     const char *field = !is_own ? "/depends_on" : dot != NULL ? "/outputs" : "/params";
     const char *kind = dot != NULL ? "output" : "parameter";
     if (is_in_scope(s, user) && lineage_read(&s->below, user, &spec)) {
@@ -99,6 +103,48 @@ static void add_in_use_error(struct search *s, uint64_t user, const char *use, s
                          name);
         field_errors_set_cause(errors, "value_in_use_elsewhere", NO_SUBJECT);
     }
+}
+
+struct param_user {
+    struct search *search;
+    uint64_t serial;
+};
+
+static bool is_lost(void *arg, const char *name)
+{
+    const struct param_user *user = arg;
+    return is_taken_away(user->search, name) && !keeps(user->search, user->serial, name);
+}
+
+/* A command reads a parameter as a variable, of which `value_uses` has no record. */
+static bool check_command(struct search *s, uint64_t user, const struct id *id, struct field_errors *errors)
+{
+    struct job_row row;
+    struct error ignored; /* then the edit passes */
+    auto_json cJSON *job = NULL;
+    if (state_get_job(&s->view, id, &row, &ignored) != STATUS_OK ||
+        memmem(row.document.data, row.document.size, PARAMETER_PREFIX, strlen(PARAMETER_PREFIX)) == NULL ||
+        json_parse(row.document.data, row.document.size, &job, &ignored) != STATUS_OK)
+        return true;
+
+    struct lost_parameter lost;
+    if (!lost_parameter_find(job, is_lost, &(struct param_user){s, user}, &lost))
+        return true;
+    const bool is_visible = is_in_scope(s, user);
+    if (lost.is_needed && is_visible) {
+        add_in_use_error(s, user, lost.name, errors);
+        return false;
+    }
+
+    if (is_visible)
+        warnings_add(s->warnings, "parameter_missing", "",
+                     "the job \"%s\" names the variable of the parameter \"%s\", and no longer gets it",
+                     json_get_text(job, "name"), lost.name);
+    else
+        warnings_add(s->warnings, "parameter_missing", "",
+                     "a job outside of your scope names the variable of the parameter \"%s\", and no longer gets it",
+                     lost.name);
+    return true;
 }
 
 static bool check_user(struct search *s, uint64_t user, struct field_errors *errors)
@@ -116,7 +162,7 @@ static bool check_user(struct search *s, uint64_t user, struct field_errors *err
         warnings_add(s->warnings, "parameter_missing", "",
                      "a job outside of your scope uses the parameter \"%s\", and will fail without it", use);
     }
-    return true;
+    return check_command(s, user, &spec.id, errors);
 }
 
 static bool lacks_one(struct bytes after, struct bytes before)

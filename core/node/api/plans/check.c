@@ -8,6 +8,7 @@
 #include "lib/secrets/variable.h"
 #include "node/api/jobs/delegate.h"
 #include "node/api/jobs/jobs.h"
+#include "node/api/plans/parameters.h"
 #include "node/api/plans/plan.h"
 #include "node/api/request/answer.h"
 #include "model/resource_scope.h"
@@ -370,6 +371,9 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
     enum status status = plan_check_taking(plan, item, view, &err);
     if (status == STATUS_OK && is_put)
         status = check_change(step, view, answer, &err);
+    const bool keeps_job = item->kind == PLAN_JOB && item->stored.version > 0 && item->action != ACTION_DELETE;
+    if (status == STATUS_OK && keeps_job && view != NULL)
+        status = plan_check_parameters(step, view, response->body, &err);
     if (status) {
         plan_refuse(plan, item, &err);
         return;
@@ -383,7 +387,7 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
     }
     if (is_put && item->kind == PLAN_JOB)
         plan_keep_looks(plan, item, written);
-    if (item->kind == PLAN_JOB && item->stored.version > 0 && item->action != ACTION_DELETE)
+    if (keeps_job)
         plan_warn_of_disabled(item, view);
     item->gets_ping_url = is_put && document_member(written, "ping").size > 0 && json_get(answer, "ping_url") == NULL;
     item->gets_hook_url = is_put && document_member(written, "hook").size > 0 && json_get(answer, "hook_url") == NULL;
