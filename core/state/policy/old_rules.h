@@ -232,6 +232,7 @@ enum rule {
     RULE_UNDECIDED_TIMES = 10,     /* a due time that the agent has never handled stays `not_reported` */
     RULE_GATHER_STAYS_OWED = 10,   /* a step that gathers has no problem once an item is dismissed or cancelled */
     RULE_GATHERED_OUTPUTS = 10,    /* a successful item without a required output is gathered with the value null */
+    RULE_EXCUSED_RUNS = 10,        /* a run shows a warning of its report that its job has accepted */
     RULE_FAILED_CALLS_STAY = 10,   /* retention deletes a failed call that nobody has dismissed */
     RULE_RESTORE_HOLDS_CALLS = 10, /* a call whose run has outlived a restore runs again by itself */
     RULE_DISABLED_BY = 10, /* a job does not record whether a person or a file without a source has disabled it */

@@ -152,8 +152,7 @@ static uint32_t error_lines_beyond(const struct run_report *report, enum warning
 
 static void excuse(const struct apply *a, struct success *success)
 {
-    enum { LEVEL_EXCUSED_RUNS = 10 }; /* before it, a run keeps an accepted warning of its report */
-    success->is_excused = a->level >= LEVEL_EXCUSED_RUNS && report_has_warning(success->report);
+    success->is_excused = has_rule(a, RULE_EXCUSED_RUNS) && report_has_warning(success->report);
 }
 
 /* Fills in the id and the text of the success's warning, unless that is one for error words. The id stays "" if it has

@@ -89,7 +89,7 @@ class Edits(PageCase):
                 self.show(node, "settings")
                 for kind, name, body in documents(seed):
                     if kind == "jobs":
-                        node.create(name=name, schedule="@yearly", enabled=False, **body)
+                        node.create(name=name, schedule="@yearly", enabled=False, ignore_advice=["shell_syntax"], **body)
                     else:
                         answer = node.put(f"/api/v1/{kind}/{name}", body)
                         self.assertLess(answer.status, 300, answer)
