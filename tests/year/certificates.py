@@ -10,7 +10,8 @@ NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 class Authority:
     def __init__(self, folder: Path, now: int) -> None:
         self.folder, self.certificate = folder, folder / "ca.crt"
-        self.openssl(now, "req", "-x509", *NEW_KEY, "-days", "3650", "-subj", "/CN=year", "-keyout", "ca.key", "-out", "ca.crt")
+        self.openssl(now, "req", "-x509", *NEW_KEY, "-days", "3650", "-subj", "/CN=year", "-addext", "keyUsage=critical,keyCertSign",
+                     "-keyout", "ca.key", "-out", "ca.crt")
 
     def openssl(self, now: int, *arguments: str) -> None:
         subprocess.run(["env", "TZ=UTC", "faketime", "-f", f"{utc(now):%Y-%m-%d %H:%M:%S}", "openssl", *arguments],

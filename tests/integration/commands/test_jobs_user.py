@@ -152,9 +152,10 @@ class OwnUserTest(ServiceCase):
 class OtherDataTest(ServiceCase):
     def test_a_node_that_begins_anew(self):
         """The node replaces itself by a new process when it leaves the cluster that it has created, and continues with the same keeper."""
-        with Cluster(size=1) as cluster:
+        trusted = "security: {trusted_network: true}\n"  # the two nodes have different users, and no TLS
+        with Cluster(size=1, extra=trusted) as cluster:
             [first] = cluster.nodes
-            member = Member(2, extra=CONFIG)
+            member = Member(2, extra=trusted + CONFIG)
             member.config = member.config.replace("    peers: []\n    bootstrap: false\n", "")
             node = self.service(node=member).start()
             pid, (keeper, _) = node.process.pid, children(node.process.pid)

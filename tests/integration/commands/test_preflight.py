@@ -55,7 +55,7 @@ class Differential(CtlCase):
             env = {"PATH": f"{root}/bin"} | dict.fromkeys(("HOME", "LABDB", "ROOT_DIR", "PROYECTO"), root)
             config = {"command": ABSOLUTE.sub(root + "/", command), "cwd": root, "env": env, **options}
             files = set(Path(root).rglob("*"))
-            found = check(self.node, **config)
+            found = check(self.node, ignore_advice=["crontab_fields", "shell_syntax"], **config)
             self.assertEqual(set(Path(root).rglob("*")), files, command)
             if found["result"] != "cannot_start":
                 return False

@@ -58,7 +58,7 @@ class Inputs(CtlCase):
 
     def test_causes_are_named(self):
         job = "name: a\nschedule: '@daily'\n"
-        for text, code, words in ((job + 'command: echo "see #ops"\n', 0, 'a.yaml:3:19: warning: " #" begins a comment'),
+        for text, code, words in ((job + 'command: echo "see #ops"\n', REFUSED, 'a.yaml:3:19: warning: " #" begins a comment'),
                                   (job + "command: a\nenv:\n\u00a0\u00a0A: b\n", REFUSED, "a.yaml:5:1: warning: YAML takes a no-break space"),
                                   ("defaults: &a {}\njobs: []\n", USAGE, 'a key for shared parts begins with "x-"')):
             self.assertIn(words, self.ctl("job", "apply", "--dry-run", "-f", self.file("a.yaml", text), code=code)[1])

@@ -294,7 +294,7 @@ class People(CtlCase):
 
         with Terminal([CTL, "job", "update", "a", "--schedule", "@yearly", "--max-concurrent", "2"], env=self.variables(), stderr=subprocess.PIPE) as terminal:
             self.assertRegex(terminal.end().stdout, "^Updated a")
-            self.assertRegex(terminal.process.communicate()[1], b"^chronosctl: warning: [^\n]*limits only calls")
+            self.assertRegex(terminal.process.communicate()[1], b"^chronosctl: warning: hook: removed \"in_order\"")
 
     def test_help_and_hints(self):
         for verb in "create", "update":

@@ -18,7 +18,8 @@ class JsonReferencesTest(TestCase):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
 
     def run_job(self, executor, overrides=None, **config):
-        job = self.node.create(name=f"job-{len(self.node.executions())}", schedule="@manually", executor=executor, config=config, retry_policy={"max_attempts": 1})
+        job = self.node.create(name=f"job-{len(self.node.executions())}", schedule="@manually", executor=executor, config=config, retry_policy={"max_attempts": 1},
+                               ignore_advice=["invalid_json"])
         return self.node.ended(self.node.trigger(job["id"], **({"config": overrides} if overrides else {}))["id"])
 
     def sent(self, body, overrides=None):
