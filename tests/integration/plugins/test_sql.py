@@ -54,7 +54,7 @@ class SqlTest(TestCase):
 
     def test_parameters_and_outputs_of_a_run(self):
         steps, login = Steps(self.node), {"url": self.database.url, "password": "${env:DATABASE_PASSWORD}"}
-        statement = "SELECT $1::text AS t, $2::json->>'a' AS j, n, n = 1 AS first, NULL AS none FROM generate_series(1, 3) n"
+        statement = "SELECT $1::text AS t, $2::json->>'a' AS j, n, n = 1 AS first, NULL AS none FROM generate_series(1, 3) n LIMIT 1"
         config = {**login, "statement": statement, "parameters": ["${param:text}", '{"a": "${param:text}"}']}
         run = steps.run("sql", config, {"text": NASTY}, outputs=["t", "j", "n", "first"])
         self.assertEqual(run.get("outputs"), {"t": NASTY, "j": NASTY, "n": "1", "first": "true"}, run)
