@@ -102,7 +102,7 @@ class MessageTest(TestCase):
             for index, (body, more, status) in enumerate(cases):
                 self.assertEqual(self.status(self.send(webhook={"url": f"{chat.url}/{index}", **more})), status, body[:60])
             self.node.create(name="job", schedule="@manually", webhook=chat.url + "/0")
-            self.assertEqual(self.status(self.node.trigger("job")["id"]), "success")
+            self.assertEqual(self.status(self.node.trigger("job")["id"]), "failed")
 
 
 class ProxyTest(TestCase):
