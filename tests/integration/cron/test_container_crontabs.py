@@ -234,13 +234,9 @@ class Zones(Case):
                 self.assertEqual("TZ names no installed" in node.log(), variable == "Asia/Tokyo")
                 node.stop()
 
-    def test_yaml_keeps_utc_with_a_warning(self):
-        text = f"name: a\nschedule: '{RARE}'\ncommand: date\n"
-        node = self.make(text, "a.yaml", environment={"TZ": "Asia/Tokyo"}).start()
-        self.assertEqual(node.job("a")["timezone"], "UTC")
-        self.logged(node, "jobs file applied")
-        node.reload(text + self.logged(node, "uses UTC.*?`(.*?)`")[1])
-        self.assertEqual((node.job("a")["timezone"], node.log().count("uses UTC")), ("Asia/Tokyo", 1))
+    def test_yaml_follows_the_zone_of_the_container(self):
+        node = self.make(f"name: a\nschedule: '{RARE}'\ncommand: date\n", "a.yaml", environment={"TZ": "Asia/Tokyo"}).start()
+        self.assertEqual(node.job("a")["timezone"], "Asia/Tokyo")
 
 
 class Log(Case):
