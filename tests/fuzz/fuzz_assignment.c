@@ -13,7 +13,7 @@ static void read_assignment(struct bytes input)
     struct error err;
     if (run_assignment_decode(input, &assignment, &err) != STATUS_OK)
         return;
-    (void)variables_is_secret(&(struct variables){.rows = assignment.variables}, "A");
+    (void)variables_secrecy(&(struct variables){.rows = assignment.variables}, "A");
     buffer_init(&again, RUN_ASSIGNMENT_MAX);
     run_assignment_encode(&assignment, &again);
     CHECK(again.size <= input.size && run_assignment_decode(buffer_bytes(&again), &assignment, &err) == STATUS_OK);
