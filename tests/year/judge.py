@@ -63,7 +63,7 @@ class Judge:
 
     def step_to_retries(self, runs: list[Run]) -> None:
         """Not while other work is under way, for which a step is a stall. Runs that wait for earlier runs do no work."""
-        waits = [run.get("next_attempt_at") for run in runs if run["status"] not in ENDED and run["reason"] not in ("waiting", "late_order")]
+        waits = [run.get("next_attempt_at") for run in runs if run["status"] not in ENDED and run["reason"] not in ("waiting", "late_order", "node_absent")]
         if waits and all(waits):
             left_s = [instant(until) - self.installation.clock.now() for until in waits]
             self.installation.clock.step(max(left_s) if min(left_s) > 1 else 0)  # an earlier retry may have started since the list was read

@@ -25,7 +25,7 @@ NAMED_FILE = re.compile(r"[Ss]ave [\w ]+ as `(\w[\w/-]*\.yaml)`[^`]*```yaml\n(.*
 LEFT_OUT = re.compile(r"chronosctl top|node delete|\| install | ID\b|--install|migrate (kubernetes|suspend|systemd)|report\.yaml +#|cron (adopt|release)|backup-7k2m9q")
 # The commands that show a failure or find nothing, with their exit codes.
 FAILURES = {"pipelines": {"region=us --wait": 4}, "getting-started": {"trigger backup --wait": 4}, "files": {"job diff": 6},
-            "hooks": {"retry": 1}, "failures": {"trigger backup --wait": 4, "search": 5}, "preflight": {"job check": 1, "try -f backup.yaml": 4},
+            "hooks": {"retry": 1}, "failures": {"trigger backup --wait": 4, "search": 5}, "preflight": {"job check": 1, "job create tidy": 1, "try -f backup.yaml": 4},
             "fan-out": {"job diff": 6, "trigger customers --wait": 4, "retry customers --wait": 4},  # there is no database
             "notifications": {"notifier test mail --all-nodes": 4}}  # the receiver is no mail server
 # The jobs that a guide takes for granted.

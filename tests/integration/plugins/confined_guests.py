@@ -33,9 +33,9 @@ class Confined(InstalledCase):
         delete = """--config '{"do": "delete", "path": "/var/lib/chronos/keys/secrets.key"}'"""
         self.assertIn("Permission denied", node.shell(f"chronosctl job trigger read {delete} --wait 2>&1 || true"))
 
-        self.assertIn("success", self.read("/etc/passwd"))
+        self.assertIn("Succeeded", self.read("/etc/passwd"))
         node.shell("useradd web")  # replaces that file
-        self.assertIn("success", self.read("/etc/passwd"))
+        self.assertIn("Succeeded", self.read("/etc/passwd"))
 
 
 if __name__ == "__main__":
