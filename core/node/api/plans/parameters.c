@@ -43,12 +43,12 @@ static enum status check_job(struct plan_step *step, struct state_view *view, co
 
     if (is_found && lost.is_needed)
         return error_set_cause(err, STATUS_INVALID, "value_in_use", SUBJECT("job", item->name),
-                               "its command reads the parameter \"%s\", which no job before it declares any more; "
+                               "its command reads the parameter \"%s\", which no job before it declares; "
                                "change the command too, or keep the parameter",
                                lost.name);
     if (is_found)
         warnings_add(&item->warnings, "parameter_missing", "/config",
-                     "names the variable of the parameter \"%s\", which no job before it declares any more", lost.name);
+                     "names the variable of the parameter \"%s\", which no job before it declares", lost.name);
     return STATUS_OK;
 }
 
