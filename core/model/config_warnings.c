@@ -272,7 +272,7 @@ static const struct sandbox *find_obstacles(const struct job_defaults *defaults,
                                             const struct job_document *job, struct obstacles *ret)
 {
     const struct runner *runner = defaults->runner;
-    if (runner == NULL || !executor_runs_commands(job->executor))
+    if (runner == NULL)
         return NULL;
 
     /* The links of this version are not stored yet, so the node gets the parents' user as a proposal. */
@@ -286,6 +286,11 @@ static const struct sandbox *find_obstacles(const struct job_defaults *defaults,
 void config_warn_sandbox(const struct job_defaults *defaults, const cJSON *tags, const cJSON *config,
                          struct job_document *job)
 {
+    if (!executor_runs_commands(job->executor)) {
+        warn_of_env_file(NULL, NULL, json_get_text(config, "env_file"), &job->warnings);
+        return;
+    }
+
     struct obstacles obstacles = {0};
     const struct sandbox *sandbox = find_obstacles(defaults, tags, config, job, &obstacles);
 

@@ -11,9 +11,13 @@
 
 enum { QUOTED_MAX = 60, CHOICES_TEXT = 200, ADVICE_SIZE = 240 };
 
+/* Hashes three letters, because many names share the first two, such as `description` and `depends_on`. */
 static uint64_t filter_bit(const char *name)
 {
-    const unsigned hash = name[0] != '\0' ? 5U * (uint8_t)name[0] + (uint8_t)name[1] : 0;
+    if (name[0] == '\0' || name[1] == '\0')
+        return 1;
+
+    const unsigned hash = 25U * (uint8_t)name[0] + 5U * (uint8_t)name[1] + (uint8_t)name[2];
     return UINT64_C(1) << hash % 64;
 }
 
@@ -210,11 +214,11 @@ static void list_choices(const char *const *choices, char *out, size_t size)
 
 uint32_t field_choice(const struct fields *fields, const char *key, uint32_t fallback)
 {
-    const char *const *words = job_field_find(fields->prefix, key)->words;
     const cJSON *value = field_get(fields, key);
     char all[CHOICES_TEXT];
     if (value == NULL)
         return fallback;
+    const char *const *words = job_field_find(fields->prefix, key)->words;
     for (uint32_t i = 0; cJSON_IsString(value) && words[i] != NULL; i++)
         if (strcmp(value->valuestring, words[i]) == 0)
             return i;

@@ -36,6 +36,8 @@ static bool is_public(const struct api *api, enum http_method method, struct byt
     for (size_t i = 0; i < api->open_route_count; i++) {
         const struct route *route = api->open_routes[i];
         const char *pattern = route->pattern;
+        if (path.size > 1 && ((const char *)path.data)[1] != pattern[1])
+            continue; /* This runs for each request, and the first letter rules out most routes. */
         bool is_open =
             (route->flags & ROUTE_PUBLIC) != 0 || ((route->flags & ROUTE_SIGN_IN) != 0 && route->method == method);
         if (is_open && path.size == strlen(pattern) && memcmp(path.data, pattern, path.size) == 0)
