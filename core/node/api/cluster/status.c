@@ -158,16 +158,22 @@ static void warn_of_exposed_hosts(const struct api *api, struct warnings *warnin
                      host->name);
 }
 
+void cluster_warnings_find(const struct api *api, const struct cluster_status *status, struct state_view *view,
+                           struct warnings *warnings)
+{
+    cluster_warnings_write(api, status, warnings);
+    warn_of_drained_nodes(status, view, warnings);
+    consent_warn_of_members(view, status, warnings);
+    warn_of_unconfined_plugins(status, view, warnings);
+    warn_of_exposed_hosts(api, warnings);
+}
+
 /* Messages for people. */
 static void write_warnings(const struct api *api, struct json_writer *w, const struct cluster_status *status,
                            struct state_view *view, const struct scheduler_pause *pauses, uint32_t pause_count)
 {
     struct warnings warnings = {.count = 0};
-    cluster_warnings_write(api, status, &warnings);
-    warn_of_drained_nodes(status, view, &warnings);
-    consent_warn_of_members(view, status, &warnings);
-    warn_of_unconfined_plugins(status, view, &warnings);
-    warn_of_exposed_hosts(api, &warnings);
+    cluster_warnings_find(api, status, view, &warnings);
     warn_of_pauses(&warnings, pauses, pause_count);
     if (pause_count > 0 && scheduler_has_watched_jobs(api->config.scheduler))
         warnings_add(&warnings, "cron_keeps_running", "", "no pause stops the watched lines of cron");
