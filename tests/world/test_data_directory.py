@@ -33,7 +33,7 @@ class Vanished(CtlCase):
         cause = alerts(self.receiver)[TITLE]
         self.assertIn(str(self.node.data_dir), cause)
         self.assertIn("has vanished", self.out("status", "--check", code=RUN_FAILED))
-        self.assertEqual((self.node.get("/ready").status, self.node.get("/health").json["status"]), (200, "healthy"))
+        self.assertEqual((self.node.get("/ready").status, self.node.get("/health").json["status"]), (200, "unhealthy"))
         return cause
 
     def test_an_idle_node_raises_no_alarm(self):

@@ -68,6 +68,17 @@ static bool has_waited(const struct consensus *consensus, uint64_t now)
     return since != 0 && now - since > patience_ns;
 }
 
+/* A sole leader counts while it still applies its log, because it gets no further ticks that would notice the end. */
+static void follow_service(struct consensus *consensus, const struct raft_status *status, uint64_t now)
+{
+    const bool is_sole_leader = status->role == RAFT_LEADER && status->conf->count == 1;
+    const bool is_served = is_sole_leader || (consensus->is_led && !contact_is_cut_off(consensus));
+    if (is_served || consensus_is_blank(consensus))
+        consensus->contact.unserved_ns = 0;
+    else if (consensus->contact.unserved_ns == 0)
+        consensus->contact.unserved_ns = now;
+}
+
 void contact_look(struct consensus *consensus)
 {
     struct contact *contact = &consensus->contact;
@@ -89,6 +100,13 @@ void contact_look(struct consensus *consensus)
     bool is_member = raft_conf_find(status.conf, consensus->node) != NULL;
     contact->is_lost =
         is_member && (contact->is_deposed || has_waited(consensus, now) || !reaches_majority(consensus, status.conf));
+    follow_service(consensus, &status, now);
+}
+
+int64_t contact_unserved_ms(const struct consensus *consensus)
+{
+    const uint64_t since_ns = consensus->contact.unserved_ns;
+    return since_ns == 0 ? 0 : (int64_t)((consensus_monotonic_ns(consensus) - since_ns) / NS_PER_MS);
 }
 
 int64_t consensus_contact_ms(const struct consensus *consensus)

@@ -16,6 +16,7 @@ struct contact {
     uint64_t heard_ns;
     uint64_t followed_ns;   /* of the last message of another leader; 0: none since the start */
     uint64_t leaderless_ns; /* since when no leader is known; 0: one is known */
+    uint64_t unserved_ns;   /* since when no leader takes this member's proposals; 0: a leader does */
     /* No majority: the links to it are down, it stopped answering this node as leader, or no leader was found for
      * NO_QUORUM_ELECTIONS timeouts. */
     bool is_lost;
@@ -40,5 +41,7 @@ void contact_look_for_removal(struct consensus *consensus);
 bool contact_has_leader(const struct consensus *consensus);
 /* True for a leader that has lost the majority and has not stepped down yet: new proposals would not be committed. */
 bool contact_is_cut_off(const struct consensus *consensus);
+/* See cluster_unserved_ms. */
+int64_t contact_unserved_ms(const struct consensus *consensus);
 
 #endif

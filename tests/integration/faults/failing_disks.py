@@ -63,7 +63,7 @@ class Stall(TestCase):
             later.enter_context(subprocess.Popen(["sync", "--file-system", disk.path]))  # puts each dirty page under writeback
             self.assertIn(f"the disk of {node.data_dir}", wait_for(lambda: alerts(receiver).get(title), "the alert", ALERT_S))
             self.assertEqual(node.get("/ready").status, 503)
-            self.assertEqual(node.get("/health").json["status"], "healthy")
+            self.assertEqual(node.get("/health").json["status"], "unhealthy")
             checked = check(node)
             self.assertEqual((checked.returncode, b"does not respond" in checked.stdout), (RUN_FAILED, True), checked)
             before = starts()

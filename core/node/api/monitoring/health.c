@@ -3,20 +3,39 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/route.h"
 #include "replication/cluster/disk_faults.h"
+#include "replication/cluster/unserved.h"
 #include "state/level.h"
 
-enum { HEALTH_MAX = 4096 };
+enum {
+    HEALTH_MAX = 4096,
+    NO_LEADER_MS = 10000, /* an election or a start takes less */
+};
 
 static enum disk_fault own_disk_fault(const struct api *api)
 {
     return cluster_disk_fault(api->config.cluster, cluster_node_id(api->config.cluster));
 }
 
-static const char *disk_name(const struct cluster_status *status, enum disk_fault fault)
+/* Whether the disk is full or hangs, or the data directory is gone. */
+static bool has_critical_disk(const struct api *api, const struct cluster_status *status)
 {
-    if (status->disk == DISK_CRITICAL || fault == DISK_FAULT_STALLED || fault == DISK_FAULT_MISSING)
+    const enum disk_fault fault = own_disk_fault(api);
+    return status->disk == DISK_CRITICAL || fault == DISK_FAULT_STALLED || fault == DISK_FAULT_MISSING;
+}
+
+static const char *disk_name(const struct api *api, const struct cluster_status *status)
+{
+    if (has_critical_disk(api, status))
         return "critical";
     return status->disk == DISK_LOW || status->lacks_inodes ? "low" : "ok";
+}
+
+/* A node that belongs to no cluster yet is healthy: it is still starting, and a script may wait for that to join it. */
+static bool is_healthy(const struct api *api, const struct cluster_status *status)
+{
+    if (status->is_removed || has_critical_disk(api, status))
+        return false;
+    return status->is_ready || cluster_unserved_ms(api->config.cluster) < NO_LEADER_MS;
 }
 
 static void handle_health(void *arg, const struct http_request *request, const struct route_match *match)
@@ -26,19 +45,21 @@ static void handle_health(void *arg, const struct http_request *request, const s
     struct buffer body;
     (void)match;
     cluster_status_get(api->config.cluster, &status);
+    const bool is_well = is_healthy(api, &status);
+
     buffer_init(&body, HEALTH_MAX);
     struct json_writer w = json_writer_on(&body);
     json_object_begin(&w);
-    json_member_string(&w, "status", "healthy");
+    json_member_string(&w, "status", is_well ? "healthy" : "unhealthy");
     json_member_bool(&w, "leader", status.is_leader);
     if (!status.is_leader)
         json_member_string(&w, "leader_address", status.leader_address);
     json_member_string(&w, "node_id", cluster_node_id(api->config.cluster));
-    json_member_string(&w, "disk", disk_name(&status, own_disk_fault(api)));
+    json_member_string(&w, "disk", disk_name(api, &status));
     json_member_bool(&w, "removed", status.is_removed);
     json_member_bool(&w, "quorum", status.is_ready && !status.is_removed);
     json_object_end(&w);
-    answer_json(api, request->token, 200, &body, NULL);
+    answer_json(api, request->token, is_well ? 200 : 503, &body, NULL);
 }
 
 static void handle_live(void *arg, const struct http_request *request, const struct route_match *match)

@@ -209,7 +209,8 @@ static void write_success(struct openapi *o, const struct tree *answer, const ch
 
 static void write_answers(struct openapi *o, const struct route *route, const struct tree *description)
 {
-    const struct openapi_request request = {route, text_of(description, "takes"), text_of(description, "refuses")};
+    const struct openapi_request request = {route, text_of(description, "takes"), text_of(description, "refuses"),
+                                            text_of(description, "503")};
     const struct tree *member = description != NULL ? description->first : NULL;
     const char *sends = text_of(description, "sends");
     char headers[256];

@@ -64,12 +64,37 @@ static void write_reference(struct openapi *o, const char *status)
     json_object_end(&o->w);
 }
 
+static void write_media(struct openapi *o, const char *media, const char *type)
+{
+    json_key(&o->w, media);
+    json_object_begin(&o->w);
+    json_key(&o->w, "schema");
+    openapi_schema(o, type, "");
+    json_object_end(&o->w);
+}
+
+/* A node that still starts responds with a problem even on a route that has its own type for this status. */
+static void write_unavailable(struct openapi *o, const char *type)
+{
+    json_key(&o->w, "503");
+    json_object_begin(&o->w);
+    json_member_string(&o->w, "description", "the node cannot work");
+    json_key(&o->w, "content");
+    json_object_begin(&o->w);
+    write_media(o, "application/json", type);
+    write_media(o, "application/problem+json", "Problem");
+    json_object_end(&o->w);
+    json_object_end(&o->w);
+}
+
 void openapi_refusals(struct openapi *o, const struct openapi_request *request)
 {
     char status[STATUS_TEXT_SIZE];
     for (size_t i = 0; i < USUAL_COUNT; i++) {
         (void)snprintf(status, sizeof status, "%d", usual[i].status); /* fits */
-        if (applies(usual[i].when, request) || strstr(request->refuses, status) != NULL)
+        if (usual[i].status == 503 && request->unavailable[0] != '\0')
+            write_unavailable(o, request->unavailable);
+        else if (applies(usual[i].when, request) || strstr(request->refuses, status) != NULL)
             write_reference(o, status);
     }
     write_reference(o, "default");

@@ -78,6 +78,7 @@ bool openapi_status_is_sent(enum status status);
 struct openapi_request {
     const struct route *route;
     const char *takes, *refuses; /* of openapi.yaml; "": nothing */
+    const char *unavailable;     /* the same: the type that status 503 can have besides a problem */
 };
 /* Writes one member for each status with which the request can be refused. */
 void openapi_refusals(struct openapi *o, const struct openapi_request *request);
