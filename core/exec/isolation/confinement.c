@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,9 +22,15 @@ enum {
     RESCAN_MS = 10000, /* not each change shows in the time of a directory */
 };
 
-/* Landlock ties a rule to the inode, whatever its name is. */
+#ifndef STATX_MNT_ID_UNIQUE
+#define STATX_MNT_ID_UNIQUE 0x4000U
+#endif
+
+/* Landlock ties a rule to the inode, whatever its name or mount is. A disk that is mounted again has the same numbers,
+ * but has lost its rules. So a rule may apply through each mount, and surely applies only through its own. */
 struct inode {
     uint64_t device, number;
+    uint64_t mount; /* an id that the kernel never uses again; 0: unknown, as before Linux 6.8 */
 };
 
 struct inodes {
@@ -65,7 +72,9 @@ struct confinement {
     int mounts;          /* from mounts_watch */
     struct buffer named; /* the plugin's file, and the paths in its settings */
     struct layout layout;
-    struct inodes allowed; /* sorted */
+    struct inodes allowed, writable; /* those with a rule to read and change; to change only. Sorted */
+    bool may_have_lost_rules;        /* the mounts have changed, and they have no ids */
+    enum rules_state state;          /* at the last scan */
 };
 
 static struct confinement_settings settings;
@@ -139,13 +148,18 @@ static bool read_facts(int directory, const char *name, struct file_facts *ret)
 {
     const int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC;
     struct statx facts;
-    if (statx(directory, name, flags, STATX_TYPE | STATX_MODE | STATX_INO | STATX_CTIME, &facts) != 0)
+    const unsigned wanted = STATX_TYPE | STATX_MODE | STATX_INO | STATX_CTIME | STATX_MNT_ID_UNIQUE;
+    if (statx(directory, name, flags, wanted, &facts) != 0)
         return false;
 
-    *ret = (struct file_facts){.inode = {(uint64_t)facts.stx_dev_major << 32 | facts.stx_dev_minor, facts.stx_ino},
+    *ret = (struct file_facts){.inode = {(uint64_t)facts.stx_dev_major << 32 | facts.stx_dev_minor, facts.stx_ino, 0},
                                .mode = facts.stx_mode,
                                .changed_s = facts.stx_ctime.tv_sec,
                                .changed_ns = facts.stx_ctime.tv_nsec};
+#ifdef STATX_MNT_ID
+    if ((facts.stx_mask & STATX_MNT_ID_UNIQUE) != 0)
+        ret->inode.mount = facts.stx_mnt_id;
+#endif
     return true;
 }
 #else
@@ -156,13 +170,19 @@ static bool read_facts(int directory, const char *name, struct file_facts *ret)
     if (fstatat(directory, name, &facts, AT_SYMLINK_NOFOLLOW) != 0)
         return false;
 
-    *ret =
-        (struct file_facts){{facts.st_dev, facts.st_ino}, facts.st_mode, facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec};
+    *ret = (struct file_facts){
+        {facts.st_dev, facts.st_ino, 0}, facts.st_mode, facts.st_ctim.tv_sec, facts.st_ctim.tv_nsec};
     return true;
 }
 #endif
 
 static int compare_inodes(const void *left, const void *right)
+{
+    return memcmp(left, right, offsetof(struct inode, mount));
+}
+
+/* Refines the order of compare_inodes, so one sorted list serves both. */
+static int compare_with_mounts(const void *left, const void *right)
 {
     return memcmp(left, right, sizeof(struct inode));
 }
@@ -178,12 +198,18 @@ static bool inodes_add(struct inodes *set, struct inode inode)
 static void inodes_sort(struct inodes *set)
 {
     if (set->count > 0)
-        qsort(set->items, set->count, sizeof *set->items, compare_inodes);
+        qsort(set->items, set->count, sizeof *set->items, compare_with_mounts);
 }
 
 static bool inodes_have(const struct inodes *sorted, struct inode inode)
 {
     return sorted->count > 0 && bsearch(&inode, sorted->items, sorted->count, sizeof inode, compare_inodes) != NULL;
+}
+
+static bool inodes_have_with_mount(const struct inodes *sorted, struct inode inode)
+{
+    return sorted->count > 0 &&
+           bsearch(&inode, sorted->items, sorted->count, sizeof inode, compare_with_mounts) != NULL;
 }
 
 /* --- the layout --- */
@@ -409,17 +435,17 @@ static bool is_same_plugin(const char *directory, const char *file, const char *
 {
     char path[PATH_MAX], resolved[PATH_MAX];
     write_plugin_path(directory, file, path);
-    return realpath(path, resolved) != NULL && strcmp(resolved, real) == 0;
+    return resolve(path, resolved) && strcmp(resolved, real) == 0;
 }
 
-/* `file` is absolute, or relative to the working directory. */
+/* `file` is absolute, or relative to the working directory. It may have been deleted. */
 static bool is_wanted(const char *file)
 {
     if (settings.data_dir == NULL)
         return false;
 
     char real[PATH_MAX];
-    if (settings.exempt_plugins.size == 0 || realpath(file, real) == NULL)
+    if (settings.exempt_plugins.size == 0 || !resolve(file, real))
         return true;
 
     const struct bytes exempt = settings.exempt_plugins;
@@ -451,6 +477,8 @@ static bool allow_place(struct confinement *confinement, const struct place *pla
 {
     if (place->is_writable && !landlock_allow(confinement->ruleset, AT_FDCWD, place->path, LANDLOCK_CHANGE))
         return false;
+    if (place->is_writable && !inodes_add(&confinement->writable, place->facts.inode))
+        return false;
     return visit_place(confinement, place, allow);
 }
 
@@ -471,6 +499,7 @@ static enum status make_rules(struct confinement *confinement, struct error *err
         if (!allow_place(confinement, &layout->places[i]))
             return error_set_errno(err, STATUS_IO, errno, "let a plugin use %.200s", layout->places[i].path);
     inodes_sort(&confinement->allowed);
+    inodes_sort(&confinement->writable);
     return STATUS_OK;
 }
 
@@ -516,6 +545,7 @@ void confinement_free(struct confinement *confinement)
     buffer_deinit(&confinement->named);
     layout_deinit(&confinement->layout);
     free(confinement->allowed.items);
+    free(confinement->writable.items);
     free(confinement);
 }
 
@@ -530,14 +560,16 @@ static bool is_allowed(struct confinement *confinement, int directory, const cha
 {
     (void)directory;
     (void)name;
-    return inodes_have(&confinement->allowed, inode);
+    return inodes_have_with_mount(&confinement->allowed, inode);
 }
 
-static bool needs_rescan(const struct confinement *confinement)
+static bool needs_rescan(struct confinement *confinement)
 {
     const struct layout *layout = &confinement->layout;
-    if (mounts_have_changed(confinement->mounts))
+    if (mounts_have_changed(confinement->mounts)) {
+        confinement->may_have_lost_rules |= layout->count > 0 && layout->places[0].facts.inode.mount == 0;
         return true;
+    }
     if (layout->has_failed || clock_monotonic_ms() - layout->read_ms >= RESCAN_MS)
         return true;
 
@@ -553,18 +585,34 @@ static void rescan(struct confinement *confinement)
     confinement->layout = layout_read(buffer_bytes(&confinement->named));
 }
 
-/* Whether an entry lacks its rule, or a new mount has put a private path below a directory that has one. */
-static bool needs_other_rules(struct confinement *confinement)
+/* Whether a new mount has put a private path below a directory that has a rule. */
+static bool allows_private_path(const struct confinement *confinement)
 {
-    const struct layout *layout = &confinement->layout;
-    for (uint32_t i = 0; i < layout->count; i++) {
-        const struct place *place = &layout->places[i];
+    for (uint32_t i = 0; i < confinement->layout.count; i++) {
+        const struct place *place = &confinement->layout.places[i];
         if (place->kind == PLACE_ABOVE && inodes_have(&confinement->allowed, place->facts.inode))
+            return true;
+    }
+    return false;
+}
+
+static bool lacks_rule(struct confinement *confinement)
+{
+    for (uint32_t i = 0; i < confinement->layout.count; i++) {
+        const struct place *place = &confinement->layout.places[i];
+        if (place->is_writable && !inodes_have_with_mount(&confinement->writable, place->facts.inode))
             return true;
         if (!is_temporary(place) && !visit_place(confinement, place, is_allowed))
             return true;
     }
-    return false;
+    return confinement->may_have_lost_rules;
+}
+
+static enum rules_state classify_rules(struct confinement *confinement)
+{
+    if (allows_private_path(confinement))
+        return RULES_TOO_WIDE;
+    return lacks_rule(confinement) ? RULES_TOO_NARROW : RULES_CURRENT;
 }
 
 /* Whether `path` is in or below an entry of a temporary directory that has no rule. */
@@ -586,20 +634,21 @@ static bool names_new_entry(struct confinement *confinement, const char *path)
     return false;
 }
 
-bool confinement_is_outdated(struct confinement *confinement, const struct chronos_run *run)
+enum rules_state confinement_compare(struct confinement *confinement, const struct chronos_run *run)
 {
     if (confinement_ruleset(confinement) < 0)
-        return false;
+        return RULES_CURRENT;
     if (needs_rescan(confinement)) {
         rescan(confinement);
-        if (needs_other_rules(confinement))
-            return true;
+        confinement->state = classify_rules(confinement);
     }
+    if (confinement->state != RULES_CURRENT)
+        return confinement->state;
 
     for (uint64_t i = 0; i < run->n_params; i++)
         if (names_new_entry(confinement, run->params[i].value.data))
-            return true;
-    return false;
+            return RULES_TOO_NARROW;
+    return RULES_CURRENT;
 }
 
 /* --- options that name a private path --- */
@@ -665,7 +714,7 @@ const char *confinement_find_private_option(struct confinement *confinement, con
 {
     if (confinement == NULL || rules_protect_all(confinement))
         return NULL;
-    if (confinement->ruleset < 0 && needs_rescan(confinement)) /* with rules, confinement_is_outdated does that */
+    if (confinement->ruleset < 0 && needs_rescan(confinement)) /* with rules, confinement_compare does that */
         rescan(confinement);
 
     for (uint64_t i = 0; i < run->n_params; i++) {

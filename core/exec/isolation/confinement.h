@@ -2,7 +2,8 @@
  *
  * Landlock can only allow. So the rules allow each entry of each directory above a private path, except the entries
  * that lead to one. The rules of a process never change, so it cannot read an entry that appears in such a directory
- * later, such as a replaced /etc/resolv.conf. confinement_is_outdated tells when new runs need a new process.
+ * later, such as a replaced /etc/resolv.conf. The kernel also drops the rules of a file system when that is unmounted.
+ * confinement_compare tells when new runs need a new process.
  *
  * A second mount can show a private path, or a part of it, elsewhere. Each such path is private too.
  *
@@ -40,10 +41,15 @@ void confinement_free(struct confinement *confinement); /* accepts NULL */
 int confinement_ruleset(
     const struct confinement *confinement); /* for landlock_enforce; -1 for NULL, and without Landlock */
 
-/* Whether new rules would allow other files than these do. Accepts NULL. One thread at a time.
+enum rules_state {
+    RULES_CURRENT,
+    RULES_TOO_NARROW, /* they hide a file that new rules would allow */
+    RULES_TOO_WIDE,   /* a new mount shows a private path below a directory that they allow */
+};
+/* Compares the rules with the present files and mounts. Accepts NULL. One thread at a time.
  *
  * Directories such as /tmp change all the time, so a new entry there counts only if an option of `run` names it. */
-bool confinement_is_outdated(struct confinement *confinement, const struct chronos_run *run);
+enum rules_state confinement_compare(struct confinement *confinement, const struct chronos_run *run);
 
 /* Returns the name of an option of `run` that leads to a private path which the rules do not fully protect, or NULL.
  * Accepts NULL. One thread at a time. */

@@ -1,7 +1,11 @@
 #include "exec/isolation/isolated.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "exec/isolation/confinement.h"
 #include "exec/isolation/plugin_process.h"
@@ -17,6 +21,8 @@ struct isolated_file {
     char *sha256; /* NULL: any content */
     struct isolated_component *components;
     size_t count;
+    int fd; /* -1: not open */
+    atomic_int outdated_count;
 };
 
 /* --- one question to a new process --- */
@@ -85,7 +91,8 @@ static enum status start_confined(const char *name, const struct question *quest
     struct confinement *confinement = NULL;
     TRY(confinement_new(file->directory, file->path, question->options, &confinement, question->err));
 
-    const enum status status = plugin_process_start(name, confinement_ruleset(confinement), ret, question->err);
+    const struct process_grants grants = {.ruleset = confinement_ruleset(confinement), .file = -1};
+    const enum status status = plugin_process_start(name, grants, ret, question->err);
     confinement_free(confinement);
     return status;
 }
@@ -233,12 +240,26 @@ static enum status describe(struct isolated_file *file, const struct wire_file *
     return status == STATUS_OK || question.has_returned ? status : error_wrap(err, "plugin %.200s", given->path);
 }
 
+/* Opens the file that a process has just checked and described. Each later process compares the description again. */
+static enum status keep_open(struct isolated_file *file, struct error *err)
+{
+    if (file->count == 0)
+        return STATUS_OK;
+
+    const char *path = file->components[0].component.path;
+    file->fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (file->fd < 0)
+        return error_set_errno(err, STATUS_IO, errno, "open the plugin %.200s", path);
+    return STATUS_OK;
+}
+
 enum status isolated_file_read(const char *directory, const char *path, const char *sha256, struct isolated_file **ret,
                                struct error *err)
 {
     const struct wire_file given = {directory, path, sha256};
     struct isolated_file *file = calloc(1, sizeof *file);
     if (file != NULL) {
+        file->fd = -1;
         file->components = calloc(PLUGIN_COMPONENTS_MAX, sizeof *file->components);
         file->sha256 = sha256 != NULL ? strdup(sha256) : NULL;
     }
@@ -247,6 +268,8 @@ enum status isolated_file_read(const char *directory, const char *path, const ch
         return error_no_memory(err);
     }
     enum status status = describe(file, &given, err);
+    if (status == STATUS_OK)
+        status = keep_open(file, err);
     if (status != STATUS_OK) {
         isolated_file_free(file);
         return status;
@@ -265,6 +288,8 @@ void isolated_file_free(struct isolated_file *file)
         plugin_schema_free(file->components[i].component.schema);
         free(file->components[i].memory);
     }
+    if (file->fd >= 0)
+        (void)close(file->fd);
     free(file->components);
     free(file->sha256);
     free(file);
@@ -283,4 +308,19 @@ struct plugin_component *isolated_file_component(struct isolated_file *file, siz
 const char *isolated_file_sha256(const struct isolated_file *file)
 {
     return file->sha256;
+}
+
+int isolated_file_fd(const struct isolated_file *file)
+{
+    return file->fd;
+}
+
+bool isolated_file_has_outdated_process(const struct isolated_file *file)
+{
+    return atomic_load(&file->outdated_count) > 0;
+}
+
+void isolated_file_count_outdated(struct isolated_file *file, int change)
+{
+    atomic_fetch_add(&file->outdated_count, change);
 }

@@ -89,6 +89,12 @@ bool landlock_allow(int ruleset, int directory, const char *name, enum landlock_
     return allow(ruleset, directory, name, reading | access_to_change());
 }
 
+bool landlock_allow_reading(int ruleset, int fd)
+{
+    const struct path_rule rule = {ACCESS_READ_FILE, fd};
+    return syscall(SYS_landlock_add_rule, ruleset, RULE_PATH_BENEATH, &rule, 0) == 0;
+}
+
 bool landlock_enforce(int ruleset)
 {
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)

@@ -18,6 +18,9 @@ enum landlock_rights {
  */
 bool landlock_allow(int ruleset, int directory, const char *name, enum landlock_rights rights);
 
+/* Lets a process open this open file again for reading, even if the file has no name any more. False: see errno. */
+bool landlock_allow_reading(int ruleset, int fd);
+
 /* Applies the rules to this thread and to all that it starts. Programs then gain no privileges. False: see errno. */
 bool landlock_enforce(int ruleset);
 

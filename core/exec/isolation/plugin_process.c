@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "exec/isolation/landlock.h"
 #include "lib/base/clock.h"
 #include "lib/base/system_clock.h"
 #include "lib/options/secret_name.h"
@@ -78,7 +79,8 @@ static char **make_environment(void)
 }
 
 /* The process is the leader of its own group, so that the signals of a terminal do not reach it. */
-static int spawn(const char *program, char *const *arguments, int socket, int printed, int ruleset, pid_t *ret)
+static int spawn(const char *program, char *const *arguments, int socket, int printed, struct process_grants grants,
+                 pid_t *ret)
 {
     char **environment = make_environment();
     posix_spawn_file_actions_t files;
@@ -99,8 +101,10 @@ static int spawn(const char *program, char *const *arguments, int socket, int pr
     failed = failed != 0 ? failed : posix_spawn_file_actions_adddup2(&files, printed, STDOUT_FILENO);
     failed = failed != 0 ? failed : posix_spawn_file_actions_adddup2(&files, printed, STDERR_FILENO);
     failed = failed != 0 ? failed : posix_spawn_file_actions_adddup2(&files, socket, SOCKET_IN_HOST);
-    if (failed == 0 && ruleset >= 0)
-        failed = posix_spawn_file_actions_adddup2(&files, ruleset, PROCESS_RULESET);
+    if (failed == 0 && grants.ruleset >= 0)
+        failed = posix_spawn_file_actions_adddup2(&files, grants.ruleset, PROCESS_RULESET);
+    if (failed == 0 && grants.file >= 0)
+        failed = posix_spawn_file_actions_adddup2(&files, grants.file, PROCESS_FILE);
     failed = failed != 0 ? failed : posix_spawn(ret, program, &files, &attributes, arguments, environment);
     (void)posix_spawn_file_actions_destroy(&files);
     (void)posix_spawnattr_destroy(&attributes);
@@ -115,9 +119,9 @@ static void close_all(const int *fds, size_t count)
             (void)close(fds[i]);
 }
 
-/* `ruleset` is -1, or above the descriptors that the process gets. */
-static enum status start_program(const char *program, const char *argument, int printed, int ruleset, pid_t *ret_pid,
-                                 int *ret_socket, struct error *err)
+/* The numbers in `grants` are above those that the process gets. */
+static enum status start_program(const char *program, const char *argument, int printed, struct process_grants grants,
+                                 pid_t *ret_pid, int *ret_socket, struct error *err)
 {
     char path[PATH_MAX];
     TRY(find_program(program, path, err));
@@ -126,8 +130,14 @@ static enum status start_program(const char *program, const char *argument, int 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return error_set_errno(err, STATUS_IO, errno, "make a socket for %s", program);
 
-    char *const arguments[] = {(char *)program, (char *)argument, ruleset >= 0 ? (char *)PROCESS_CONFINED : NULL, NULL};
-    const int failed = spawn(path, arguments, ends[1], printed, ruleset, ret_pid);
+    char *arguments[5] = {(char *)program, (char *)argument};
+    size_t count = 2;
+    if (grants.ruleset >= 0)
+        arguments[count++] = (char *)PROCESS_CONFINED;
+    if (grants.file >= 0)
+        arguments[count] = (char *)PROCESS_HAS_FILE;
+
+    const int failed = spawn(path, arguments, ends[1], printed, grants, ret_pid);
     (void)close(ends[1]);
     if (failed != 0) {
         (void)close(ends[0]);
@@ -140,18 +150,32 @@ static enum status start_program(const char *program, const char *argument, int 
 enum status helper_process_start(const char *program, const char *argument, int printed, pid_t *ret_pid,
                                  int *ret_socket, struct error *err)
 {
-    return start_program(program, argument, printed, -1, ret_pid, ret_socket, err);
+    return start_program(program, argument, printed, (struct process_grants){-1, -1}, ret_pid, ret_socket, err);
 }
 
-static enum status start_host(const char *name, int printed, int ruleset, pid_t *ret_pid, int *ret_socket,
-                              struct error *err)
+/* Copies a descriptor to a number above those that the process gets. Accepts -1. */
+static enum status copy_above(int fd, int *ret, struct error *err)
 {
-    const int copy = ruleset >= 0 ? fcntl(ruleset, F_DUPFD_CLOEXEC, PROCESS_RULESET + 1) : -1;
-    if (ruleset >= 0 && copy < 0)
-        return error_set_errno(err, STATUS_IO, errno, "pass the Landlock rules to a plugin's process");
+    *ret = fd >= 0 ? fcntl(fd, F_DUPFD_CLOEXEC, PROCESS_FILE + 1) : -1;
+    if (fd >= 0 && *ret < 0)
+        return error_set_errno(err, STATUS_IO, errno, "pass a descriptor to a plugin's process");
+    return STATUS_OK;
+}
 
-    const enum status status = start_program(host_program, name, printed, copy, ret_pid, ret_socket, err);
-    close_all(&copy, 1);
+static enum status start_host(const char *name, int printed, struct process_grants grants, pid_t *ret_pid,
+                              int *ret_socket, struct error *err)
+{
+    const bool needs_rule = grants.ruleset >= 0 && grants.file >= 0; /* the linker opens the file again */
+    if (needs_rule && !landlock_allow_reading(grants.ruleset, grants.file))
+        return error_set_errno(err, STATUS_IO, errno, "let a plugin's process read the plugin");
+
+    struct process_grants copies = {-1, -1};
+    enum status status = copy_above(grants.ruleset, &copies.ruleset, err);
+    if (status == STATUS_OK)
+        status = copy_above(grants.file, &copies.file, err);
+    if (status == STATUS_OK)
+        status = start_program(host_program, name, printed, copies, ret_pid, ret_socket, err);
+    close_all((const int[]){copies.ruleset, copies.file}, 2);
     return status;
 }
 
@@ -164,13 +188,14 @@ bool plugin_process_is_installed(void)
     return access(path, X_OK) == 0;
 }
 
-enum status plugin_process_start(const char *name, int ruleset, struct plugin_process *ret, struct error *err)
+enum status plugin_process_start(const char *name, struct process_grants grants, struct plugin_process *ret,
+                                 struct error *err)
 {
     int printed[2], socket = -1;
     pid_t pid = 0;
     if (pipe2(printed, O_CLOEXEC) != 0)
         return error_set_errno(err, STATUS_IO, errno, "make a pipe for a plugin's process");
-    const enum status status = start_host(name, printed[1], ruleset, &pid, &socket, err);
+    const enum status status = start_host(name, printed[1], grants, &pid, &socket, err);
     (void)close(printed[1]);
     if (status != STATUS_OK) {
         (void)close(printed[0]);

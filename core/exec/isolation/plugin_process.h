@@ -8,9 +8,16 @@
 
 enum { PRINTED_LINE_MAX = 1024 };
 
-/* If this argument follows the name, the process has its Landlock rules as that descriptor. */
+/* Each of these arguments after the name says that the process has a further descriptor. */
 #define PROCESS_CONFINED "confined"
-enum { PROCESS_RULESET = 4 };
+#define PROCESS_HAS_FILE "with-file"
+enum { PROCESS_RULESET = 4, PROCESS_FILE = 5 };
+
+/* Descriptors for a new process; -1: none. */
+struct process_grants {
+    int ruleset; /* the Landlock rules that it enforces */
+    int file;    /* the plugin's file, which it loads instead of the present file at that path */
+};
 
 struct plugin_process {
     pid_t pid;   /* 0: none */
@@ -24,8 +31,9 @@ struct plugin_process {
 };
 
 /* `name` is shown in lists of processes. The process has the environment of the node without variables that are for the
- * node or have a secret, and no descriptor but its own ones. It enforces the Landlock rules `ruleset` (-1: none). */
-must_use enum status plugin_process_start(const char *name, int ruleset, struct plugin_process *ret, struct error *err);
+ * node or have a secret, and no descriptor but its own ones. */
+must_use enum status plugin_process_start(const char *name, struct process_grants grants, struct plugin_process *ret,
+                                          struct error *err);
 
 bool plugin_process_is_installed(void); /* the package of chronosctl alone lacks the program */
 

@@ -11,7 +11,9 @@
 #include <chronos/ext/check.h>
 #include <chronos/plugin_error.h>
 
+#include "exec/isolation/isolated.h"
 #include "exec/isolation/remote.h"
+#include "lib/base/clock.h"
 
 enum {
     FIRST_WAIT_MS = 3000,                /* for create(), before the node continues without the executor */
@@ -27,9 +29,11 @@ struct member {
 struct pool {
     const struct chronos_host *host;
     _Atomic uint32_t extensions; /* see remote_new */
-    pthread_mutex_t mutex;       /* for the fields below, and those of the members */
-    struct member *members;      /* the newest first */
-    struct member *shared;       /* NULL or retired: the next call starts a fresh one */
+    /* Of the executor's thread, after a successor has failed; otherwise 0: */
+    int64_t retry_delay_ms, retry_at_ms;
+    pthread_mutex_t mutex;  /* for the fields below, and those of the members */
+    struct member *members; /* the newest first */
+    struct member *shared;  /* NULL or retired: the next call starts a fresh one */
 };
 
 /* --- members --- */
@@ -125,17 +129,106 @@ static int32_t refuse_without_process(struct chronos_error *err, int32_t code)
     return plugin_error_retryable(err, code, EAGAIN, "start a thread for the plugin's process");
 }
 
+/* --- replacing the shared process --- */
+
+static int64_t now_ms(const struct pool *pool)
+{
+    return clock_read_monotonic_ms(plugin_host_view(pool->host).clock);
+}
+
+/* Sets the time that passes before the next successor starts. 0: the shared process needs none. */
+static void set_retry_delay(struct pool *pool, int64_t delay_ms)
+{
+    const int change = (delay_ms > 0) - (pool->retry_delay_ms > 0);
+    if (change != 0)
+        isolated_file_count_outdated(plugin_host_view(pool->host).component->isolated->file, change);
+    pool->retry_delay_ms = delay_ms;
+    pool->retry_at_ms = delay_ms > 0 ? now_ms(pool) + delay_ms : 0;
+}
+
+/* Starts a process that gets no runs from the pool, holds it, and waits for its create(). NULL: as add_member. */
+static struct member *hold_separate(struct pool *pool)
+{
+    lock(pool);
+    struct member *member = hold_and_unlock(pool, add_member(pool, true));
+    if (member != NULL)
+        remote_wait_for_create(member->remote, CREATE_WAIT_MS);
+    return member;
+}
+
+/* Makes the successor the shared process. False: one of the two has ended, or another process is shared by now. */
+static bool hand_over(struct pool *pool, struct member *old, struct member *successor)
+{
+    lock(pool);
+    bool is_done = pool->shared == old && remote_works(successor->remote);
+    if (is_done)
+        is_done = remote_retire(old->remote);
+    if (is_done)
+        is_done = remote_promote(successor->remote);
+    if (is_done)
+        pool->shared = successor;
+    unlock(pool);
+    return is_done;
+}
+
+/* Retires the shared process only if a successor works. Each failure doubles the delay of the next attempt, because
+ * the runs of the executor wait meanwhile. */
+static void try_successor(struct pool *pool, struct member *old)
+{
+    if (!remote_works(old->remote) || now_ms(pool) < pool->retry_at_ms)
+        return;
+
+    const char *executor = plugin_host_view(pool->host).component->id;
+    struct member *successor = hold_separate(pool);
+    const bool is_replaced = successor != NULL && hand_over(pool, old, successor);
+    if (successor != NULL && !is_replaced)
+        remote_stop(successor->remote);
+    if (successor != NULL)
+        put_back(pool, successor);
+
+    if (is_replaced) {
+        LOG_INFO("new runs get a fresh process of the plugin, so that they can read new files",
+                 LOG_STRING("executor", executor));
+        set_retry_delay(pool, 0);
+        return;
+    }
+    LOG_WARN("runs stay in the old process of the plugin, which cannot read new files",
+             LOG_STRING("executor", executor));
+    const int64_t delay_ms = pool->retry_delay_ms > 0 ? 2 * pool->retry_delay_ms : REMOTE_RESTART_MIN_MS;
+    set_retry_delay(pool, delay_ms < REMOTE_RESTART_MAX_MS ? delay_ms : REMOTE_RESTART_MAX_MS);
+}
+
+/* As hold_shared, but first replaces a process whose confinement does not fit the present files. */
+static struct member *hold_current(struct pool *pool, const struct chronos_run *run)
+{
+    struct member *member = hold_shared(pool);
+    if (member == NULL)
+        return NULL;
+
+    const enum rules_state state = remote_compare_rules(member->remote, run);
+    if (state == RULES_TOO_NARROW)
+        try_successor(pool, member);
+    else
+        set_retry_delay(pool, 0);
+    if (state == RULES_CURRENT)
+        return member;
+
+    /* A process that does not work gets new rules when it starts again. */
+    if (state == RULES_TOO_WIDE && remote_retire(member->remote))
+        LOG_INFO("new runs get a fresh process of the plugin, because a new mount shows private files",
+                 LOG_STRING("executor", plugin_host_view(pool->host).component->id));
+    remote_stop_if_idle(member->remote);
+    put_back(pool, member);
+    return hold_shared(pool);
+}
+
 /* --- runs --- */
 
 /* `handle` NULL: start(). */
 static int32_t attach(void *self, const struct chronos_run *run, uint32_t version, const struct chronos_bytes *handle,
                       struct chronos_error *err)
 {
-    struct member *member = hold_shared(self);
-    if (member != NULL && remote_retire_if_outdated(member->remote, run)) {
-        put_back(self, member);
-        member = hold_shared(self);
-    }
+    struct member *member = hold_current(self, run);
     if (member == NULL)
         return refuse_without_process(err, CHRONOS_NOMEM);
 
@@ -153,12 +246,10 @@ int32_t pool_start(void *self, const struct chronos_run *run, struct chronos_err
 static int32_t start_alone(void *self, const struct chronos_run *run, struct chronos_error *err)
 {
     struct pool *pool = self;
-    lock(pool);
-    struct member *member = hold_and_unlock(pool, add_member(pool, true));
+    struct member *member = hold_separate(pool);
     if (member == NULL)
         return refuse_without_process(err, CHRONOS_NOMEM);
 
-    remote_wait_for_create(member->remote, CREATE_WAIT_MS);
     const int32_t code = remote_attach(member->remote, run, 0, NULL, err);
     if (code != CHRONOS_OK) /* The process would wait for its run for ever. */
         remote_stop(member->remote);
@@ -308,6 +399,7 @@ int32_t pool_create(const struct chronos_host *host, void **self, struct chronos
 void pool_destroy(void *self)
 {
     struct pool *pool = self;
+    set_retry_delay(pool, 0);
     while (pool->members != NULL) {
         struct member *member = pool->members;
         pool->members = member->next;

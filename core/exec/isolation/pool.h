@@ -2,7 +2,10 @@
  *
  * Usually there is one process, which all runs share. A run gets a process of its own if the host suspects its job of a
  * crash. When the shared process is retired, the next call starts a fresh one. Each further process has at least one
- * run, so the node's limit of runs also limits the processes. */
+ * run, so the node's limit of runs also limits the processes.
+ *
+ * A shared process whose confinement hides a new file keeps the runs until a successor works. A process that could read
+ * a private path gets no further run, even if that leaves the executor without a process. */
 #ifndef CHRONOS_EXEC_ISOLATION_POOL_H
 #define CHRONOS_EXEC_ISOLATION_POOL_H
 

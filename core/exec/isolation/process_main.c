@@ -1,5 +1,5 @@
 /* chronos-plugin-host: the process of one plugin. It loads the file, makes the calls that the node asks for, and sends
- * what the plugin reports. It has no descriptor of the node except the socket. */
+ * what the plugin reports. It has no descriptor of the node except the socket and that file. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -20,7 +20,7 @@
 #include "exec/isolation/process_messages.h"
 #include "lib/base/clock.h"
 #include "lib/base/wake.h"
-#include "lib/plugin/registry.h"
+#include "lib/plugin/open_file.h"
 
 enum {
     SOCKET = 3,
@@ -45,6 +45,7 @@ static struct {
     const struct chronos_detach *detach; /* the same */
     struct checker checker;
     int descriptors_said;
+    bool has_file; /* as PROCESS_FILE */
 } host;
 
 /* --- answers --- */
@@ -109,10 +110,10 @@ static void on_failed(void *arg, const struct chronos_error *err)
 
 static enum status load(const struct wire_file *file, struct error *err)
 {
-    enum status status = plugin_registry_new(&host.registry, err);
-    if (status == STATUS_OK)
-        status = plugin_load(host.registry, file->directory, file->path, file->sha256, err);
-    return status;
+    TRY(plugin_registry_new(&host.registry, err));
+    if (host.has_file)
+        return plugin_load_open_file(host.registry, PROCESS_FILE, file->path, file->sha256, err);
+    return plugin_load(host.registry, file->directory, file->path, file->sha256, err);
 }
 
 static void describe(struct reader *body)
@@ -486,9 +487,14 @@ static void end_group(int number)
  * sends SIGTERM if the node is killed. */
 static void prepare(void)
 {
-    child_close_from(SOCKET + 1, CHILD_CLOSE_NOW); /* the node opens all files with O_CLOEXEC; libraries may not */
-    (void)fcntl(SOCKET, F_SETFD, FD_CLOEXEC);      /* the descriptor is there, see main */
-    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);      /* these cannot fail for such values */
+    /* The node opens all files with O_CLOEXEC; libraries may not. */
+    (void)close(PROCESS_RULESET);
+    child_close_from(host.has_file ? PROCESS_FILE + 1 : PROCESS_FILE, CHILD_CLOSE_NOW);
+    if (host.has_file)
+        (void)fcntl(PROCESS_FILE, F_SETFD, FD_CLOEXEC);
+
+    (void)fcntl(SOCKET, F_SETFD, FD_CLOEXEC); /* the descriptor is there, see main */
+    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* these cannot fail for such values */
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGTERM, end_group);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM, 0, 0, 0);
@@ -512,8 +518,7 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "cannot confine the plugin with Landlock: %s\n", strerror(errno));
         return EXIT_FAILURE;
     }
-    if (is_confined)
-        (void)close(PROCESS_RULESET);
+    host.has_file = argc > 2 && strcmp(argv[argc - 1], PROCESS_HAS_FILE) == 0;
     prepare();
     process_messages_init(&host.link, SOCKET);
     wake_init(&host.checker.wake);

@@ -92,27 +92,42 @@ bool remote_has_run(struct remote *remote, uint64_t run_token)
     return has_run;
 }
 
-/* A shared process that is ending is never retired: the sink counts the executor as down until it works again. */
-bool remote_retire_if_outdated(struct remote *remote, const struct chronos_run *run)
+enum rules_state remote_compare_rules(struct remote *remote, const struct chronos_run *run)
 {
     (void)pthread_mutex_lock(&remote->confining); /* a default mutex that no thread locks twice */
-    const bool is_outdated = confinement_is_outdated(remote->confinement, run);
+    const enum rules_state state = confinement_compare(remote->confinement, run);
     (void)pthread_mutex_unlock(&remote->confining);
-    if (!is_outdated)
-        return false;
+    return state;
+}
 
+/* A shared process that is ending is never retired: the sink counts the executor as down until it works again. */
+bool remote_retire(struct remote *remote)
+{
     wake_lock(&remote->wake);
     const bool works = remote->state == REMOTE_WORKS;
     remote->is_retired |= works;
-    const bool is_idle = works && remote_is_spent(remote) && remote->runs.count == 0;
+    wake_unlock(&remote->wake);
+    return works;
+}
+
+bool remote_promote(struct remote *remote)
+{
+    wake_lock(&remote->wake);
+    const bool works = remote->state == REMOTE_WORKS;
+    if (works)
+        remote->is_retired = remote->awaits_run = false;
+    wake_unlock(&remote->wake);
+    return works;
+}
+
+void remote_stop_if_idle(struct remote *remote)
+{
+    wake_lock(&remote->wake);
+    const bool is_idle = remote_is_spent(remote) && remote->runs.count == 0;
     wake_unlock(&remote->wake);
 
-    if (works)
-        LOG_INFO("new runs get a fresh process of the plugin, so that they can read new files",
-                 LOG_STRING("executor", remote->node.component->id));
     if (is_idle) /* otherwise a message wakes the thread */
         remote_stop(remote);
-    return works;
 }
 
 enum abandon_result remote_abandon(struct remote *remote, uint64_t run_token, bool at_once)

@@ -9,6 +9,7 @@
 #ifndef CHRONOS_EXEC_ISOLATION_REMOTE_H
 #define CHRONOS_EXEC_ISOLATION_REMOTE_H
 
+#include "exec/isolation/confinement.h"
 #include "exec/isolation/wire.h"
 #include "lib/plugin/processes.h"
 
@@ -32,8 +33,13 @@ bool remote_is_retired(struct remote *remote);
 bool remote_has_ended(struct remote *remote); /* for good */
 bool remote_has_run(struct remote *remote, uint64_t run_token);
 
-/* Retires the process, and returns true, if its confinement hides a new file. Waits for destroy() if it has no runs. */
-bool remote_retire_if_outdated(struct remote *remote, const struct chronos_run *run);
+enum rules_state remote_compare_rules(struct remote *remote, const struct chronos_run *run); /* confinement_compare */
+/* Retires the process. False: it does not work, and stays as it is. Does not block. */
+bool remote_retire(struct remote *remote);
+/* Makes a shared process of one that was started for one run, and has none. False: it does not work. Does not block. */
+bool remote_promote(struct remote *remote);
+/* Calls remote_stop if the process is retired and has no runs. Otherwise its last run ends it. */
+void remote_stop_if_idle(struct remote *remote);
 enum abandon_result remote_abandon(struct remote *remote, uint64_t run_token, bool at_once); /* see plugin_processes */
 
 /* attach(), or start() if `handle` is NULL. Returns SHUTDOWN if the plugin did not get the run. */

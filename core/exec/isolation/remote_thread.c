@@ -159,7 +159,9 @@ static enum status start_process(struct remote *remote, struct plugin_process *r
     const struct plugin_component *component = remote->node.component;
     struct confinement *confinement = NULL;
     TRY(confinement_new(NULL, component->path, remote->node.params, &confinement, err));
-    const enum status status = plugin_process_start(component->id, confinement_ruleset(confinement), ret, err);
+    const struct process_grants grants = {.ruleset = confinement_ruleset(confinement),
+                                          .file = isolated_file_fd(component->isolated->file)};
+    const enum status status = plugin_process_start(component->id, grants, ret, err);
 
     (void)pthread_mutex_lock(&remote->confining); /* a default mutex that no thread locks twice */
     confinement_free(remote->confinement);

@@ -254,27 +254,40 @@ static enum status check_pin(int fd, const char *sha256, struct error *err)
                      text, sha256);
 }
 
-enum status plugin_file_open(const char *directory, const char *file, const char *sha256, struct plugin_file *ret,
-                             struct error *err)
+static enum status check_open_file(int fd, const char *path, const char *sha256, struct stat *ret_facts,
+                                   struct error *err)
 {
-    char path[PATH_MAX];
+    if (fstat(fd, ret_facts) != 0)
+        return error_set_errno(err, STATUS_IO, errno, "cannot examine \"%s\"", path);
+    TRY(check_component(path, ret_facts, true, err));
+    return sha256 != NULL ? check_pin(fd, sha256, err) : STATUS_OK;
+}
+
+enum status plugin_file_adopt(int fd, const char *path, const char *sha256, struct plugin_file *ret, struct error *err)
+{
     struct stat facts = {0};
-    int fd = -1;
-    enum status status = path_of(directory, file, path, err);
-    if (status == STATUS_OK)
-        status = walk(path, &fd, &facts, err);
-    if (status == STATUS_OK && sha256)
-        status = check_pin(fd, sha256, err);
+    enum status status = check_open_file(fd, path, sha256, &facts, err);
     char *kept = status == STATUS_OK ? strdup(path) : NULL;
     if (status == STATUS_OK && !kept)
         status = error_no_memory(err);
     if (status != STATUS_OK) {
-        if (fd >= 0)
-            close(fd);
+        close(fd);
         return status;
     }
     *ret = (struct plugin_file){.fd = fd, .path = kept, .device = facts.st_dev, .inode = facts.st_ino};
     return STATUS_OK;
+}
+
+enum status plugin_file_open(const char *directory, const char *file, const char *sha256, struct plugin_file *ret,
+                             struct error *err)
+{
+    char path[PATH_MAX];
+    TRY(path_of(directory, file, path, err));
+
+    struct stat facts = {0};
+    int fd = -1;
+    TRY(walk(path, &fd, &facts, err));
+    return plugin_file_adopt(fd, path, sha256, ret, err);
 }
 
 /* -- the dynamic linker -------------------------------------------------------------------------------------------- */

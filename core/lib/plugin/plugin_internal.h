@@ -25,6 +25,9 @@ struct plugin_file {
 /* Steps 1 and 2 of the load sequence: opens the path, checks every part of it, and checks the file's hash. */
 must_use enum status plugin_file_open(const char *directory, const char *file, const char *sha256,
                                       struct plugin_file *ret, struct error *err);
+/* The same checks for a file that is open already, without those of its directories. Takes ownership of `fd`. */
+must_use enum status plugin_file_adopt(int fd, const char *path, const char *sha256, struct plugin_file *ret,
+                                       struct error *err);
 /* Closes the descriptor unless `pinned`. */
 void plugin_file_close(struct plugin_file *file);
 /* Step 4: maps the code and calls the entry function. Afterwards the descriptor stays open. */

@@ -8,6 +8,7 @@
 #include "lib/base/array.h"
 #include "lib/options/schema.h"
 #include "lib/plugin/absence.h"
+#include "lib/plugin/open_file.h"
 #include "lib/plugin/plugin_internal.h"
 
 /* The components after a call of plugin_registry_show. Other threads may still read an earlier list. */
@@ -197,4 +198,15 @@ enum status plugin_load(struct plugin_registry *registry, const char *directory,
         status = add(registry, &opened, err);
     plugin_file_close(&opened);
     return status == STATUS_OK ? STATUS_OK : error_wrap(err, "plugin %.*s", PLUGIN_QUOTE_MAX, file);
+}
+
+enum status plugin_load_open_file(struct plugin_registry *registry, int fd, const char *path, const char *sha256,
+                                  struct error *err)
+{
+    struct plugin_file opened = {.fd = -1};
+    enum status status = plugin_file_adopt(fd, path, sha256, &opened, err);
+    if (status == STATUS_OK)
+        status = add(registry, &opened, err);
+    plugin_file_close(&opened);
+    return status == STATUS_OK ? STATUS_OK : error_wrap(err, "plugin %.*s", PLUGIN_QUOTE_MAX, path);
 }

@@ -12,6 +12,7 @@
 
 #include "exec/isolation/isolated.h"
 #include "fixture.h"
+#include "lib/base/file.h"
 #include "lib/base/process/cgroup.h"
 #include "lib/base/wake.h"
 #include "lib/plugin/instance.h"
@@ -296,7 +297,7 @@ static void test_a_truncated_file(void **state)
     free(path);
 }
 
-static void test_a_file_that_changes(void **state)
+static void test_a_replaced_file_changes_nothing(void **state)
 {
     struct bench *bench = *state;
     char *path = folder_path(bench->folder, "plugin.so");
@@ -304,8 +305,38 @@ static void test_a_file_that_changes(void **state)
     fixture_copy("good_executor", bench->folder, "plugin.so");
     free(path);
     create(bench, "bad_good");
+    assert_int_equal(bench->events.resumed, 1);
+}
+
+static void test_an_overwritten_file_is_refused(void **state)
+{
+    struct bench *bench = *state;
+    fixture_copy("good_executor", bench->folder, "other.so");
+    char *path = folder_path(bench->folder, "plugin.so"), *other = folder_path(bench->folder, "other.so");
+    struct buffer content = {.limit = 64 << 20};
+    assert_int_equal(file_read(other, &content, &bench->err), STATUS_OK);
+    FILE *file = fopen(path, "we");
+    assert_non_null(file);
+    assert_int_equal(fwrite(content.data, content.size, 1, file), 1);
+    assert_int_equal(fclose(file), 0);
+    buffer_deinit(&content);
+    free(path);
+    free(other);
+
+    create(bench, "bad_good");
     assert_int_equal(bench->events.resumed, 0);
     assert_non_null(strstr(bench->events.message, "has changed since the start of the node"));
+}
+
+static void test_a_file_that_others_can_change_is_refused(void **state)
+{
+    struct bench *bench = *state;
+    char *path = folder_path(bench->folder, "plugin.so");
+    assert_int_equal(chmod(path, 0666), 0);
+    free(path);
+    create(bench, "bad_good");
+    assert_int_equal(bench->events.resumed, 0);
+    assert_non_null(strstr(bench->events.message, "chmod go-w"));
 }
 
 int main(void)
@@ -320,7 +351,9 @@ int main(void)
         TEST(test_a_create_that_fails),
         TEST(test_children_end),
         TEST(test_a_truncated_file),
-        TEST(test_a_file_that_changes),
+        TEST(test_a_replaced_file_changes_nothing),
+        TEST(test_an_overwritten_file_is_refused),
+        TEST(test_a_file_that_others_can_change_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
