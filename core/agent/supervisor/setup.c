@@ -46,6 +46,17 @@ static enum status read_config(const struct run_assignment *assignment, cJSON **
 
 /* --- the plugin --- */
 
+/* Each attempt reads the plugin's present file, but its pin is from the agent's last reload. Returns `status`. */
+static enum status advise_on_pin(const struct supervisor_host *host, const struct supervisor_executor *executor,
+                                 enum status status, struct error *err)
+{
+    if (status != STATUS_FORBIDDEN || executor->sha256 == NULL)
+        return status;
+
+    const struct error cause = *err;
+    return error_set(err, status, "%s; after a change of %s, reload the agent", cause.message, host->config_path);
+}
+
 static enum status load_isolated(struct plugin_registry *registry, const char *directory,
                                  const struct supervisor_executor *executor, struct error *err)
 {
@@ -107,7 +118,7 @@ static enum status load(const struct supervisor_host *host, const struct supervi
     if (status == STATUS_OK &&
         (setup->component = plugin_find(registry, CHRONOS_KIND_EXECUTOR, executor->name)) == NULL)
         status = error_set(err, STATUS_INVALID, "the plugin has no executor \"%s\"", executor->name);
-    return status;
+    return advise_on_pin(host, executor, status, err);
 }
 
 /* --- commands --- */
@@ -280,7 +291,8 @@ static enum status prepare_program(const struct supervisor_host *host, const str
                                    const struct run_assignment *assignment, struct setup *setup, struct error *err)
 {
     struct program *program = NULL;
-    TRY(program_load(host->plugin_directory, executor->file, executor->sha256, &program, err));
+    const enum status loading = program_load(host->plugin_directory, executor->file, executor->sha256, &program, err);
+    TRY(advise_on_pin(host, executor, loading, err));
     setup->program = program;
     if (strcmp(program->id, executor->name) != 0)
         return error_set(err, STATUS_INVALID, "%.200s has the id \"%s\", but %.200s names it \"%s\"; use one name",

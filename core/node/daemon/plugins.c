@@ -22,6 +22,7 @@
 #include "lib/shell/command_uses.h"
 #include "node/config/backends.h"
 #include "node/daemon/bus_error.h"
+#include "node/daemon/plugin_files.h"
 
 enum { FILE_NAME_SIZE = 128, KEY_SIZE = 160, PLUGIN_ID_MAX = 63, KNOWN_SIZE = 128 };
 
@@ -547,6 +548,22 @@ static void add_unit_component(struct loading *loading)
     }
 }
 
+/* The files of Chronos itself change only with the daemon, whose upgrade has its own reports. */
+static void remember_files(struct loading *loading)
+{
+    struct plugins *plugins = &loading->plugins;
+    const struct plugin_component *backend = plugins->backend;
+    struct error err;
+    enum status status = STATUS_OK;
+    if (backend != NULL && !is_reserved(CHRONOS_KIND_STORAGE, backend->id))
+        status = plugin_files_add(&plugins->files, backend, &err);
+    for (uint32_t i = 0; i < plugins->executor_count && status == STATUS_OK; i++)
+        if (is_third_party_executor(plugins->executors[i]->id))
+            status = plugin_files_add(&plugins->files, plugins->executors[i], &err);
+    if (status != STATUS_OK)
+        report_key(loading, "plugins", &err);
+}
+
 static enum status load_all(const struct config *config, bool is_strict, config_report report, void *report_arg,
                             struct plugins *ret, struct error *err)
 {
@@ -564,12 +581,13 @@ static enum status load_all(const struct config *config, bool is_strict, config_
             load_executor(&loading, member);
         sort_executors(&loading.plugins);
         add_unit_component(&loading);
+        remember_files(&loading);
     }
     if (loading.refused) {
         plugins_unload(&loading.plugins);
         return err->code;
     }
-    if (loading.plugins.broken_count > 0)
+    if (loading.plugins.broken_count > 0 || loading.plugins.files != NULL)
         write_validation(config, loading.plugins.validation);
     *ret = loading.plugins;
     return STATUS_OK;
@@ -621,6 +639,8 @@ void plugins_unload(struct plugins *plugins)
         plugin_registry_free(plugins->registry);
     plugin_registry_free(plugins->hidden);
     plugins->registry = plugins->hidden = NULL;
+    plugin_files_free(plugins->files);
+    plugins->files = NULL;
     while (plugins->isolated_count > 0)
         isolated_file_free(plugins->isolated[--plugins->isolated_count]);
 }

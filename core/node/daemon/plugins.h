@@ -28,7 +28,8 @@ struct plugins {
     struct plugin_registry *hidden; /* has the shell executor if only programs need it; otherwise NULL */
     struct broken_plugin broken[BROKEN_PLUGINS_MAX]; /* only the log names further ones */
     uint32_t broken_count;
-    char validation[VALIDATION_SIZE]; /* the command that shows their faults; "": none fits */
+    struct plugin_files *files;       /* of third parties; NULL: there are none */
+    char validation[VALIDATION_SIZE]; /* the command that shows the faults of plugins; "": none fits */
     uint64_t failed_entries;          /* a bit for each entry of plugins.load */
 };
 

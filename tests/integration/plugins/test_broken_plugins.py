@@ -1,5 +1,5 @@
 # ctest: tier=ci once sanitized timeout=300
-"""A node starts without a broken third-party executor, and tells a person."""
+"""A node starts without a broken third-party executor, and tells a person. It also reports a new version that needs a restart."""
 import os
 import shutil
 import subprocess
@@ -9,6 +9,7 @@ from pathlib import Path
 
 from support.clock import Clock
 from support.harness import BUILD, DEADLINE_S, Node, Receiver, TestCase
+from support.offline_ctl import ctl
 
 NOOP = BUILD / "tests" / "abi" / "plugins" / "executor_noop.so"
 LOOK_S = 5
@@ -107,6 +108,36 @@ class BrokenPlugins(TestCase):
         self.restart()
         self.assertEqual(self.node.ended(waiting)["status"], "success")
         self.pass_time_until(lambda: not self.problems() and "recovered" in self.messages(), "the end of the problems")
+
+    def test_a_new_version_needs_a_restart(self):
+        def install(name, content):
+            self.write("draft", content)
+            (self.folder / "draft").replace(self.folder / name)
+
+        def subjects():
+            return sorted(one["subject"].removeprefix("the new version of plugin ") for one in self.problems())
+
+        for name in ("edited", "same"):
+            self.program(name)
+        install("executor_noop.so", NOOP.read_bytes())
+        self.configure(["edited.yaml", "same.yaml", "executor_noop.so"], "edited: {}, same: {}, noop: {}")
+        self.start_with_notifier()
+
+        description = (self.folder / "edited.yaml").read_bytes()
+        install("same.yaml", (self.folder / "same.yaml").read_bytes())
+        install("edited.yaml", description + b"version: '2'\n")
+        install("executor_noop.so", NOOP.read_bytes() + b"2")
+        title = "the new version of plugin executor_noop.so on node node-1 is not loaded"
+        self.pass_time_until(lambda: title in self.messages() and len(self.problems()) >= 2, "the message")
+        self.assertEqual(subjects(), ["edited.yaml on node node-1", "executor_noop.so on node node-1"])
+        self.assertIn(f"{self.folder}/executor_noop.so has changed since the start; validate the configuration on that node, and restart it",
+                      " ".join(ctl("status", "--server", self.node.address()).stdout.split()))
+        self.follow(self.problems()[0]["command"], 0, "valid")
+
+        install("edited.yaml", description)
+        self.pass_time_until(lambda: subjects() == ["executor_noop.so on node node-1"], "the old file to end its problem")
+        self.restart()
+        self.pass_time_until(lambda: not self.problems(), "the restart to end the problem")
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_the_advice_sees_what_only_the_user_of_a_service_lacks(self):

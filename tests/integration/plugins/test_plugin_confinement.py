@@ -3,6 +3,7 @@
 # may skip: needs a mount namespace
 """The process of a plugin cannot read or change the keys, tokens and data of its node or agent, and can use all other files."""
 import ctypes
+import hashlib
 import os
 import signal
 import subprocess
@@ -11,7 +12,8 @@ import unittest
 from pathlib import Path
 
 from support.cases.faulty import SOURCES, FaultyCase
-from support.harness import wait_for
+from support.clock import Clock
+from support.harness import Node, wait_for
 from support.members import free_port
 from support.offline_ctl import ctl
 
@@ -27,6 +29,16 @@ until [ "$last" = / ]; do last=$(dirname "$last"); ! mountpoint -q "$last" || mo
 exec "$@"
 """
 OWN_MOUNTS = ["unshare", "--map-root-user", "--mount"]
+LOOK_S = 5
+WITHOUT_MOUNT_IDS = """
+#define _GNU_SOURCE
+#include <sys/syscall.h>
+#include <unistd.h>
+int statx(int directory, const char *name, int flags, unsigned mask, void *facts)
+{
+    return syscall(SYS_statx, directory, name, flags, mask & ~0x4000u, facts); /* as before Linux 6.8 */
+}
+"""
 
 
 class ConfinementCase(FaultyCase):
@@ -61,10 +73,17 @@ class ConfinementCase(FaultyCase):
         for text in ("/", ".", "data", "data/topic", "/etc/passwd", node.work, f"{node.data_dir}2", node.data_dir / ".pgpass"):
             self.assertIsNone(self.act(path=text), text)
 
-    def check_second_mounts(self, node, error):
-        """The data directory, a part of it and the directory above it are also mounted elsewhere. One mount comes after the start."""
+    def need_mounts(self):
         if subprocess.run([*OWN_MOUNTS, "true"], capture_output=True).returncode != 0:
             self.skipTest("needs a mount namespace")
+
+    def in_mounts_of_node(self, script, *arguments):
+        enter = ["nsenter", "--user", "--mount", "--preserve-credentials", "--target", str(self.node.process.pid)]
+        subprocess.run([*enter, "sh", "-ec", script, "sh", *arguments], check=True)
+
+    def check_second_mounts(self, node, error):
+        """The data directory, a part of it and the directory above it are also mounted elsewhere. One mount comes after the start."""
+        self.need_mounts()
         self.assertEqual(self.start(node).stop(), 0)
         (node.data_dir / "keys").mkdir(exist_ok=True)
         (node.data_dir / "keys/example.key").touch()
@@ -83,8 +102,7 @@ class ConfinementCase(FaultyCase):
             self.assertEqual(read(path), error, path)
         self.assertIsNone(read("report"))
 
-        enter = ["nsenter", "--user", "--mount", "--preserve-credentials", "--target", str(node.process.pid)]
-        subprocess.run([*enter, "mount", "--bind", node.data_dir, disk / "other/late"], check=True)
+        self.in_mounts_of_node('mount --bind "$1" "$2"', node.data_dir, disk / "other/late")
         self.assertEqual(read("other/late/keys/example.key"), error)
 
     def notes(self):
@@ -109,8 +127,7 @@ class WithLandlock(ConfinementCase):
         self.assertEqual((len(set(self.pids("act"))), self.notes()), (1, []))
 
     def test_changes_on_a_protected_system(self):
-        if subprocess.run([*OWN_MOUNTS, "true"], capture_output=True).returncode != 0:
-            self.skipTest("needs a mount namespace")
+        self.need_mounts()
         node = self.new_node()
         other, home, own = node.work / "other", node.data_dir / ".cache", node.data_dir / "own"
         other.mkdir()
@@ -151,6 +168,96 @@ class WithLandlock(ConfinementCase):
 
     def test_second_mounts(self):
         self.check_second_mounts(self.new_node(), DENIED)
+
+    def allow_only_one_process(self):
+        self.plugin = self.compile("single.so", f'-DONLY_ONE_PROCESS="{self.directory}/port"')
+
+    def test_second_mounts_stop_even_a_process_without_a_successor(self):
+        self.allow_only_one_process()
+        self.check_second_mounts(self.new_node(), DENIED)
+
+    def check_mounting_again(self, node):
+        """A new tmpfs gets the device and inode numbers of the one before it, as a disk does."""
+        self.need_mounts()
+        disk = node.work / "disk"
+        disk.mkdir()
+        node.command = lambda command=node.command: [*OWN_MOUNTS, *command()]
+        self.begin_with(node)
+        for first_step in ("", 'umount "$1"'):
+            self.in_mounts_of_node(f'{first_step}\nmount -t tmpfs disk "$1"\ntouch "$1/report"', disk)
+            for _ in range(2):
+                self.assertIsNone(self.act(do="read", path=f"@{disk}/report"), first_step)
+        self.assertEqual(len(set(self.pids("act"))), 2)
+
+    def test_a_disk_that_is_mounted_again(self):
+        self.check_mounting_again(self.new_node())
+
+    def test_a_disk_that_is_mounted_again_on_an_older_kernel(self):
+        library = self.programs / "without_mount_ids.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, "-xc", "-"], input=WITHOUT_MOUNT_IDS, text=True, check=True)
+        node = self.new_node()
+        node.environment["LD_PRELOAD"] = str(library)
+        self.check_mounting_again(node)
+
+    def test_a_replaced_plugin_keeps_its_old_code(self):
+        """The file lies beside chronos.yaml, where only a rule for the file itself lets a process read it."""
+        node = self.new_node()
+        file = node.work / "faulty.so"
+        file.write_bytes(self.plugin.read_bytes())
+        node.config = node.config.replace(str(self.plugin), str(file))
+        self.begin_with(node)
+        self.assertIsNone(self.act())
+
+        file.unlink()
+        file.write_text("not loadable")
+        self.assertIsNone(self.read(file))
+        self.assertEqual(len(set(self.pids("act"))), 2)
+
+        file.unlink()
+        self.create(node, "crashes", {}, on_node_loss="fail")
+        self.assertIn("signal 6", self.act("crashes", do="crash"))
+        self.assertIsNone(self.act())
+
+    def test_a_process_stays_until_its_successor_works(self):
+        self.allow_only_one_process()
+        clock = self.enterContext(Clock())
+        node = Node("executors:\n" + self.settings(), clock=clock)
+        self.addCleanup(node.close)
+        self.begin_with(node)
+        self.assertIsNone(self.act())
+
+        (node.work / "new").touch()
+        self.assertEqual((self.read(node.work / "new"), self.act(), len(set(self.pids("act")))), (DENIED, None, 1))
+        self.assertEqual(self.read(self.data_files(node.data_dir)[0]), DENIED)
+
+        def problems():
+            return [one["subject"] for one in node.get("/api/v1/problems").json["problems"] if one["kind"] == "plugin"]
+        self.assertEqual(clock.step_until(problems, "the problem", LOOK_S), ["a fresh process of plugin single.so on node node-1"])
+
+        (self.directory / "port").unlink()
+        self.assertIsNone(self.read(node.work / "new"))
+        clock.step_until(lambda: not problems(), "the end of the problem", LOOK_S)
+
+    def test_a_replaced_plugin_on_an_agent(self):
+        node = self.begin_with(self.new_node())
+        self.plugin = self.compile("replaced.so")
+
+        def digest():
+            return hashlib.sha256(self.plugin.read_bytes()).hexdigest()
+        old = digest()
+        pinned = self.agent(node, "pinned", f", sha256: '{old}'")
+        self.agent(node, "free")
+        for name in ("pinned", "free"):
+            self.create(node, name, {}, placement={"hosts": [name]})
+            self.assertIsNone(self.act(name))
+
+        self.compile("replaced.so", "-DCHECK=work")
+        self.assertIsNone(self.act("free"))
+        settings = pinned.data_dir / "agent.yaml"
+        self.assertIn(f"correct the pin; after a change of {settings}, reload the agent", self.act("pinned"))
+        settings.write_text(settings.read_text().replace(old, digest()))
+        pinned.process.send_signal(signal.SIGHUP)
+        wait_for(lambda: self.act("pinned") is None, "the new pin to count")
 
     def test_other_files(self):
         node = self.new_node()
