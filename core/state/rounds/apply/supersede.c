@@ -1,6 +1,7 @@
 /* Under `forbid`, a newer waiting step supersedes an older one with equal values and outputs. The older round stays
  * open, and continues with the result of the newer step. That result counts once for the job. */
 #include "lib/base/codec.h"
+#include "state/level.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/values.h"
 #include "state/sets/items.h"
@@ -136,17 +137,32 @@ static enum status take_outputs(struct apply *a, const struct id *round, const s
     return round_put_values(a, &round_outputs_table, round, newest->serial, &outputs);
 }
 
+/* True if the step has failed or was cancelled on a node before it was superseded on another one, and the newer step
+ * has not run at all. A later success on a third node would outweigh that skip, and start the next steps. */
+static bool keeps_own_result(const struct apply *a, const struct step_row *step, const struct step_row *newest)
+{
+    const bool has_gone_wrong =
+        run_status_is_failure((enum run_status)step->end.status) || step->end.status == RUN_CANCELLED;
+    return a->level >= LEVEL_OWED_WORK && has_gone_wrong && newest->end.status == RUN_SKIPPED;
+}
+
 static enum status settle_older(struct apply *a, const struct id *round, const struct step *newest,
                                 struct job_marks *marks)
 {
     struct step step;
-    enum status status = need_step(a, round, newest->serial, &step);
-    if (status || (status = end_wait(a, &step)) || (status = take_outputs(a, round, newest)))
-        return status;
-    take_result(&step.row, &newest->row);
-    step.row.superseded_by = newest->round;
-    status = step_settle(a, &step, marks);
-    return status ? status : round_count(a, round, -1);
+    TRY(need_step(a, round, newest->serial, &step));
+    TRY(end_wait(a, &step));
+
+    if (keeps_own_result(a, &step.row, &newest->row)) {
+        step.row.superseded_by = (struct id){{0}};
+    } else {
+        TRY(take_outputs(a, round, newest));
+        take_result(&step.row, &newest->row);
+        step.row.superseded_by = newest->round;
+    }
+
+    TRY(step_settle(a, &step, marks));
+    return round_count(a, round, -1);
 }
 
 enum status step_share_result(struct apply *a, struct step *newest, struct job_marks *marks)
