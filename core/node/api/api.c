@@ -17,6 +17,7 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/bearer.h"
 #include "node/api/request/consistent_read.h"
+#include "node/api/request/file_token.h"
 #include "node/api/request/idempotency.h"
 #include "node/api/request/operation.h"
 #include "node/api/request/origin_check.h"
@@ -156,21 +157,20 @@ static bool look_again(struct api *api, const struct http_request *request)
     return is_read && !api->is_confirmed && api_confirm_caller(api, request, handle_again);
 }
 
-/* A cluster with pinned keys has copies of the tokens in this node's file. */
+/* True if this node trusts its own view of the caller's token, because it needs the request to find a leader. A cluster
+ * with pinned keys has copies of the tokens in this node's file. A removed node can confirm no token any more, so
+ * node/api/cluster/join.c limits what the others may do. */
 static bool is_local_repair(const struct api *api, const struct http_request *request, const struct route *route)
 {
-    const bool may_be =
-        (route->flags & ROUTE_RECONNECTS) != 0 && api->tokens != NULL && trust_roster(api->config.trust) != NULL;
+    const bool may_be = (route->flags & ROUTE_RECONNECTS) != 0 && trust_roster(api->config.trust) != NULL;
     if (!may_be)
         return false;
 
-    uint8_t digest[TOKEN_DIGEST_SIZE];
-    struct error ignored; /* the token needs its confirmation */
-    if (bearer_digest(request, digest, &ignored) != STATUS_OK)
-        return false;
     struct cluster_status status;
     cluster_status_get(api->config.cluster, &status);
-    return !status.is_ready && tokens_find(api->tokens, digest) != NULL;
+    if (status.is_removed && (route->flags & ROUTE_OF_NODE) != 0)
+        return true;
+    return !status.is_ready && api_has_file_token(api, request);
 }
 
 /* Another node may have revoked the token a moment ago. True: an answer follows. */

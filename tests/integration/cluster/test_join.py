@@ -214,6 +214,17 @@ class Join(JoinCase):
         wait_for(lambda: set(second.pins()) == {"node-1", "node-2"}, "the key to be revoked")
         wait_for(lambda: "unknown or revoked" in first.log(), "the removed node to be refused")
 
+    def test_a_deleted_node_rejoins_with_a_token_of_the_cluster(self):
+        first = self.machine().start()
+        second, third = self.grow(first)
+        third.use_token(first.ctl("token", "create", "ops", "--role", "administrator", "-o", "name").split()[-1])
+        wait_for(lambda: third.accepts(third.token), "the node to know the token")
+        first.ctl("node", "delete", "node-3")
+        wait_for(lambda: third.peek("cluster/status").get("removed"), "the node to learn of its removal")
+        self.assertIn("knows no node of that join token", third.join(self.machine().start().invite(), code=1))
+        third.join(first.invite())
+        self.settle(first, second, third)
+
     def test_members_follow_a_restored_node(self):
         first = self.machine().start()
         unused = first.invite()

@@ -8,6 +8,7 @@
 #include "lib/base/messages/warnings.h"
 #include "node/api/request/change_trust.h"
 #include "node/api/request/answer.h"
+#include "node/api/request/file_token.h"
 #include "node/api/request/route.h"
 #include "node/trust/addresses.h"
 #include "replication/cluster/machines.h"
@@ -20,14 +21,36 @@ struct join_change {
     struct error result;
 };
 
+/* The cluster may have revoked the caller's token since it removed this node. So such a caller can only bring the node
+ * back: the join token keeps only the contacts whose keys this node knows. */
+static enum status limit_to_own_cluster(const struct api *api, const struct http_request *request,
+                                        struct node_token *token, struct error *err)
+{
+    const struct roster *roster = trust_roster(api->config.trust);
+    const bool is_unconfirmed = (api->caller.is_issued || api->caller.is_session) && !api->is_confirmed;
+    if (roster == NULL || !is_unconfirmed || api_has_file_token(api, request))
+        return STATUS_OK;
+
+    uint32_t known = 0;
+    for (uint32_t i = 0; i < token->contact_count; i++)
+        if (roster_find_key(roster, token->contacts[i].key) != NULL)
+            token->contacts[known++] = token->contacts[i];
+    token->contact_count = known;
+    if (known == 0)
+        return error_set(err, STATUS_FORBIDDEN,
+                         "this node was removed, and knows no node of that join token; stop it, empty its data "
+                         "directory, start it and repeat the join");
+    return STATUS_OK;
+}
+
 static enum status read_join(struct change *change, const struct http_request *request, struct error *err)
 {
     struct join *join = &((struct join_change *)change)->join;
     const char *name = field_string(&change->body, "node_id", ""),
                *address = field_string(&change->body, "address", "");
     struct address parsed;
-    (void)request;
     TRY(node_token_parse(field_string(&change->body, "token", ""), &join->token, err));
+    TRY(limit_to_own_cluster(change->api, request, &join->token, err));
     if (address[0] != '\0')
         TRY(addresses_parse(address, &parsed, err));
     const bool is_name = strlen(name) <= NODE_NAME_MAX && config_name_is_good(name);
