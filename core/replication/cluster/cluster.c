@@ -134,20 +134,24 @@ enum status cluster_read_index(struct cluster *cluster, struct waiter waiter, st
     return consensus_read(cluster->consensus, waiter, err);
 }
 
-enum status cluster_invite(struct cluster *cluster, const char *name, const char *address, struct waiter waiter,
-                           struct error *err)
+enum status cluster_invite(struct cluster *cluster, const char *name, const char *address,
+                           const struct requester *requester, struct waiter waiter, struct error *err)
 {
-    return membership_ask(cluster->membership, &(struct member_request){REQUEST_INVITE, 0, name, address}, waiter, err);
+    return membership_ask(cluster->membership, &(struct member_request){REQUEST_INVITE, 0, name, address, requester},
+                          waiter, err);
 }
 
-enum status cluster_remove(struct cluster *cluster, const char *name, struct waiter waiter, struct error *err)
+enum status cluster_remove(struct cluster *cluster, const char *name, const struct requester *requester,
+                           struct waiter waiter, struct error *err)
 {
-    return membership_ask(cluster->membership, &(struct member_request){REQUEST_REMOVE, 0, name, ""}, waiter, err);
+    return membership_ask(cluster->membership, &(struct member_request){REQUEST_REMOVE, 0, name, "", requester}, waiter,
+                          err);
 }
 
 enum status cluster_transfer(struct cluster *cluster, const char *name, struct waiter waiter, struct error *err)
 {
-    return membership_ask(cluster->membership, &(struct member_request){REQUEST_TRANSFER, 0, name, ""}, waiter, err);
+    return membership_ask(cluster->membership, &(struct member_request){REQUEST_TRANSFER, 0, name, "", NULL}, waiter,
+                          err);
 }
 
 /* --- callbacks of consensus --- */

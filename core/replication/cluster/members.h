@@ -11,16 +11,19 @@ bool cluster_has_member(const struct cluster *cluster, const char *name); /* in 
 /* For the leader: whether the member would keep leadership, as far as its log, disk and clock are concerned. */
 bool cluster_member_can_lead(const struct cluster *cluster, const struct cluster_member *member);
 
-/* Changes of membership. Any node can be asked; the leader makes them. */
+/* Changes of membership. Any node can be asked; the leader makes them. If a call removes or replaces a member, the
+ * audit log names `requester`, which is borrowed for the call. */
+struct requester;
 /* Connects to the node at `address`, which belongs to no cluster yet, and admits it if its name is `name`: first as
  * a learner, which becomes a voter once it has caught up. For a member, only records its address. NOT_FOUND: no node
  * answers there in time. NAME_TAKEN: another node has that name. */
 must_use enum status cluster_invite(struct cluster *cluster, const char *name, const char *address,
-                                    struct waiter waiter, struct error *err);
+                                    const struct requester *requester, struct waiter waiter, struct error *err);
 /* Removes a member. A leader that removes itself transfers leadership first. OK with result.status BUSY: the node
- * has runs; it gets no new ones, and leaves once they have ended, or after lease_timeout_ms. cluster_invite cancels
- * that. NOT_FOUND: no such member. CONFLICT: it is the last voter. */
-must_use enum status cluster_remove(struct cluster *cluster, const char *name, struct waiter waiter, struct error *err);
+ * gets no new runs, and leaves once its runs have ended, or after lease_timeout_ms. cluster_invite cancels that.
+ * NOT_FOUND: no such member. CONFLICT: it is the last voter. NO_QUORUM: the other nodes would have no quorum. */
+must_use enum status cluster_remove(struct cluster *cluster, const char *name, const struct requester *requester,
+                                    struct waiter waiter, struct error *err);
 /* Transfers leadership to member `name`; "": to the one that has caught up furthest. Answers when that node leads,
  * or TIMEOUT. */
 must_use enum status cluster_transfer(struct cluster *cluster, const char *name, struct waiter waiter,

@@ -193,6 +193,8 @@ enum status forward_ask(struct forward *forward, const struct member_request *as
     put_u64(payload, asked->id);
     put_string(payload, asked->name);
     put_string(payload, asked->address);
+    if (asked->requester != NULL && asked->requester->node[0] != '\0')
+        put_requester(payload, asked->requester);
     struct request *request = &forward->requests[forward->free_request];
     /* The leader answers before this deadline. */
     uint64_t extra_ns = asked->kind == REQUEST_INVITE ? COMES_NS + ANSWER_NS : 0;
@@ -246,18 +248,12 @@ static void settle_removals(struct forward *forward)
 {
     for (uint32_t i = 0; forward->removals > 0 && i < FORWARDS_MAX; i++) {
         struct request *request = &forward->requests[i];
-        struct outcome done = {.status = STATUS_OK, .message = ""};
         struct raft_status status;
         if (!is_waiting(request) || request->removes == 0)
             continue;
         status = standing(forward)->core; /* read it again: a callback may have called the core */
-        if (!has_left(forward, &status, request->removes)) {
-            if (!request->is_link_lost || !forward->config.ops.is_draining(forward->config.ops.arg, request->removes))
-                continue;
-            /* The leader's answer for a draining member; a new leader continues the removal. */
-            done.result.status = STATUS_BUSY;
-        }
-        finish(forward, request, &done);
+        if (has_left(forward, &status, request->removes))
+            finish(forward, request, &(struct outcome){.status = STATUS_OK, .message = ""});
     }
 }
 
@@ -283,6 +279,9 @@ static const struct outcome unanswered = {
     .message = "the leader did not answer; the write may still take effect: read before you repeat it",
 };
 
+/* The leader's answer for a draining member. A new leader continues the removal. */
+static const struct outcome leaving = {.status = STATUS_OK, .result = {.status = STATUS_BUSY}, .message = ""};
+
 /* The outcome is known, but this node is too far behind to apply the entry in time: answers without waiting for
  * that. */
 static void finish_decided(struct forward *forward, struct request *request)
@@ -300,7 +299,6 @@ void forward_link_lost(struct forward *forward, uint64_t node)
         struct request *request = &forward->requests[i];
         if (!is_waiting(request) || request->node != node)
             continue;
-        request->is_link_lost = true;
         if (request->removes == 0)
             finish(forward, request, &unanswered);
     }
@@ -319,6 +317,8 @@ bool forward_expire(struct forward *forward, uint64_t now_ns)
             left = true;
         else if (request->is_decided)
             finish_decided(forward, request);
+        else if (request->removes != 0 && forward->config.ops.is_draining(forward->config.ops.arg, request->removes))
+            finish(forward, request, &leaving);
         else
             finish(forward, request, &unanswered);
     }
@@ -408,10 +408,13 @@ static enum status do_ask(struct forward *forward, uint8_t kind, struct reader *
     uint64_t id = take_u64(r);
     take_string(r, name, sizeof name);
     take_string(r, address, sizeof address);
+    struct requester requester = {.node = ""};
+    if (r->at < r->end)
+        requester = take_requester(r);
     if (!reader_done(r) || (kind == REQUEST_JOIN && id == 0) || (kind != REQUEST_TRANSFER && name[0] == '\0'))
         return error_set(err, STATUS_MALFORMED, "a forwarded request is damaged");
     return forward->config.ops.ask(forward->config.ops.arg,
-                                   &(struct member_request){(enum request_kind)kind, id, name, address},
+                                   &(struct member_request){(enum request_kind)kind, id, name, address, &requester},
                                    (struct waiter){on_errand_done, forward, token}, err);
 }
 

@@ -6,6 +6,7 @@
 
 #include "lib/transport/hello.h"
 #include "replication/consensus/consensus.h"
+#include "state/nodes/requester.h"
 #include "state/outcome.h"
 
 #define COMES_NS UINT64_C(10000000000) /* time for an invited node to stop and start again in this cluster */
@@ -16,14 +17,15 @@ struct forward;
 enum request_kind {
     REQUEST_PROPOSE = 1,  /* a command, see forward_propose */
     REQUEST_JOIN = 2,     /* id, name, address */
-    REQUEST_INVITE = 3,   /* name, address */
-    REQUEST_REMOVE = 4,   /* name */
+    REQUEST_INVITE = 3,   /* name, address, requester */
+    REQUEST_REMOVE = 4,   /* name, requester */
     REQUEST_TRANSFER = 5, /* name, or "" */
 };
 struct member_request {
     enum request_kind kind;
-    uint64_t id;                /* unused fields are 0 or "" */
-    const char *name, *address; /* borrowed for the call */
+    uint64_t id;                       /* unused fields are 0 or "" */
+    const char *name, *address;        /* borrowed for the call */
+    const struct requester *requester; /* borrowed for the call; NULL: the leader writes no audit entry */
 };
 
 struct forward_ops {

@@ -33,7 +33,6 @@ struct request {
     uint64_t deadline_ns; /* 0: none */
     /* The member that the request removes; 0: not a removal, or this node does not know the name. */
     uint64_t removes;
-    bool is_link_lost;
     uint32_t generation;
     uint32_t next;              /* next free element, or next one that waits to be applied */
     struct apply_result result; /* held back until this node has applied its index */

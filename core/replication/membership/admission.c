@@ -202,9 +202,9 @@ void membership_asked(struct membership *membership, struct transport_link link,
     if (status == STATUS_OK)
         status = levels_admit(membership, remote->node, remote->name, &err);
     if (status == STATUS_OK)
-        status = membership_ask(membership,
-                                &(struct member_request){REQUEST_JOIN, remote->node, remote->name, remote->address},
-                                (struct waiter){on_guest_decided, membership, token_of(link)}, &err);
+        status = membership_ask(
+            membership, &(struct member_request){REQUEST_JOIN, remote->node, remote->name, remote->address, NULL},
+            (struct waiter){on_guest_decided, membership, token_of(link)}, &err);
     if (status == STATUS_OK)
         membership->joins++;
     else
@@ -253,6 +253,8 @@ enum status admission_add(struct membership *membership, uint64_t id, const char
     enum status fits = known == NULL ? levels_admit(membership, id, name, err) : STATUS_OK;
     if (fits != STATUS_OK)
         return fits;
+    if (known == NULL)
+        TRY(removal_forget(membership, id, err));
     struct raft_conf_change wanted = change_of(known == NULL ? RAFT_ADD_LEARNER : RAFT_UPDATE, id, name, address);
     enum status changed = consensus_change(membership->config.consensus, &wanted, waiter, err);
     if (changed == STATUS_OK && known == NULL)
@@ -346,6 +348,18 @@ static void tell_guests(struct membership *membership, const struct raft_status 
     }
 }
 
+/* A further voter can raise the quorum, so it needs a probe as a removal does. */
+static enum status promote(struct membership *membership, const struct raft_member *member, struct error *err)
+{
+    const struct raft_conf_change promoted = change_of(RAFT_ADD_VOTER, member->id, member->name, member->address);
+    TRY(consensus_probe(membership->config.consensus, &promoted, &membership->promotion, err));
+    TRY(consensus_change(membership->config.consensus, &promoted, NO_WAITER, err));
+
+    membership->promotion = (struct raft_probe){.missing = 0};
+    LOG_INFO("a node has caught up and is now a voter", LOG_STRING("node", promoted.member.name));
+    return STATUS_OK;
+}
+
 /* --- periodic work --- */
 
 void admission_look(struct membership *membership)
@@ -369,12 +383,10 @@ void admission_look(struct membership *membership)
         return; /* one change at a time */
     for (uint8_t i = 0; i < status.conf->count; i++) {
         const struct raft_member *member = &status.conf->members[i];
-        if (!(member->role & RAFT_LEARNER) || !has_caught_up(&status, member->id))
+        const bool is_ready = (member->role & RAFT_LEARNER) != 0 && has_caught_up(&status, member->id);
+        if (!is_ready || membership_is_draining(membership, member->id))
             continue;
-        struct raft_conf_change promoted = change_of(RAFT_ADD_VOTER, member->id, member->name, member->address);
-        enum status changed = consensus_change(membership->config.consensus, &promoted, NO_WAITER, &err);
-        if (changed == STATUS_OK)
-            LOG_INFO("a node has caught up and is now a voter", LOG_STRING("node", promoted.member.name));
+        const enum status changed = promote(membership, member, &err);
         if (changed != STATUS_NOT_READY && changed != STATUS_NO_QUORUM)
             return; /* otherwise the learner does not answer: try the next one */
     }
@@ -414,9 +426,9 @@ enum status membership_do(struct membership *membership, const struct member_req
     case REQUEST_JOIN:
         return admit(membership, request->id, request->name, request->address, waiter, err);
     case REQUEST_INVITE:
-        return invitation_begin(membership, request->name, request->address, waiter, err);
+        return invitation_begin(membership, request, waiter, err);
     case REQUEST_REMOVE:
-        return removal_begin(membership, request->name, waiter, err);
+        return removal_begin(membership, request->name, request->requester, waiter, err);
     case REQUEST_TRANSFER:
         return consensus_transfer(membership->config.consensus, request->name, waiter, err);
     case REQUEST_PROPOSE:

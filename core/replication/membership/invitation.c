@@ -55,17 +55,16 @@ static void on_forgiven(void *arg, uint64_t token, const struct outcome *outcome
         end_invitation(membership, invitation, outcome->status, outcome->message);
 }
 
-enum status invitation_begin(struct membership *membership, const char *name, const char *address, struct waiter waiter,
+enum status invitation_begin(struct membership *membership, const struct member_request *request, struct waiter waiter,
                              struct error *err)
 {
+    const char *name = request->name, *address = request->address;
     struct raft_status status;
     struct invitation *place = NULL;
     status = standing(membership)->core;
     const struct raft_member *namesake = consensus_member_called(status.conf, name);
     if (membership->transport == NULL)
         return error_set(err, STATUS_CONFLICT, "other nodes cannot reach this node: cluster.raft.address is not set");
-    if (namesake != NULL && membership_is_draining(membership, namesake->id))
-        return removal_undo(membership, namesake, waiter, err);
     bool answers = namesake != NULL && (namesake->id == membership->self.node ||
                                         transport_is_up(membership->transport, namesake->id, CHANNEL_CONTROL));
     if (namesake != NULL && replacing_is_asked(membership, namesake))
@@ -73,7 +72,9 @@ enum status invitation_begin(struct membership *membership, const char *name, co
                                    "node \"%s\" answers, and another one asks for admission under its name: stop one "
                                    "of them, or, if it has just been stopped, try again in a few seconds",
                                    name)
-                       : removal_replace(membership, namesake, waiter, err);
+                       : removal_replace(membership, namesake, request->requester, waiter, err);
+    if (namesake != NULL && membership_is_draining(membership, namesake->id))
+        return removal_undo(membership, namesake, waiter, err);
     if (answers && strcmp(namesake->address, address) != 0)
         return error_set(err, STATUS_CONFLICT, "node \"%s\" is already a member and reports its address itself: %s",
                          name, namesake->address);

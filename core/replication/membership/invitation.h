@@ -6,10 +6,11 @@
 #include "replication/raft/raft.h"
 #include "state/outcome.h"
 
+struct member_request;
 struct membership;
 
 /* Only on the leader. */
-must_use enum status invitation_begin(struct membership *membership, const char *name, const char *address,
+must_use enum status invitation_begin(struct membership *membership, const struct member_request *request,
                                       struct waiter waiter, struct error *err);
 /* Ends the invitations of nodes that were admitted through their own cluster.raft.peers. */
 void invitation_settle(struct membership *membership, const struct raft_status *status);

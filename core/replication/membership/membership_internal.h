@@ -67,6 +67,7 @@ struct membership {
     uint64_t refusal_logged; /* hash of the last logged reason, to log each reason once */
     struct levels levels;
     struct removals removals;
+    struct raft_probe promotion; /* of a learner to a voter */
     struct replacing replacing;
     struct voters voters;
     struct moves { /* the last member that changed its address */

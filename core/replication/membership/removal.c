@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "replication/membership/membership_internal.h"
@@ -20,138 +21,166 @@ bool membership_is_draining(const struct membership *membership, uint64_t node)
     return false;
 }
 
+/* True if a request has passed its probe, and is about to remove this member. */
 static bool is_asked_for(const struct membership *membership, uint64_t node)
 {
-    for (uint32_t i = 0; i < REMOVALS_ASKED_MAX; i++)
-        if (membership->removals.asked[i].waiter.done != NULL && membership->removals.asked[i].node == node)
+    for (uint32_t i = 0; i < REMOVALS_ASKED_MAX; i++) {
+        const struct removal_request *request = &membership->removals.asked[i];
+        if (request->waiter.done != NULL && request->step != REMOVAL_PROBING && request->node == node)
             return true;
+    }
     return false;
 }
 
-static uint64_t since_of(const struct removals *removals, uint64_t node)
+static struct leaving leaving_of(const struct removals *removals, uint64_t node)
 {
     for (uint32_t i = 0; i < removals->count; i++)
         if (removals->leaving[i].node == node)
-            return removals->leaving[i].since_ns;
-    return 0;
+            return removals->leaving[i];
+    return (struct leaving){.node = node};
 }
 
 void membership_read_state(struct membership *membership)
 {
-    struct removals *removals = &membership->removals, fresh = {.count = 0};
+    struct removals *removals = &membership->removals;
+    struct leaving fresh[COMMAND_NODES_MAX] = {{0}};
+    uint32_t count = 0;
     uint64_t nodes[COMMAND_NODES_MAX];
     struct state_view view;
     struct error err;
     if (state_view_begin(applier_state(membership->config.applier), &view, &err) != STATUS_OK)
         return;
-    if (state_get_draining(&view, nodes, &fresh.count, &err) == STATUS_OK) {
-        for (uint32_t i = 0; i < fresh.count; i++)
-            fresh.leaving[i] = (struct leaving){nodes[i], since_of(removals, nodes[i])};
-        memcpy(removals->leaving, fresh.leaving, sizeof removals->leaving);
-        removals->count = fresh.count;
+    if (state_get_draining(&view, nodes, &count, &err) == STATUS_OK) {
+        for (uint32_t i = 0; i < count; i++)
+            fresh[i] = leaving_of(removals, nodes[i]);
+        memcpy(removals->leaving, fresh, sizeof removals->leaving);
+        removals->count = count;
     }
     state_view_end(&view);
 }
 
-/* `name`: as in struct drain. */
-static enum status propose(struct membership *membership, uint64_t node, bool is_leaving, const char *name,
-                           struct waiter waiter, struct error *err)
+static enum status propose(struct membership *membership, const struct buffer *command, struct waiter waiter,
+                           struct error *err)
 {
-    struct buffer command;
-    struct drain drain = {.node = node, .is_leaving = is_leaving};
-    (void)snprintf(drain.name, sizeof drain.name, "%s", name); /* both arrays have the same size */
-    buffer_init(&command, ENTRY_SIZE_MAX);
-    drain_encode(&drain, &command);
-    enum status status = STATUS_OK;
-    if (command.failed != STATUS_OK)
-        status = error_no_memory(err);
-    else
-        status = forward_propose(membership->config.forward, PROPOSE_CLIENT, buffer_bytes(&command), waiter, err);
-    if (status == STATUS_DISK_FULL)
-        status = forward_propose(membership->config.forward, PROPOSE_REPORT, buffer_bytes(&command), waiter, err);
-    buffer_deinit(&command);
-    return status;
+    if (command->failed != STATUS_OK)
+        return error_no_memory(err);
+
+    const enum status status =
+        forward_propose(membership->config.forward, PROPOSE_CLIENT, buffer_bytes(command), waiter, err);
+    if (status != STATUS_DISK_FULL)
+        return status;
+    return forward_propose(membership->config.forward, PROPOSE_REPORT, buffer_bytes(command), waiter, err);
 }
 
-/* --- starting a removal --- */
+/* Deletes the mark of a member, the record of a removed name, or both. 0 and "": as in struct drain. */
+static enum status propose_unmark(struct membership *membership, uint64_t node, const char *name, struct waiter waiter,
+                                  struct error *err)
+{
+    struct drain drain = {.node = node, .is_leaving = false};
+    (void)snprintf(drain.name, sizeof drain.name, "%s", name); /* both arrays have the same size */
+
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    drain_encode(&drain, &command);
+    return propose(membership, &command, waiter, err);
+}
+
+/* --- changing the configuration --- */
+
+/* BUSY: the result is not known yet. */
+static enum status probe_removal(struct membership *membership, const struct raft_member *member,
+                                 struct raft_probe *probe, struct error *err)
+{
+    const struct raft_conf_change change = {.type = RAFT_REMOVE, .member = *member};
+    return consensus_probe(membership->config.consensus, &change, probe, err);
+}
+
+/* Removes the member if the probe allows that for the present members. BUSY: call it again. */
+static enum status take_out(struct membership *membership, const struct raft_member *member, struct raft_probe *probe,
+                            struct waiter waiter, struct error *err)
+{
+    TRY(probe_removal(membership, member, probe, err));
+
+    /* A copy, because the call invalidates `member`. */
+    const struct raft_conf_change change = {.type = RAFT_REMOVE, .member = *member};
+    TRY(consensus_change(membership->config.consensus, &change, waiter, err));
+    *probe = (struct raft_probe){.missing = 0};
+
+    const struct leader_ops *leader = membership->config.leader;
+    LOG_INFO("a node is removed", LOG_STRING("node", change.member.name),
+             LOG_BOOL("had_runs", leader->is_busy(leader->arg, change.member.name)));
+    return STATUS_OK;
+}
+
+/* --- the steps of a request --- */
+
+/* Responds that the member will leave later; removal_look continues. */
+static void answer_leaving(struct removal_request *request)
+{
+    struct outcome outcome = {.status = STATUS_OK, .result = request->mark, .message = ""};
+    if (!request->is_replacement) /* the new node keeps asking for admission */
+        outcome.result.status = STATUS_BUSY;
+    waiter_answer(&request->waiter, &outcome);
+}
+
+/* Removes a marked member that need not wait for its runs. */
+static void finish_request(struct membership *membership, struct removal_request *request)
+{
+    const struct raft_member *member = consensus_member(membership->config.consensus, request->node);
+    struct error ignored; /* the removal is only delayed */
+    enum status status = STATUS_NOT_FOUND;
+    if (member != NULL)
+        status = take_out(membership, member, &request->probe, request->waiter, &ignored);
+
+    if (status == STATUS_OK)
+        request->waiter = NO_WAITER;
+    else if (status != STATUS_BUSY)
+        answer_leaving(request);
+}
 
 static void on_marked(void *arg, uint64_t token, const struct outcome *outcome)
 {
     struct membership *membership = arg;
-    struct outcome told = *outcome;
     assert(token < REMOVALS_ASKED_MAX);
-    if (told.status == STATUS_OK && told.result.status == STATUS_OK)
-        told.result.status = STATUS_BUSY;
-    waiter_answer(&membership->removals.asked[token].waiter, &told);
-}
-
-static enum status take_out(struct membership *membership, const struct raft_member *member, bool is_busy,
-                            struct waiter waiter, struct error *err)
-{
-    /* A copy, because the call invalidates `member`. */
-    struct raft_conf_change change = {.type = RAFT_REMOVE, .member = *member};
-    enum status status = consensus_change(membership->config.consensus, &change, waiter, err);
-    if (status == STATUS_OK)
-        LOG_INFO("a node is removed", LOG_STRING("node", change.member.name), LOG_BOOL("had_runs", is_busy));
-    return status;
-}
-
-/* The state has the name. Only after that is the member removed, so that a crash of the leader in between does not
- * lose the name. */
-static void on_named(void *arg, uint64_t token, const struct outcome *outcome)
-{
-    struct membership *membership = arg;
-    struct raft_status status;
-    struct error err;
-    assert(token < REMOVALS_ASKED_MAX);
-    uint64_t node = membership->removals.asked[token].node;
-    struct waiter waiter = membership->removals.asked[token].waiter;
-    if (outcome->status != STATUS_OK) {
-        waiter_answer(&membership->removals.asked[token].waiter, outcome);
+    struct removal_request *request = &membership->removals.asked[token];
+    const bool is_marked = outcome->status == STATUS_OK && outcome->result.status == STATUS_OK;
+    if (!is_marked || request->waiter.done == NULL) {
+        waiter_answer(&request->waiter, outcome);
         return;
     }
-    membership->removals.asked[token].waiter = NO_WAITER;
-    status = standing(membership)->core;
-    const struct raft_member *member = raft_conf_find(status.conf, node);
-    if (member == NULL) {
-        waiter_tell(&waiter, STATUS_NOT_FOUND, "the node has already left the cluster");
-        return;
-    }
-    if (take_out(membership, member, false, waiter, &err) == STATUS_OK)
-        return;
-    struct error ignored; /* a recorded name has no effect while its node is a member */
-    (void)propose(membership, 0, false, membership->removals.asked[token].name, NO_WAITER, &ignored);
-    waiter_tell(&waiter, err.code, err.message);
+
+    request->step = REMOVAL_MARKED;
+    request->mark = outcome->result;
+    if (request->has_runs && !request->is_replacement)
+        answer_leaving(request);
+    else
+        finish_request(membership, request);
 }
 
-/* Writes to the state first: a busy member is marked as draining; for an idle one only its name is recorded. */
-static enum status announce(struct membership *membership, const struct raft_member *member, bool is_busy,
-                            struct waiter waiter, struct error *err)
+static enum status mark(struct membership *membership, struct removal_request *request,
+                        const struct raft_member *member, struct error *err)
 {
-    struct removals *removals = &membership->removals;
-    uint64_t node = member->id;
-    uint32_t place = 0;
-    while (place < REMOVALS_ASKED_MAX && removals->asked[place].waiter.done != NULL)
-        place++;
-    if (place == REMOVALS_ASKED_MAX)
-        return error_set(err, STATUS_OVERLOADED, "%d removals are already running; try again in a second",
-                         REMOVALS_ASKED_MAX);
-    /* Both arrays have the same size. */
-    (void)snprintf(removals->asked[place].name, sizeof removals->asked[place].name, "%s", member->name);
-    enum status status = propose(membership, is_busy ? node : 0, true, member->name,
-                                 (struct waiter){is_busy ? on_marked : on_named, membership, place}, err);
-    if (status != STATUS_OK)
-        return status;
-    removals->asked[place].waiter = waiter;
-    removals->asked[place].node = node;
+    const struct leader_ops *leader = membership->config.leader;
+    (void)leader->hold(leader->arg, member->name, true); /* after a failure, removal_look releases the member */
+    request->has_runs = leader->is_busy(leader->arg, member->name);
+
+    struct drain drain = {.node = member->id, .is_leaving = true};
+    if (!request->is_replacement)
+        (void)snprintf(drain.name, sizeof drain.name, "%s", member->name); /* both arrays have the same size */
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    drain_encode(&drain, &command);
+    requester_sign_removal(&request->requester, member->name, &command);
+
+    const uint64_t place = (uint64_t)(request - membership->removals.asked);
+    TRY(propose(membership, &command, (struct waiter){on_marked, membership, place}, err));
+    request->step = REMOVAL_MARKING;
     return STATUS_OK;
 }
 
 /* Temporary refusals of the next leader, which changed nothing. */
 static bool may_pass(enum status status)
 {
-    return status == STATUS_NO_LEADER || status == STATUS_NO_QUORUM || status == STATUS_BUSY ||
-           status == STATUS_NOT_READY || status == STATUS_OVERLOADED;
+    return status == STATUS_NO_LEADER || status == STATUS_BUSY || status == STATUS_NOT_READY ||
+           status == STATUS_OVERLOADED;
 }
 
 static void on_handed_over(void *arg, uint64_t token, const struct outcome *outcome)
@@ -163,8 +192,9 @@ static void on_handed_over(void *arg, uint64_t token, const struct outcome *outc
                       outcome); /* otherwise the next removal_look asks the new leader */
 }
 
-/* Another node leads first, so that no election is needed after this node is gone. */
-static enum status step_aside(struct membership *membership, struct waiter waiter, struct error *err)
+/* Another node leads first, so that no election is needed after this node is gone. That node makes its own probe,
+ * because it may not reach all the nodes that this one does. */
+static enum status step_aside(struct membership *membership, struct removal_request *request, struct error *err)
 {
     struct removals *removals = &membership->removals;
     if (removals->own.waiter.done != NULL)
@@ -173,15 +203,70 @@ static enum status step_aside(struct membership *membership, struct waiter waite
         consensus_transfer(membership->config.consensus, "", (struct waiter){on_handed_over, membership, 0}, err);
     if (status != STATUS_OK)
         return status;
-    removals->own.waiter = waiter;
+    removals->own.waiter = request->waiter;
+    request->waiter = NO_WAITER;
+    removals->own.requester = request->requester;
     removals->own.deadline_ns = consensus_deadline_ns(membership->config.consensus);
     removals->own.status = STATUS_OK;
     return STATUS_OK;
 }
 
-enum status removal_begin(struct membership *membership, const char *name, struct waiter waiter, struct error *err)
+/* Polls the probe, and takes the next step if it has succeeded. OK also while the probe runs. */
+static enum status continue_probe(struct membership *membership, struct removal_request *request, struct error *err)
 {
-    const struct leader_ops *leader = membership->config.leader;
+    const struct raft_member *member = consensus_member(membership->config.consensus, request->node);
+    if (member == NULL)
+        return error_set(err, STATUS_NOT_FOUND, "the node has already left the cluster");
+
+    const enum status status = probe_removal(membership, member, &request->probe, err);
+    if (status == STATUS_BUSY)
+        return STATUS_OK;
+    TRY(status);
+
+    if (member->id == membership->self.node)
+        return step_aside(membership, request, err);
+    return mark(membership, request, member, err);
+}
+
+static void continue_requests(struct membership *membership)
+{
+    for (uint32_t i = 0; i < REMOVALS_ASKED_MAX; i++) {
+        struct removal_request *request = &membership->removals.asked[i];
+        if (request->waiter.done == NULL || request->step == REMOVAL_MARKING)
+            continue;
+
+        struct error err;
+        if (request->step == REMOVAL_MARKED)
+            finish_request(membership, request);
+        else if (continue_probe(membership, request, &err) != STATUS_OK)
+            waiter_tell(&request->waiter, err.code, err.message);
+    }
+}
+
+/* Stores the request, and begins its probe. */
+static enum status add_request(struct membership *membership, const struct removal_request *asked,
+                               const struct requester *requester, struct error *err)
+{
+    uint32_t place = 0;
+    while (place < REMOVALS_ASKED_MAX && membership->removals.asked[place].waiter.done != NULL)
+        place++;
+    if (place == REMOVALS_ASKED_MAX)
+        return error_set(err, STATUS_OVERLOADED, "%d removals are already running; try again in a second",
+                         REMOVALS_ASKED_MAX);
+
+    struct removal_request *request = &membership->removals.asked[place];
+    *request = *asked;
+    if (requester != NULL)
+        request->requester = *requester;
+    const enum status status = continue_probe(membership, request, err);
+    if (status != STATUS_OK)
+        request->waiter = NO_WAITER;
+    return status;
+}
+
+enum status removal_begin(struct membership *membership, const char *name, const struct requester *requester,
+                          struct waiter waiter, struct error *err)
+{
     struct raft_status status = standing(membership)->core;
     const struct raft_member *member = consensus_member_called(status.conf, name);
     if (member == NULL)
@@ -189,23 +274,20 @@ enum status removal_begin(struct membership *membership, const char *name, struc
     if ((member->role & RAFT_VOTER) && raft_conf_voters(status.conf) == 1)
         return error_set(err, STATUS_CONFLICT, "node \"%s\" is the last one that votes: without it there is no cluster",
                          name);
-    if (member->id == membership->self.node)
-        return step_aside(membership, waiter, err);
-    (void)leader->hold(leader->arg, name, true); /* if this fails, the next removal_look releases the member */
-    return announce(membership, member, leader->is_busy(leader->arg, name), waiter, err);
+    return add_request(membership, &(struct removal_request){.waiter = waiter, .node = member->id}, requester, err);
 }
 
 enum status removal_undo(struct membership *membership, const struct raft_member *member, struct waiter waiter,
                          struct error *err)
 {
-    return propose(membership, member->id, false, member->name, waiter, err);
+    return propose_unmark(membership, member->id, member->name, waiter, err);
 }
 
-enum status removal_replace(struct membership *membership, const struct raft_member *member, struct waiter waiter,
-                            struct error *err)
+enum status removal_replace(struct membership *membership, const struct raft_member *member,
+                            const struct requester *requester, struct waiter waiter, struct error *err)
 {
-    const struct leader_ops *leader = membership->config.leader;
-    return take_out(membership, member, leader->is_busy(leader->arg, member->name), waiter, err);
+    const struct removal_request request = {.waiter = waiter, .node = member->id, .is_replacement = true};
+    return add_request(membership, &request, requester, err);
 }
 
 /* --- removed nodes --- */
@@ -261,7 +343,7 @@ enum status removal_forgive(struct membership *membership, const char *name, boo
     bool is_out = false;
     enum status status = was_removed(membership, name, &is_out, err);
     if (status == STATUS_OK && is_out)
-        status = propose(membership, 0, false, name, waiter, err);
+        status = propose_unmark(membership, 0, name, waiter, err);
     *ret = is_out;
     return status;
 }
@@ -290,8 +372,8 @@ static void ask_next_leader(struct membership *membership)
     if (removals->own.waiter.done == NULL || removals->own.is_asked || standing(membership)->is_leader ||
         standing(membership)->is_handing_over)
         return;
-    removals->own.is_asked = forward_ask(membership->config.forward,
-                                         &(struct member_request){REQUEST_REMOVE, 0, membership->config.node_id, ""},
+    const struct member_request request = {REQUEST_REMOVE, 0, membership->config.node_id, "", &removals->own.requester};
+    removals->own.is_asked = forward_ask(membership->config.forward, &request,
                                          (struct waiter){on_next_leader, membership, 0}, &err) == STATUS_OK;
 }
 
@@ -300,7 +382,7 @@ static void on_forgotten(void *arg, uint64_t token, const struct outcome *outcom
     struct membership *membership = arg;
     (void)token;
     (void)outcome; /* if it failed, the next removal_look asks again */
-    membership->removals.is_forgetting = false;
+    membership->removals.forgetting--;
 }
 
 static void on_stepped_aside(void *arg, uint64_t token, const struct outcome *outcome)
@@ -324,13 +406,14 @@ static void hold_members(struct membership *membership, const struct raft_status
         consensus_wake(membership->config.consensus); /* runs may be waiting for a node */
 }
 
-/* The node has left the cluster. */
-static void forget(struct membership *membership, uint64_t node)
+enum status removal_forget(struct membership *membership, uint64_t node, struct error *err)
 {
-    struct error err;
-    if (!membership->removals.is_forgetting)
-        membership->removals.is_forgetting =
-            propose(membership, node, false, "", (struct waiter){on_forgotten, membership, 0}, &err) == STATUS_OK;
+    if (!membership_is_draining(membership, node))
+        return STATUS_OK;
+
+    TRY(propose_unmark(membership, node, "", (struct waiter){on_forgotten, membership, 0}, err));
+    membership->removals.forgetting++;
+    return STATUS_OK;
 }
 
 /* Continues the removal of a draining member. True: it has started a change. */
@@ -345,31 +428,44 @@ static bool settle(struct membership *membership, const struct raft_member *memb
                                   &err) == STATUS_OK;
     if (leaving->since_ns == 0)
         leaving->since_ns = now_ns;
-    bool is_busy = leader->is_busy(leader->arg, member->name);
-    if (is_busy && now_ns - leaving->since_ns < lease_ns)
+    if (leader->is_busy(leader->arg, member->name) && now_ns - leaving->since_ns < lease_ns)
         return false;
-    return take_out(membership, member, is_busy, NO_WAITER, &err) == STATUS_OK; /* otherwise it is tried again */
+
+    const enum status status = take_out(membership, member, &leaving->probe, NO_WAITER, &err);
+    if (status == STATUS_NO_QUORUM && !leaving->is_refusal_logged) {
+        leaving->is_refusal_logged = true;
+        LOG_WARN("a node cannot leave the cluster yet", LOG_STRING("node", member->name), LOG_ERROR_FIELD(&err));
+    }
+    return status == STATUS_OK; /* otherwise it is tried again */
 }
 
 bool removal_look(struct membership *membership)
 {
     struct removals *removals = &membership->removals;
-    struct raft_status status;
+    continue_requests(membership);
     ask_next_leader(membership);
-    status = standing(membership)->core;
-    if (standing(membership)->is_leader)
-        hold_members(membership, &status);
-    for (uint32_t i = 0; i < removals->count; i++) {
+    if (!standing(membership)->is_leader) {
+        for (uint32_t i = 0; i < removals->count; i++) /* a later leadership waits from the start */
+            removals->leaving[i] = (struct leaving){.node = removals->leaving[i].node};
+        return false;
+    }
+
+    const struct raft_status status = standing(membership)->core;
+    hold_members(membership, &status);
+
+    /* While a mark is being deleted, its node may be a member again. */
+    for (uint32_t i = 0; i < removals->count && removals->forgetting == 0; i++) {
         struct leaving *leaving = &removals->leaving[i];
+        if (is_asked_for(membership, leaving->node))
+            continue;
+
         const struct raft_member *member = raft_conf_find(status.conf, leaving->node);
-        if (!standing(membership)->is_leader)
-            leaving->since_ns = 0; /* a later leadership waits from the start */
-        else if (member != NULL && settle(membership, member, leaving))
+        if (member != NULL && settle(membership, member, leaving))
             return true;
-        if (standing(membership)->is_leader && member == NULL && status.conf_index <= status.commit) {
-            forget(membership, leaving->node);
-            return false; /* the calls have invalidated `status` */
-        }
+
+        struct error ignored; /* the next call tries again */
+        if (member == NULL && status.conf_index <= status.commit)
+            (void)!removal_forget(membership, leaving->node, &ignored);
     }
     return false;
 }
@@ -394,4 +490,6 @@ bool removal_expire(struct membership *membership, uint64_t now_ns)
 void removal_abandon(struct membership *membership, const char *message)
 {
     waiter_tell(&membership->removals.own.waiter, STATUS_OUTCOME_UNKNOWN, message);
+    for (uint32_t i = 0; i < REMOVALS_ASKED_MAX; i++)
+        waiter_tell(&membership->removals.asked[i].waiter, STATUS_OUTCOME_UNKNOWN, message);
 }

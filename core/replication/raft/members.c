@@ -154,8 +154,7 @@ static bool reaches_quorum(const struct raft *r, const struct raft_conf *next)
     return raft_quorum_tally(next, votes) == RAFT_VOTE_WON;
 }
 
-static enum status check_change(const struct raft *r, const struct raft_conf_change *change,
-                                const struct raft_conf *next)
+enum status raft_check_change(const struct raft *r, const struct raft_conf_change *change, const struct raft_conf *next)
 {
     const struct raft_conf *conf = raft_active_conf(r);
     const struct raft_member *member = raft_conf_find(conf, change->member.id);
@@ -185,7 +184,7 @@ enum status raft_propose_conf(struct raft *r, const struct raft_conf_change *cha
         return STATUS_BUSY;
     enum status status = raft_conf_simple(raft_active_conf(r), change, 1, &next);
     if (status == STATUS_OK)
-        status = check_change(r, change, &next);
+        status = raft_check_change(r, change, &next);
     if (status != STATUS_OK)
         return status;
     char space[CONF_ENCODED_MAX + 1];

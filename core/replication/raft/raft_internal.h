@@ -147,6 +147,9 @@ void raft_confs_reset(struct raft *r, uint64_t index, const struct raft_conf *co
 void raft_conf_changed(struct raft *r);           /* fits the leader's progress to the active configuration */
 bool raft_progress_missing(const struct raft *r); /* there was no memory for the progress of a peer */
 void raft_learner_ticks(struct raft *r);
+/* Leader: checks the change that leads to `next`. Errors as for raft_propose_conf. */
+must_use enum status raft_check_change(const struct raft *r, const struct raft_conf_change *change,
+                                       const struct raft_conf *next);
 
 /* --- election.c --- */
 void raft_start_campaign(struct raft *r, bool by_transfer, bool pre);

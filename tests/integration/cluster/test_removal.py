@@ -1,11 +1,12 @@
 # ctest: tier=ci once timeout=600
-"""A node that is removed drains first: it gets no new runs, and time for its present ones."""
+"""A node that is removed drains first: it gets no new runs, and time for its present ones. No removal costs the quorum."""
 import os
 import subprocess
 import tempfile
 import unittest
 
 from support.harness import BUILD, TestCase, wait_for
+from support.held_syncs import Syncs
 from support.members import QuickCluster, write
 
 LEASE_S = 120  # longer than any test here
@@ -200,6 +201,69 @@ class Removal(TestCase):
                 cluster.nodes.remove(gone)
                 self.addCleanup(gone.close)
                 self.wait_until_out(cluster, gone)
+                self.assertEqual(self.removals(cluster.settle())[-1], (gone.name, asked.name))
+            self.assertEqual(len(self.removals(cluster.leader())), 3)
+
+    def removals(self, node):
+        entries = node.get("/api/v1/audit?action=node.remove&order=asc&consistent=true").json["entries"]
+        return [(entry["target"]["name"], entry["node_id"]) for entry in entries]
+
+    def refuses(self, asked, node, sick):
+        answer = asked.delete(f"/api/v1/cluster/nodes/{node.name}")
+        self.problem(answer, 503, "NO_QUORUM")
+        self.assertIn(f'node "{sick.name}" is unreachable or cannot write', answer.json["detail"])
+
+    def test_no_node_leaves_beside_a_dead_one(self):
+        """With the timeouts of this cluster, the leader does not notice the silence."""
+        with QuickCluster(extra=LONG) as cluster:
+            leader = cluster.settle()
+            other, dead = cluster.followers()
+            dead.kill9()
+            self.refuses(other, leader, dead)
+            self.refuses(leader, other, dead)
+            self.assertNotIn("handing over leadership", leader.log())
+            self.assertEqual(self.removals(leader), [])
+            plan = leader.patch(f"/api/v1/cluster/nodes/{other.name}?dry_run=true", {"drained": True}).json
+            self.assertIn(f"do not stop node {other.name} yet", plan["warnings"][0])
+
+            self.assertEqual(other.delete(f"/api/v1/cluster/nodes/{dead.name}").status, 204)  # as the refusal advises
+            self.assertEqual(other.delete(f"/api/v1/cluster/nodes/{leader.name}").status, 204)
+            self.assertEqual(self.removals(other), [(dead.name, other.name), (leader.name, other.name)])
+
+    def test_no_node_leaves_beside_a_hanging_disk(self):
+        cluster = QuickCluster(extra=LONG)
+        leader, other, sick = cluster.nodes
+        syncs = Syncs(sick)
+        with cluster:
+            with syncs.held():
+                self.refuses(leader, leader, sick)
+                write(other, name="works", schedule="@manually", command="true")
+            self.assertEqual(leader.delete(f"/api/v1/cluster/nodes/{other.name}").status, 204)
+
+    def test_a_draining_node_stays_while_the_quorum_needs_it(self):
+        gate = Gate(self)
+        with QuickCluster(extra=LONG) as cluster:
+            leader = cluster.settle()
+            execution, gone = self.run_on_follower(cluster, gate.command)
+            self.remove(leader, gone)
+            dead = next(node for node in cluster.followers() if node is not gone)
+            dead.kill9()
+            gate.open()
+            self.assertEqual(leader.ended(execution)["status"], "success")
+            wait_for(lambda: "a node cannot leave the cluster yet" in leader.log(), "the leader to keep the node")
+            write(leader, name="works", schedule="@manually", command="true")
+            dead.begin()
+            self.wait_until_out(cluster, gone)
+            self.assertEqual(self.removals(leader), [(gone.name, leader.name)])
+
+    def test_a_removal_during_an_upgrade_is_audited(self):
+        cluster = QuickCluster(extra=LONG)
+        for node in cluster.nodes:
+            node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "9"
+        with cluster:
+            leader, other, gone = cluster.nodes
+            self.assertEqual(other.delete(f"/api/v1/cluster/nodes/{gone.name}").status, 204)
+            self.assertEqual(self.removals(leader), [(gone.name, other.name)])
 
     def test_a_join_takes_it_back(self):
         gate = Gate(self)

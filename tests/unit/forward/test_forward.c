@@ -99,11 +99,16 @@ enum status __wrap_forward_propose(struct forward *forward, enum proposal_class 
     return take_errand(waiter, err);
 }
 
+static const struct requester ana = {"n1", "ana", "10.0.0.7", "req_1"};
+
 static enum status on_asked(void *arg, const struct member_request *request, struct waiter waiter, struct error *err)
 {
     (void)arg;
-    if (request->kind == REQUEST_REMOVE)
+    if (request->kind == REQUEST_REMOVE) {
+        assert_memory_equal(request->requester, &ana, sizeof ana);
         return take_errand(waiter, err);
+    }
+    assert_string_equal(request->requester->node, "");
     assert_int_equal(request->kind, REQUEST_JOIN);
     assert_int_equal(request->id, 99);
     assert_string_equal(request->address, "10.0.0.9:7000");
@@ -294,7 +299,7 @@ static void ask_removal(struct forward *forward, uint64_t token, const char *nam
         world.conf.members[i] =
             (struct raft_member){.id = SELF + i, .role = RAFT_VOTER, .name = {'n', (char)('1' + i)}};
     NOW(&forward->config)->applied_index = 10;
-    assert_int_equal(forward_ask(forward, &(struct member_request){REQUEST_REMOVE, 0, name, ""},
+    assert_int_equal(forward_ask(forward, &(struct member_request){REQUEST_REMOVE, 0, name, "", &ana},
                                  (struct waiter){on_done, outcomes, token}, &err),
                      STATUS_OK);
 }
@@ -367,7 +372,8 @@ static void a_removal_that_another_leader_goes_on_with(void **state)
     forward_applied(forward);
     assert_int_equal(outcomes[5].calls, 0); /* the leader can still answer */
     forward_link_lost(forward, LEADER);
-    assert_int_equal(outcomes[5].calls, 1);
+    assert_true(forward_expire(forward, 999)); /* an idle member may be gone in a moment */
+    assert_false(forward_expire(forward, 1000));
     assert_true(outcomes[5].status == STATUS_OK && outcomes[5].result.status == STATUS_BUSY);
 }
 
@@ -526,9 +532,10 @@ static void a_request_for_admission(void **state)
 {
     struct forward *forward = *state, *server = node_of(LEADER);
     struct error err;
-    assert_int_equal(forward_ask(forward, &(struct member_request){REQUEST_JOIN, 99, "chronos-9", "10.0.0.9:7000"},
-                                 (struct waiter){on_done, outcomes, 3}, &err),
-                     STATUS_OK);
+    assert_int_equal(
+        forward_ask(forward, &(struct member_request){REQUEST_JOIN, 99, "chronos-9", "10.0.0.9:7000", NULL},
+                    (struct waiter){on_done, outcomes, 3}, &err),
+        STATUS_OK);
     answered_by(forward, server, STATUS_OK, 0);
     assert_string_equal(world.joined, "chronos-9");
     deliver(forward, &leader);

@@ -7,6 +7,7 @@ target_link_options(test_membership_levels PRIVATE ${fake} -Wl,--wrap=applier_st
   -Wl,--wrap=state_get_feature_level -Wl,--wrap=consensus_propose)
 chronos_unit_test(membership_removal tier=main SOURCES test_removal.c USES chronos_membership)
 target_link_options(test_membership_removal PRIVATE ${fake} -Wl,--wrap=consensus_change -Wl,--wrap=consensus_transfer
+  -Wl,--wrap=consensus_probe
   -Wl,--wrap=forward_propose -Wl,--wrap=forward_ask -Wl,--wrap=consensus_deadline_ns -Wl,--wrap=state_view_begin
   -Wl,--wrap=state_view_end -Wl,--wrap=state_get_draining -Wl,--wrap=state_was_removed
   -Wl,--wrap=membership_invites -Wl,--wrap=applier_state)

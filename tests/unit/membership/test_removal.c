@@ -27,6 +27,8 @@ static struct {
         void *arg;
         uint64_t token;
     } changes, transfers, proposals, requests;
+    enum status probed;                  /* the result of each probe */
+    char principal[PRINCIPAL_TEXT_SIZE]; /* in the audit entry of the newest proposal; "": it has none */
     uint64_t removed;
     struct drain drain;
     char out[NODE_TEXT_SIZE],
@@ -37,8 +39,12 @@ static struct {
     } told;
 } world;
 
+static const struct requester ana = {"n2", "ana", "10.0.0.7", "req_1"};
+
 /* --- replaced functions --- */
 
+enum status __wrap_consensus_probe(struct consensus *consensus, const struct raft_conf_change *change,
+                                   struct raft_probe *probe, struct error *err);
 enum status __wrap_consensus_change(struct consensus *consensus, const struct raft_conf_change *change,
                                     struct waiter waiter, struct error *err);
 enum status __wrap_consensus_transfer(struct consensus *consensus, const char *name, struct waiter waiter,
@@ -75,6 +81,15 @@ static void answer(struct asked *asked, enum status status)
     done(asked->arg, asked->token, &(struct outcome){.status = status, .message = "answered"});
 }
 
+enum status __wrap_consensus_probe(struct consensus *consensus, const struct raft_conf_change *change,
+                                   struct raft_probe *probe, struct error *err)
+{
+    (void)consensus;
+    (void)probe;
+    assert_int_equal(change->type, RAFT_REMOVE);
+    return world.probed == STATUS_OK ? STATUS_OK : error_set(err, world.probed, "probed");
+}
+
 static void fill(struct raft_status *ret)
 {
     *ret = (struct raft_status){.conf = &world.conf, .conf_index = 10, .commit = world.commit};
@@ -103,15 +118,17 @@ enum status __wrap_forward_propose(struct forward *forward, enum proposal_class 
                                    struct waiter waiter, struct error *err)
 {
     struct reader r = command_body(command);
-    struct command_origin origin;
+    struct command_origin origin = {.principal = ""};
     (void)forward;
     (void)class;
     assert_int_equal(command_type_of(command), COMMAND_DRAIN);
-    struct command_own own;
+    struct command_own own = {.values = {{NULL, 0}}};
     char name[NODE_TEXT_SIZE] = "";
     if (command_format_of(command) == COMMAND_FORMAT_TAGGED)
         assert_true(take_command_fields(&r, COMMAND_DRAIN, &origin, &own) &&
-                    take_text_value(own.values[0], name, sizeof name));
+                    (own.values[0].data == NULL || take_text_value(own.values[0], name, sizeof name)));
+    assert_int_equal(origin.audit.action.size > 0, origin.principal[0] != '\0');
+    memcpy(world.principal, origin.principal, sizeof world.principal);
     world.drain = take_drain(&r);
     assert_true(reader_done(&r));
     memcpy(world.drain.name, name, sizeof name);
@@ -124,6 +141,7 @@ enum status __wrap_forward_ask(struct forward *forward, const struct member_requ
     (void)forward;
     assert_int_equal(request->kind, REQUEST_REMOVE);
     assert_string_equal(request->name, "n1");
+    assert_string_equal(request->requester->principal, "ana");
     return ask(&world.requests, waiter, err);
 }
 
@@ -243,7 +261,7 @@ static void on_told(void *arg, uint64_t token, const struct outcome *outcome)
 static enum status remove_node(struct membership *membership, const char *name)
 {
     struct error err;
-    return removal_begin(membership, name, (struct waiter){on_told, NULL, 77}, &err);
+    return removal_begin(membership, name, &ana, (struct waiter){on_told, NULL, 77}, &err);
 }
 
 static void set_draining(struct membership *membership, uint64_t node)
@@ -377,7 +395,8 @@ static void the_state_knows_the_name_first(void **state)
     struct membership *membership = *state;
     assert_int_equal(remove_node(membership, "n2"), STATUS_OK);
     assert_int_equal(world.changes.count, 0);
-    assert_true(world.drain.node == 0 && world.drain.is_leaving);
+    assert_true(world.drain.node == 2 && world.drain.is_leaving);
+    assert_string_equal(world.principal, "ana");
     assert_string_equal(world.drain.name, "n2");
     assert_false(removal_look(membership));
     assert_int_equal(world.held, 1u << 2); /* it gets no new runs */
@@ -392,21 +411,69 @@ static void the_state_knows_the_name_first(void **state)
     assert_string_equal(world.drain.name, "n3");
 }
 
-static void a_removal_that_fails_is_forgotten(void **state)
+static void a_refused_removal_changes_nothing(void **state)
+{
+    struct membership *membership = *state;
+    world.probed = STATUS_NO_QUORUM;
+    assert_int_equal(remove_node(membership, "n1"), STATUS_NO_QUORUM);
+
+    world.probed = STATUS_BUSY;
+    assert_int_equal(remove_node(membership, "n1"), STATUS_OK);
+    assert_int_equal(remove_node(membership, "n2"), STATUS_OK);
+    assert_false(removal_look(membership));
+    assert_int_equal(world.told.count + world.held, 0);
+
+    world.probed = STATUS_NO_QUORUM;
+    assert_false(removal_look(membership));
+    assert_true(world.told.count == 2 && world.told.status == STATUS_NO_QUORUM);
+    assert_int_equal(world.transfers.count + world.proposals.count + world.changes.count + world.held, 0);
+}
+
+/* Another node fails after the first probe. */
+static void a_marked_node_waits_for_the_quorum(void **state)
 {
     struct membership *membership = *state;
     assert_int_equal(remove_node(membership, "n2"), STATUS_OK);
-    answer(&world.proposals, STATUS_OUTCOME_UNKNOWN);
-    assert_int_equal(world.told.status, STATUS_OUTCOME_UNKNOWN);
-    assert_int_equal(world.changes.count, 0);
-    world.changes.status = STATUS_NO_QUORUM;
-    assert_int_equal(remove_node(membership, "n2"), STATUS_OK);
+    set_draining(membership, 2);
+    world.probed = STATUS_NO_QUORUM;
     answer(&world.proposals, STATUS_OK);
-    assert_int_equal(world.told.status, STATUS_NO_QUORUM);
-    assert_true(world.drain.node == 0 && !world.drain.is_leaving);
-    assert_string_equal(world.drain.name, "n2");
+    assert_true(world.told.status == STATUS_OK && world.told.result == STATUS_BUSY);
+
+    world.now_ms += 2 * LEASE_MS;
     assert_false(removal_look(membership));
-    assert_int_equal(world.held, 0);
+    assert_int_equal(world.changes.count, 0);
+    world.probed = STATUS_OK;
+    assert_true(removal_look(membership));
+    assert_int_equal(world.removed, 2);
+}
+
+static void a_replacement_needs_the_quorum(void **state)
+{
+    struct membership *membership = *state;
+    const struct waiter waiter = {on_told, NULL, 77};
+    struct error err;
+    world.busy = 1u << 2;
+    world.probed = STATUS_NO_QUORUM;
+    assert_int_equal(removal_replace(membership, &world.conf.members[1], &ana, waiter, &err), STATUS_NO_QUORUM);
+
+    world.probed = STATUS_OK;
+    assert_int_equal(removal_replace(membership, &world.conf.members[1], &ana, waiter, &err), STATUS_OK);
+    assert_true(world.drain.node == 2 && world.drain.name[0] == '\0');
+    assert_string_equal(world.principal, "ana");
+    answer(&world.proposals, STATUS_OK);
+    assert_int_equal(world.removed, 2); /* its runs are lost with its disk */
+}
+
+/* It is admitted before the state has deleted its mark. */
+static void a_node_that_returns_at_once_stays(void **state)
+{
+    struct membership *membership = *state;
+    struct error err;
+    set_draining(membership, 2);
+    assert_int_equal(removal_forget(membership, 2, &err), STATUS_OK);
+    assert_true(world.drain.node == 2 && !world.drain.is_leaving);
+    assert_false(removal_look(membership));
+    assert_int_equal(world.changes.count, 0);
 }
 
 static void who_was_removed_needs_an_invitation(void **state)
@@ -458,6 +525,17 @@ static void a_leader_asks_the_next_one(void **state)
     assert_false(removal_expire(membership, UINT64_MAX));
 }
 
+static void the_next_leader_can_refuse(void **state)
+{
+    struct membership *membership = *state;
+    assert_int_equal(remove_node(membership, "n1"), STATUS_OK);
+    give_up_leading(membership);
+    assert_false(removal_look(membership));
+    answer(&world.requests, STATUS_NO_QUORUM);
+    assert_int_equal(world.told.status, STATUS_NO_QUORUM);
+    assert_int_equal(world.proposals.count, 0);
+}
+
 static void a_leader_that_cannot_hand_over_stays(void **state)
 {
     struct membership *membership = *state;
@@ -486,9 +564,9 @@ static void whoever_waits_is_told_in_time(void **state)
     give_up_leading(membership);
     assert_false(removal_look(membership));
     assert_true(removal_expire(membership, deadline_ns)); /* the answer has not arrived yet */
-    answer(&world.requests, STATUS_NO_QUORUM);
+    answer(&world.requests, STATUS_OVERLOADED);
     assert_false(removal_expire(membership, deadline_ns));
-    assert_int_equal(world.told.status, STATUS_NO_QUORUM); /* the reason of the last refusal */
+    assert_int_equal(world.told.status, STATUS_OVERLOADED); /* the reason of the last refusal */
     NOW(&membership->config)->is_leader = true;
     assert_int_equal(remove_node(membership, "n1"), STATUS_OK);
     removal_abandon(membership, "stopping");
@@ -525,7 +603,11 @@ int main(void)
         T(whoever_waits_is_told_in_time),
         T(a_leader_that_drains_hands_over),
         T(the_state_knows_the_name_first),
-        T(a_removal_that_fails_is_forgotten),
+        T(a_refused_removal_changes_nothing),
+        T(a_marked_node_waits_for_the_quorum),
+        T(a_replacement_needs_the_quorum),
+        T(a_node_that_returns_at_once_stays),
+        T(the_next_leader_can_refuse),
         T(who_was_removed_needs_an_invitation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -64,12 +64,38 @@ enum status drain_choose_leader(const struct cluster *cluster, char name[NODE_NA
     return STATUS_OK;
 }
 
+/* A drained node still votes, but people drain a node in order to stop it. */
+static void warn_of_quorum(struct change *change, const char *name)
+{
+    struct cluster_status status;
+    cluster_status_get(change->api->config.cluster, &status);
+
+    uint32_t voters = 0, others_up = 0;
+    const char *down = NULL;
+    for (uint32_t i = 0; i < status.member_count; i++) {
+        const struct cluster_member *member = &status.members[i];
+        voters += member->is_voter;
+        if (!member->is_voter || strcmp(member->name, name) == 0)
+            continue;
+        others_up += member->is_reachable;
+        if (!member->is_reachable)
+            down = member->name;
+    }
+
+    if (down != NULL && others_up <= voters / 2)
+        warnings_add_about(&change->warnings, "node_drained", "", SUBJECT("node", name),
+                           "do not stop node %s yet: node %s is unreachable, so the cluster would lose its quorum",
+                           name, down);
+}
+
 /* The response to a drain has no body, so its dry run has the warnings. `node` NULL: the drain ends. */
 static enum status write_warnings(struct change *change, struct state_view *view, const struct node_row *node,
                                   struct error *err)
 {
-    if (node != NULL)
+    if (node != NULL) {
+        warn_of_quorum(change, node->name);
         TRY(planned_stop_warn_of_node(change, view, node, err));
+    }
 
     struct json_writer w = json_writer_on(change->out);
     json_object_begin(&w);

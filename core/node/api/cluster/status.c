@@ -23,6 +23,7 @@
 #include "lib/base/messages/field_errors.h"
 #include "model/read_member.h"
 #include "replication/cluster/machines.h"
+#include "state/nodes/requester.h"
 
 enum { STATUS_DOCUMENT_MAX = 64 * 1024, PAUSES_SHOWN_MAX = 10 };
 
@@ -388,10 +389,20 @@ static void on_changed(struct operation *operation, const struct outcome *outcom
         operation_refuse(operation, &err);
 }
 
-/* Such a node can propose nothing afterwards, so the audit log has the removal before it happens. */
-static bool removes_itself(const struct operation *operation)
+/* Returns the client for the leader's audit entry about a removal; none if the leader is not to write one. */
+static struct requester requester_of(const struct operation *operation)
 {
-    return strcmp(node_of(operation), cluster_node_id(operation->api->config.cluster)) == 0;
+    const struct cluster *cluster = operation->api->config.cluster;
+    const struct member_change *change = operation->data;
+    struct requester requester = {.node = ""};
+    if (change->is_noted || cluster_feature_level(cluster) < LEVEL_REQUESTER)
+        return requester;
+
+    (void)snprintf(requester.node, sizeof requester.node, "%s", cluster_node_id(cluster)); /* fits */
+    memcpy(requester.principal, operation->origin.principal, sizeof requester.principal);
+    memcpy(requester.address, operation->origin.address, sizeof requester.address);
+    memcpy(requester.request, operation->origin.request, sizeof requester.request);
+    return requester;
 }
 
 /* The request was accepted but is not done yet. */
@@ -454,10 +465,8 @@ static void on_removed(struct operation *operation, const struct outcome *outcom
     struct error err;
     if (!is_leaving(outcome) && operation_check(outcome, "the cluster was not changed", &err) != STATUS_OK)
         fail_removal(operation, &err);
-    else if (removes_itself(operation))
-        answer_removed(operation, outcome);
     else
-        note(operation, NULL, outcome, answer_removed);
+        answer_removed(operation, outcome);
 }
 
 static void remove_node(struct operation *operation, const struct outcome *outcome);
@@ -499,8 +508,14 @@ static enum status propose_removal(struct operation *operation, struct error *er
     const enum status status = build_revocation(operation, &view, &command, err);
     state_view_end(&view);
     TRY(status);
+
+    const struct requester requester = requester_of(operation);
     if (command.size == 0)
-        return cluster_remove(cluster, node_of(operation), change_waiter(operation->data, on_removed), err);
+        return cluster_remove(cluster, node_of(operation), &requester, change_waiter(operation->data, on_removed), err);
+
+    requester_sign_removal(&requester, node_of(operation), &command);
+    if (command.failed != STATUS_OK)
+        return error_no_memory(err);
 
     /* As a report, so that a full disk does not prevent a revocation. */
     const struct waiter waiter = change_waiter(operation->data, on_revoked);
@@ -559,10 +574,11 @@ static void perform_join(struct change *change)
 
     const struct member_change *member = (struct member_change *)change;
     const struct waiter waiter = change_waiter(change, on_changed);
+    const struct requester requester = requester_of(change->operation);
     struct error err;
     enum status status = check_has_pin(change->api, member->node, &err);
     if (status == STATUS_OK)
-        status = cluster_invite(change->api->config.cluster, member->node, member->address, waiter, &err);
+        status = cluster_invite(change->api->config.cluster, member->node, member->address, &requester, waiter, &err);
     if (status != STATUS_OK)
         operation_refuse(change->operation, &err);
 }
@@ -579,19 +595,13 @@ static void perform_transfer(struct change *change)
         operation_refuse(change->operation, &err);
 }
 
-/* The last member cannot leave. */
-static bool is_alone(const struct api *api)
-{
-    struct cluster_status status;
-    cluster_status_get(api->config.cluster, &status);
-    return status.member_count == 1;
-}
-
+/* During an upgrade, the leader may be unable to write the audit entry. Then this node writes it before the removal,
+ * because it may never learn the outcome. */
 static void perform_removal(struct change *change)
 {
     struct member_change *member = (struct member_change *)change;
     const struct outcome ready = {.status = STATUS_OK, .message = ""};
-    member->is_noted = removes_itself(change->operation) && !is_alone(change->api);
+    member->is_noted = cluster_feature_level(change->api->config.cluster) < LEVEL_REQUESTER;
     if (member->is_noted)
         note(change->operation, NULL, &ready, remove_node);
     else

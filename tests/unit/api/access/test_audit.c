@@ -8,6 +8,7 @@
 #include "node/api/request/refusals.h"
 #include "node/api/request/route.h"
 #include "node/api/routes.h"
+#include "state/nodes/requester.h"
 
 /* The log is read on the thread pool. */
 static void read_log(const char *path)
@@ -319,17 +320,20 @@ static void refused_requests_leave_nothing(void **state)
 
 static struct waiter removal;
 
-enum status __wrap_cluster_remove(struct cluster *cluster, const char *name, struct waiter waiter, struct error *err);
-enum status __wrap_cluster_remove(struct cluster *cluster, const char *name, struct waiter waiter, struct error *err)
+enum status __wrap_cluster_remove(struct cluster *cluster, const char *name, const struct requester *requester,
+                                  struct waiter waiter, struct error *err);
+enum status __wrap_cluster_remove(struct cluster *cluster, const char *name, const struct requester *requester,
+                                  struct waiter waiter, struct error *err)
 {
     (void)cluster;
     (void)err;
     assert_string_equal(name, "node-1");
+    assert_string_equal(requester->node, "node-1");
     removal = waiter;
     return STATUS_OK;
 }
 
-/* The row is written before the removal, which may fail. */
+/* The leader writes the row, and only if it accepts the removal. */
 static void a_node_fails_to_remove_itself(void **state)
 {
     (void)state;
@@ -339,10 +343,7 @@ static void a_node_fails_to_remove_itself(void **state)
     waiter_tell(&removal, STATUS_CONFLICT, "another node is joining");
     play();
     expect(409, "another node is joining");
-    expect_row("\"action\":\"node.remove\",\"target\":{\"type\":\"node\",\"name\":\"node-1\"},\"before\":null,"
-               "\"after\":{\"error\":\"");
-    expect(200, "another node is joining");
-    assert_int_equal(count_entries("/api/v1/audit"), 2);
+    assert_int_equal(count_entries("/api/v1/audit"), 0);
 }
 
 /* What the node's log says of them. */

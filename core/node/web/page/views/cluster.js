@@ -56,6 +56,16 @@ function someJobs(jobs, total = jobs.length) {
   return names.join(", ") + (total > names.length ? ` and ${total - names.length} more` : "");
 }
 
+/** How many nodes are left after a removal, and how many of them may fail. */
+function remaining(left) {
+  const up = left.filter((node) => node.reachable).length;
+  const nodes = `${count(left.length, "node")} ${left.length === 1 ? "remains" : "remain"}`;
+  const online = up < left.length ? `, ${up} of them online` : "";
+  const spare = reserve(left);
+  if (spare < 0) return `${nodes}${online}. That is no majority, so the cluster refuses this. Start or delete the offline nodes first.`;
+  return `${nodes}${online}. ${spare > 0 ? `${count(spare, "node")} may fail then.` : `${online ? "No further node" : "None of them"} may fail then.`}`;
+}
+
 function Remove({node, nodes, onClose}) {
   const {data: failover} = useApi(`cluster/failover?${new URLSearchParams({node: node.node_id})}`);
   const waiting = failover?.obstacles.filter((one) => one.waits) ?? [];
@@ -75,9 +85,7 @@ function Remove({node, nodes, onClose}) {
       h("li", null, endOfRuns(node)),
       failover?.moves.length > 0 && h("li", null, `These jobs move to another node: ${someJobs(failover.moves, failover.total_moves)}.`),
       waiting.length > 0 && h("li", null, `These jobs do not run until you give them another node: ${someJobs(waiting)}.`),
-      h("li", null,
-        `${count(left.length, "node")} ${left.length === 1 ? "remains" : "remain"}. ${reserve(left) > 0 ? `${count(reserve(left), "node")} may fail then.` : "None of them may fail then."}`,
-      ),
+      h("li", null, remaining(left)),
       h("li", null, "Its data stays on its disk. You can add it again later."),
     ),
   );
@@ -149,10 +157,11 @@ function nodeStatus({reachable, drained_at: drained, running}) {
   return running > 0 ? h(Badge, {of: "slow"}, "Draining") : h(Badge, {of: "off"}, "Drained");
 }
 
-function Drain({node: {node_id: id, drained_at: drained}, isLast}) {
+function Drain({node: {node_id: id, drained_at: drained}, isLast, isNeeded}) {
   const send = () => act("PATCH", `cluster/nodes/${id}`, {drained: !drained}, () => say(drained ? `${id} gets runs again.` : `${id} gets no new runs.`));
   if (drained) return h(Action, {needs: "administrator", "aria-label": `Stop draining ${id}`, onClick: send}, "Stop draining");
-  const text = `It gets no new runs, and its active runs finish. You can stop it once it is drained.${isLast ? " No other node can take its runs, so they wait." : ""}`;
+  const stop = isNeeded ? "Do not stop it while other nodes are offline, because the rest would be no majority." : "You can stop it once it is drained.";
+  const text = `It gets no new runs, and its active runs finish. ${stop}${isLast ? " No other node can take its runs, so they wait." : ""}`;
   return h(Risky, {needs: "administrator", "aria-label": `Drain ${id}`, title: `Drain ${id}?`, text, action: "Drain it", onConfirm: send}, "Drain");
 }
 
@@ -173,6 +182,7 @@ function lastContact({node_id: id, last_contact_ms: ms}, status) {
 function Nodes({nodes, status, now, onRemove}) {
   const hasLag = status.leader_id === status.node_id; // only the leader knows it
   const columns = ["Node", "Status", "Role", ...(hasLag ? ["Lag"] : []), "Last contact", "Runs", "Version", "Started", ...(may("administrator") ? [""] : [])];
+  const isOneDown = nodes.some((node) => node.voter && !node.reachable);
   const toRow = (node) => {
     const cells = {
       Node: h(Fragment, null,
@@ -187,7 +197,7 @@ function Nodes({nodes, status, now, onRemove}) {
       Version: node.version || "unknown",
       Started: node.reachable && node.since ? distance(Date.parse(node.since), now) : "unknown",
       "": h("div", {className: "actions"},
-        h(Drain, {node, isLast: nodes.every((one) => one === node || one.drained_at || !one.reachable)}),
+        h(Drain, {node, isNeeded: isOneDown && node.voter && node.reachable && reserve(nodes) <= 0, isLast: nodes.every((one) => one === node || one.drained_at || !one.reachable)}),
         nodes.length > 1 && h(Action, {needs: "administrator", onClick: () => onRemove(node), "aria-label": `Delete ${node.node_id}`}, "Delete"),
       ),
     };
