@@ -246,7 +246,7 @@ static uint64_t random_member(struct sim *sim, const struct raft_conf *conf)
     return conf->members[sim_below(sim, conf->count)].id;
 }
 
-static uint64_t stranger(struct sim *sim, const struct raft_conf *conf)
+uint64_t stranger(struct sim *sim, const struct raft_conf *conf)
 {
     const struct node *node = &sim->nodes[sim_below(sim, sim->node_count)];
     bool fit = !node->disk.removed && raft_conf_find(conf, node->id) == NULL;
@@ -352,7 +352,10 @@ static void strike(struct sim *sim, enum fault fault, uint64_t until)
         fault_link_down(sim);
         break;
     case FAULT_CONF:
-        operation_conf(sim, leader_node(sim));
+        if (sim->options.members)
+            members_begin(sim);
+        else
+            operation_conf(sim, leader_node(sim));
         break;
     case FAULT_TRANSFER:
         operation_transfer(sim);
@@ -375,6 +378,15 @@ static void strike(struct sim *sim, enum fault fault, uint64_t until)
     case FAULT_COUNT:
         break;
     }
+}
+
+void fault_one_node(struct sim *sim)
+{
+    static const enum fault faults[] = {FAULT_CRASH, FAULT_ISOLATE, FAULT_ONE_WAY, FAULT_STALL, FAULT_FULL};
+    const enum fault fault = faults[sim_below(sim, sizeof faults / sizeof faults[0])];
+    const uint64_t until = length(sim);
+    TRACE(sim, NULL, "fault: %s until %.2f", fault_name(fault), (double)until / TICK);
+    strike(sim, fault, until);
 }
 
 static bool is_operation(enum fault fault)

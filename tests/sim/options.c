@@ -60,7 +60,7 @@ bool options_full(uint64_t seed)
     enum { ONE_IN = 8 };
     struct random random;
     random_seed(&random, ~seed);
-    return stack_built && random_below(&random, ONE_IN) == 0;
+    return stack_built && seed < MEMBER_SEEDS_FROM && random_below(&random, ONE_IN) == 0;
 }
 
 /* The full stack has larger states and real commands, and needs time until jobs are due. */
@@ -132,6 +132,15 @@ static void let_disks_go_back(struct sim *sim, struct options *o)
     o->weights += o->goes_back ? WEIGHT : 0;
 }
 
+static void change_members(struct options *o)
+{
+    enum { WEIGHT = 20 };
+    o->members = true;
+    o->conf_storm = false;
+    o->weight[FAULT_CONF] += WEIGHT;
+    o->weights += WEIGHT;
+}
+
 void options_draw(struct sim *sim)
 {
     static const uint32_t voters[] = {1, 2, 3, 3, 3, 3, 4, 5, 5, 7};
@@ -168,4 +177,6 @@ void options_draw(struct sim *sim)
     if (o->full && !o->leases && sim_below(sim, 3) == 0)
         keep_order(o);
     let_disks_go_back(sim, o);
+    if (sim->seed >= MEMBER_SEEDS_FROM)
+        change_members(o);
 }

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "lib/base/id.h"
+#include "replication/raft/probe.h"
 #include "replication/raft/raft.h"
 
 enum {
@@ -191,7 +192,8 @@ enum event_kind {
     EVENT_CONF,
     EVENT_CLIENT,
     EVENT_FAULT,
-    EVENT_USER
+    EVENT_USER,
+    EVENT_MEMBERS
 };
 
 struct event {
@@ -246,6 +248,7 @@ struct options {
     bool leases;    /* or leases and processes: in seeds from LEASE_SEEDS_FROM on */
     bool items;     /* or a pipeline that fans out: in seeds from ITEM_SEEDS_FROM on */
     bool reworks;   /* with edits, new lists and retention: in seeds from REWORK_SEEDS_FROM on */
+    bool members;   /* an operator changes members as the daemon does: in seeds from MEMBER_SEEDS_FROM on */
     bool goes_back; /* disks go back to copies instead of getting damaged entries */
     uint32_t voters, spares;
     struct raft_config core;
@@ -279,6 +282,20 @@ struct statistics {
     uint32_t worst_heal_ticks;
 };
 
+/* What the operator of members.c is doing. */
+struct member_task {
+    enum member_step { MEMBER_IDLE, MEMBER_CHECK, MEMBER_REMOVE, MEMBER_ADD, MEMBER_PROMOTE } step;
+    uint64_t member, until;
+    uint64_t runs_end; /* of a member that drains first */
+    bool is_replacement;
+    struct raft_probe probe;
+    uint64_t term; /* of the leader for which `outages` was filled; 0: none in this step */
+    struct outage {
+        uint64_t id, until, disk_until;
+        uint32_t life;
+    } outages[NODES_MAX];
+};
+
 struct arena_block;
 struct arena {
     struct arena_block *first, *current;
@@ -294,6 +311,7 @@ struct sim {
     struct network network;
     struct event_queue events;
     struct oracle oracle;
+    struct member_task member_task;
     struct snapshot *snapshots;
     struct model *model; /* for the full stack */
     struct arena arena;
@@ -340,7 +358,8 @@ void options_draw(struct sim *sim);
 #define LEASE_SEEDS_FROM UINT64_C(3000000000000)
 #define ITEM_SEEDS_FROM UINT64_C(6000000000000)
 #define REWORK_SEEDS_FROM UINT64_C(6000001000000)
-bool options_full(uint64_t seed); /* whether the seed uses the full stack */
+#define MEMBER_SEEDS_FROM UINT64_C(7000000000000) /* never with the full stack */
+bool options_full(uint64_t seed);                 /* whether the seed uses the full stack */
 
 /* --- log_image.c --- */
 void log_image_reset(struct log_image *log, struct raft_log_id base, uint64_t hash);
@@ -397,8 +416,14 @@ bool conf_good(struct sim *sim, const struct raft_conf *conf, const struct node 
 /* Whether every configuration in any log could still elect a leader, with only the nodes in `allowed` (bits by slot)
  * except `without`. */
 bool cluster_good(struct sim *sim, const struct node *without, uint32_t allowed);
+void fault_one_node(struct sim *sim); /* some fault that keeps a random node from committing */
+uint64_t stranger(struct sim *sim, const struct raft_conf *conf); /* a random node that could join; 0: none */
 void operation_conf(struct sim *sim, struct node *node);
 void operation_compact(struct sim *sim, struct node *node);
+
+/* --- members.c --- */
+void members_begin(struct sim *sim);
+void members_event(struct sim *sim);
 
 /* --- going_back.c --- */
 void going_back_strike(struct sim *sim, struct node *node, uint64_t until); /* copies the disk, or goes back */

@@ -183,6 +183,9 @@ static void dispatch(struct sim *sim, const struct event *event)
     case EVENT_USER:
         stack_user(sim);
         break;
+    case EVENT_MEMBERS:
+        members_event(sim);
+        break;
     case EVENT_FAULT:
         fault_event(sim);
         break;

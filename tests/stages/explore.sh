@@ -53,6 +53,7 @@ explore_simulators() {
     check "simulator with leases" build/bin/chronos-sim --start $((3000000000000 + first_seed)) --seconds "$(share 4)" --full
     check "simulator with waits" build/bin/chronos-sim --start $((5000000000000 + first_seed)) --seconds "$(share 3)" --full
     check "simulator with items" build/bin/chronos-sim --start $((6000000000000 + first_seed)) --seconds "$(share 2)" --full
+    check "simulator with members" build/bin/chronos-sim --start $((7000000000000 + first_seed)) --seeds 2000
     check "simulator" build/bin/chronos-sim --start "$first_seed" --seconds "$(share 1)"
 }
 
