@@ -149,7 +149,8 @@ class Story(contextlib.ExitStack):
         asked = [Work(job, origin, time, region, machine, Span(begin), key, list(parents)) for machine in self.machines(job, begin) if only in (None, machine)]
         for work in asked if job.parent and origin == "trigger" else ():
             earlier = [other for other in self.ledger.work if other.line == work.line and other.origin in ("schedule", "trigger")]
-            work.repairs = (earlier[-1].time, *earlier[-1].repairs) if earlier else ()
+            with_round = [other for other in earlier if other.origin == "trigger" or not self.ledger.holds("disabled", job.parent.key, other.time)]
+            work.repairs = tuple({at for other in (*earlier[-1:], *with_round[-1:]) for at in (other.time, *other.repairs)})
         self.ledger.work += asked
         for step in self.jobs.values():
             if step.parent is job and (origin != "call" or "calls" in job.fields):
