@@ -231,10 +231,11 @@ const struct job_field job_fields[] = {
      .label = "Notify if a run takes longer than", .hint = "Such as 10m.",
      .help = "If a run takes longer, the notifiers send `running_too_long`."},
     {.name = "max_silence", DURATION(60 * SECONDS, 365 * DAYS), .level = 2, AT(rules.max_silence_ms),
-     FLAG(NOTIFY, "max-silence", "DURATION", "notify if no run succeeds for this long"),
-     .label = "Notify if no run succeeds for", .hint = "Such as 25h.",
-     .help = "If no run succeeds for this long, the notifiers send `silent`. Time in which the job is disabled or "
-             "paused does not count."},
+     FLAG(NOTIFY, "max-silence", "DURATION", "notify if no run does work for this long"),
+     .label = "Notify if no work is done for", .hint = "Such as 25h.",
+     .help = "If no run does work for this long, the notifiers send `silent`. A run with nothing to do does not count, "
+             "and neither does time in which the job is disabled or paused. The alert waits until a due time has "
+             "passed without work."},
     {.name = "notify_after_failures", NUMBER(1, 1000), .level = 5, AT(rules.notify_after_failures),
      FLAG(NOTIFY, "notify-after-failures", "N", "notify only after N failures in a row; 1 notifies at once"),
      .label = "Notify after failures in a row",

@@ -1,14 +1,15 @@
-/* Events that only the leader's clock detects: a run that takes too long, a job without a success. */
+/* Events that only the leader's clock detects: a run that takes too long, a job that does no work. */
 #include <stddef.h>
 #include <string.h>
 
 #include "lib/base/time_order.h"
 #include "state/level.h"
 #include "state/policy/policy.h"
+#include "state/scheduler/index/silence.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 
-enum { BACKLOG_WAIT_MS = 10 * 60 * 1000 };
+enum { BACKLOG_WAIT_MS = 10 * 60 * 1000, SILENCE_WORK_PER_TURN = 4000 };
 
 /* When the run is past warn_after; 0: never. */
 static int64_t warning_due_ms(const struct run *run)
@@ -117,8 +118,8 @@ void timers_follow_pauses(struct scheduler *s)
     s->put_off.is_stale = true;
 }
 
-/* Silences that a pause has put off may be due earlier after a change of pauses. One slice of the pass over all jobs.
- */
+/* Silences that were put off may be due earlier after a change of pauses or calendars. One slice of the pass over all
+ * jobs. */
 static void silences_follow_pauses(struct scheduler *s)
 {
     struct put_off *off = &s->put_off;
@@ -226,11 +227,18 @@ static void note_silences(struct scheduler *s, struct noting *noting, int64_t no
 {
     struct heap_node *top;
     int64_t stamp_ms = now_ms + s->now.stamp_ahead_ms;
-    for (uint32_t i = 0; i < PAUSE_SLICE_JOBS && (top = heap_peek(&s->silences)) != NULL && top->key <= stamp_ms; i++) {
+    uint32_t work = 0;
+    for (uint32_t i = 0; i < PAUSE_SLICE_JOBS && work < SILENCE_WORK_PER_TURN; i++) {
+        top = heap_peek(&s->silences);
+        if (top == NULL || top->key > stamp_ms)
+            return;
+
         struct rules *rules = (struct rules *)((char *)top - offsetof(struct rules, silence));
         struct note note = {.kind = EVENT_SILENT, .serial = rules->job->serial};
         struct id item = item_of_job(rules->job->serial);
         int64_t due_ms = silent_at(s, rules, now_ms);
+        if (due_ms <= stamp_ms)
+            due_ms = stamp_ms + silence_wait_ms(s, rules->job, &work);
         if (due_ms > stamp_ms) {
             s->put_off.has_any = true;
             if (heap_set(&s->silences, top, due_ms) != STATUS_OK)

@@ -1,6 +1,7 @@
 /* What the end of a run means for its call. */
 #include "state/calls/apply_internal.h"
 #include "state/health/apply/health_internal.h"
+#include "state/health/apply/silence.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/jobs/selection.h"
 #include "state/problems/apply/problems_internal.h"
@@ -109,6 +110,8 @@ static enum status count_for_job(struct apply *a, const struct job_spec *spec, c
         has_rule(a, RULE_PROBLEMS) ? problems_note_success(a, run->serial, &run->execution) : STATUS_OK;
     if (status || !counts)
         return status;
+    if (step_end_is_work(&(struct step_end){.status = end->status, .reason = end->reason}))
+        TRY(silence_note_work(a, run->serial, marks));
     return count_result(a, run->serial, marks, RUN_SUCCESS, result.scheduled_ms, &result.execution);
 }
 

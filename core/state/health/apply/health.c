@@ -1,6 +1,7 @@
 /* What all feature levels share: the row of `health`, and the newest result in the marks of a job. */
 #include "state/health/apply/health_internal.h"
 #include "state/health/apply/old_health.h"
+#include "state/health/apply/silence.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
@@ -97,6 +98,11 @@ enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks 
         status = problems_count_result(a, serial, marks, result, counts);
     else if ((result->flags & (STEP_IS_OLD_VERSION | STEP_IS_LATE)) == 0)
         status = old_count_result(a, serial, marks, result, counts);
+
+    /* Runs that have nothing to do may overtake the one that works, so it need not be the newest. A late result counts
+     * with its backlog. */
+    if (!status && step_end_is_work(&result->end) && (result->flags & (STEP_IS_NARROWED | STEP_IS_LATE)) == 0)
+        status = silence_note_work(a, serial, marks);
     return status || (marks->flags & MARKS_HAS_RULES) == 0 ? status : note_last_run(a, serial, marks);
 }
 

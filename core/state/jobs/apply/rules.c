@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/deadlines/apply_internal.h"
+#include "state/health/apply/silence.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
@@ -143,22 +144,6 @@ enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks
     return status;
 }
 
-/* With `all`, a success says nothing about a host that is still busy with an older round. */
-static enum status end_silence(struct apply *a, const struct job_spec *spec, struct job_tally *tally)
-{
-    int64_t since_ms = a->now_ms;
-    enum status status = has_rule(a, RULE_HOSTS) && spec->rules.on_all_hosts
-                             ? rollouts_done_until(a, spec->serial, &since_ms)
-                             : STATUS_OK;
-    if (since_ms == a->now_ms || since_ms > tally->since_ms)
-        tally->since_ms = since_ms;
-    if (status || !tally->is_silent ||
-        (since_ms < a->now_ms && a->now_ms - tally->since_ms >= spec->rules.max_silence_ms))
-        return status;
-    tally->is_silent = 0;
-    return health_set_silent(a, spec->serial, 0);
-}
-
 enum status count_result(struct apply *a, uint64_t serial, struct job_marks *marks, enum run_status ended,
                          int64_t scheduled_ms, const struct id *execution)
 {
@@ -174,8 +159,8 @@ enum status count_result(struct apply *a, uint64_t serial, struct job_marks *mar
     if (status)
         return status;
     tally.failures = ended == RUN_SUCCESS ? 0 : tally.failures + 1;
-    if (ended == RUN_SUCCESS)
-        status = end_silence(a, &spec, &tally);
+    if (ended == RUN_SUCCESS && !has_rule(a, RULE_SILENCE_OF_WORK))
+        status = silence_restart(a, &spec, &tally);
     if (!status)
         status = save_tally(a, serial, &tally);
     bool is_over = spec.enabled && spec.rules.disable_on_failure > 0 && tally.failures >= spec.rules.disable_on_failure;

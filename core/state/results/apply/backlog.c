@@ -3,6 +3,7 @@
 
 #include "lib/base/time_order.h"
 #include "state/health/apply/health_internal.h"
+#include "state/health/apply/silence.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/results/apply/results_internal.h"
@@ -95,7 +96,10 @@ enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *
     const struct backlog before = backlog;
     pending->since_ms = pending->since_ms != 0 ? pending->since_ms : a->now_ms;
     pending->behind_ms = a->now_ms;
-    pending->has_success |= result->end.status == RUN_SUCCESS && result->end.reason != REASON_DECLINED;
+    if (has_rule(a, RULE_SILENCE_OF_WORK))
+        pending->has_success |= step_end_is_work(&result->end);
+    else
+        pending->has_success |= result->end.status == RUN_SUCCESS && result->end.reason != REASON_DECLINED;
     pending->failures = pending->failures + failures < INT32_MAX ? pending->failures + failures : INT32_MAX;
     pending->streak = streak > pending->streak ? streak : pending->streak;
     if (has_rule(a, RULE_PROBLEMS) && first_ms != 0 && (pending->first_ms == 0 || first_ms < pending->first_ms))
@@ -174,8 +178,10 @@ static enum status count_pending(struct apply *a, uint64_t job, struct backlog *
         else
             backlog->told_ms = a->wall_ms;
     }
-    status = count_backlog(a, job, &marks, &result);
-    return status ? status : save_marks(a, job, &marks);
+    TRY(count_backlog(a, job, &marks, &result));
+    if (result.has_success && !result.hosts.has_failure)
+        TRY(silence_note_work(a, job, &marks));
+    return save_marks(a, job, &marks);
 }
 
 enum status backlog_settle(struct apply *a, uint64_t job)

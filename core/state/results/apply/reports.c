@@ -3,6 +3,7 @@
 
 #include "state/copies/read.h"
 #include "state/health/apply/health_internal.h"
+#include "state/health/apply/silence.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/hosts/match.h"
 #include "state/results/apply/results_internal.h"
@@ -362,6 +363,9 @@ static enum status add_to_backlog(struct reporting *p)
         .scheduled_ms = item->last_ms,
         .attempts = item->report.attempt,
         .error = error};
+    if (result.end.status == RUN_SUCCESS && p->had_nothing_to_do && !p->is_declined &&
+        has_rule(p->a, RULE_SILENCE_OF_WORK))
+        result.end.reason = REASON_SKIPS_REST;
     if (p->is_taken)
         result.execution = due_run_id(&item->job, item->due_ms);
     return or_absent(status) ? status
