@@ -13,9 +13,9 @@
 #include "model/tags.h"
 
 static const char *const nothing[] = {NULL};
-const char *const resource_answer_names[] = {"name",          "id",         "version", "created_at", "updated_at",
-                                             "updated_by",    "state",      "holders", "waiters",    "health",
-                                             "other_holders", "managed_by", NULL};
+const char *const resource_answer_names[] = {"name",          "id",         "version",   "created_at", "updated_at",
+                                             "updated_by",    "state",      "holders",   "waiters",    "health",
+                                             "other_holders", "managed_by", "last_date", NULL};
 
 void resource_check_name(const struct fields *fields, const char *name)
 {
@@ -114,10 +114,27 @@ static void write_periods(struct json_writer *w, const struct fields *fields)
     json_array_end(w);
 }
 
+/* NULL: absent, or reported. */
+static const char *read_date(const struct fields *fields, const char *key)
+{
+    const char *date = field_string(fields, key, NULL);
+    if (date == NULL)
+        return NULL;
+
+    char midnight[2 * TIME_TEXT_SIZE];
+    int64_t midnight_ms = 0;
+    struct error ignored; /* the refusal has an example */
+    (void)snprintf(midnight, sizeof midnight, "%.*sT00:00:00Z", TIME_TEXT_SIZE, date);
+    if (time_parse(midnight, strlen(midnight), &midnight_ms, &ignored) == STATUS_OK)
+        return date;
+    field_refuse(fields, key, "must be a date such as \"2027-12-24\"");
+    return NULL;
+}
+
 bool calendar_document(cJSON *input, const char *name, struct scheduler *scheduler, struct buffer *out,
                        struct field_errors *errors)
 {
-    static const char *const known[] = {"timezone", "days", "weekly", "periods", "tags", NULL};
+    static const char *const known[] = {"timezone", "days", "weekly", "periods", "dismissed_end", "tags", NULL};
     const struct fields fields = {.object = input, .prefix = "", .errors = errors};
     const struct zone *zone = NULL;
     struct calendar *calendar = NULL;
@@ -130,6 +147,7 @@ bool calendar_document(cJSON *input, const char *name, struct scheduler *schedul
     if (calendar_parse(input, zone, &calendar, &err) != STATUS_OK)
         field_errors_add_error(errors, err.field, &err);
     calendar_free(calendar);
+    const char *dismissed_end = read_date(&fields, "dismissed_end");
     if (errors->count > 0)
         return false;
     struct json_writer w = json_writer_on(out);
@@ -139,6 +157,8 @@ bool calendar_document(cJSON *input, const char *name, struct scheduler *schedul
     write_list(&w, &fields, "days");
     write_list(&w, &fields, "weekly");
     write_periods(&w, &fields);
+    if (dismissed_end != NULL)
+        json_member_string(&w, "dismissed_end", dismissed_end);
     json_object_end(&w);
     return is_written(out, errors);
 }

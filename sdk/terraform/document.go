@@ -32,7 +32,7 @@ var secretURLs = map[string]string{"ping": "ping_url", "hook": "hook_url"}
 var readOnly = []string{
 	"id", "name", "version", "created_at", "updated_at", "updated_by", "managed_by", "warnings", "warning_details", "health", "held",
 	"disabled_reason", "quarantined", "next_run", "last_run", "last_status", "running", "open_runs", "call_counts", "join",
-	"copies", "former_job", "next_job", "handover", "stays_on", "holders", "waiters", "other_holders", "key", "value_version",
+	"copies", "former_job", "next_job", "handover", "stays_on", "holders", "waiters", "other_holders", "key", "value_version", "last_date",
 }
 
 func parseDocument(name, text string) (document, error) {

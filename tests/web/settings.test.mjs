@@ -24,11 +24,12 @@ test("a calendar as lines", async () => {
   for (const line of ["24.12.", "2027-01-10 22:00", "22:00", "a/b"]) await assert.rejects(fromLines([line], readUtc), {errors: [{field: "/days", message: `"${line}" is no day, no hours and no period`}]});
 });
 
-test("the last date of a calendar", async () => {
-  const calendar = await fromLines(["12-24/01-02", "2027-12-24/2028-01-02", "2027-01-10 22:00/2027-01-11 04:00"], readUtc);
+test("the last date of a calendar", () => {
+  const calendar = {last_date: "2028-01-02"};
   assert.deepEqual(["2027-01-01", "2028-01-01", "2028-01-02", "2028-01-03"].map((day) => lastDate(calendar, Date.parse(`${day}T12:00Z`))),
     ["2028-01-02", "2028-01-02 (in 1 day)", "2028-01-02 (today)", "2028-01-02 (past)"]);
   assert.equal(lastDate({days: ["12-24/01-02"]}, 0), "");
+  assert.equal(lastDate({...calendar, dismissed_end: "2028-01-02"}, Date.parse("2028-01-03")), "2028-01-02");
 });
 
 test("the audit log in words", () => {

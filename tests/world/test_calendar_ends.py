@@ -3,6 +3,7 @@
 import re
 import shlex
 import unittest
+from datetime import date, timedelta
 
 from support.world import START
 
@@ -10,6 +11,12 @@ from support.world_cases import on_call
 from support.ctl import DONE, REFUSED
 from support.harness import Receiver
 from support.world_cases.problems import DAY_S
+
+EASTER_MONDAYS = ["2032-03-29", "2033-04-18", "2034-04-10", "2035-03-26"]
+
+
+def first_monday_in_may(years):
+    return [str(date(year, 5, 7) - timedelta(date(year, 5, 7).weekday())) for year in years]
 
 
 class Case(on_call.Case):
@@ -67,6 +74,44 @@ class RunsOut(Case):
         self.assertEqual(self.warnings(), [])
         self.on_day(320)
         self.assertEqual(len(self.sent()), 2)
+
+    def test_the_dates_of_rules_do_not_count(self):
+        rule = first_monday_in_may(range(2034, 2046))
+        fixed = [f"{year}-{day}" for year in range(2032, 2036) for day in ("01-06", "12-24/" + str(year) + "-12-26")]
+        weekly = [str(date(2034, 1, 2) + timedelta(weeks=week)) for week in range(0, 520, 2)]
+        cases = [(EASTER_MONDAYS + rule, "2035-03-26"),
+                 (fixed + rule, "2035-12-26"),
+                 (["2035-04-01", "2035-06-06", *weekly], "2035-06-06"),
+                 (EASTER_MONDAYS + rule + ["2037-01-20", "2041-01-20", "2045-01-20"], "2035-03-26"),
+                 (["2020-03-02", "2021-03-09", *rule], "2021-03-09"),
+                 (first_monday_in_may((1978, 2000)) + rule, rule[-1]),  # the first dates of rules
+                 (["2035-03-26", *rule], rule[-1]),  # one day that was meant to be the only one
+                 (EASTER_MONDAYS + fixed, "2035-12-26"),
+                 (["2033-07-05", "2033-11-12", *fixed], "2035-12-26")]  # a list whose last holidays have not moved
+        for days, last in cases:
+            self.assertEqual(self.api("PUT", "/calendars/holidays", {"days": days})["last_date"], last, days)
+
+    def test_a_dismissal_holds_for_one_last_date(self):
+        self.out("calendar", "set", "holidays", *EASTER_MONDAYS, *first_monday_in_may(range(2034, 2039)))
+        self.create("a", exclude=["holidays"], missed_run_policy="ignore")
+        self.on_day(30)
+        self.assertEqual((self.warnings(), len(self.sent())), ([("a", "holidays", False)], 1))
+        advice = re.search(r"chronosctl (calendar dismiss \w+)", self.out("status"))[1]
+        for _ in range(2):
+            self.out(*shlex.split(advice))
+        self.out("calendar", "set", "holidays", "--add", "12-25")
+        self.restart()
+        self.assertEqual((self.warnings(), len(self.sent())), ([], 1))
+        self.assertIn("2038-05-03", self.out("calendar", "list"))
+
+        self.on_day(1200)
+        self.assertEqual((len(self.warnings()), len(self.sent())), (1, 2))
+        self.out("calendar", "dismiss", "holidays")
+        self.assertEqual(self.warnings(), [])
+        self.assertNotIn("(in ", self.out("calendar", "list"))
+        self.out("calendar", "set", "holidays", "--add", "2038-05-20")
+        self.assertEqual((len(self.warnings()), len(self.sent())), (1, 3))
+        self.api("PUT", "/calendars/holidays", {"days": ["12-25"], "dismissed_end": "soon"}, 422)
 
     def test_the_warning_follows_the_jobs(self):
         self.out("calendar", "set", "holidays", "2035-01-02", "2035-02-01")

@@ -1,4 +1,4 @@
-/* calendar set: entries from the command line or from files. */
+/* calendar set: entries from the command line or from files. calendar dismiss. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,9 +10,11 @@
 #include "ctl/commands/resource_set.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/fd.h"
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
+#include "lib/schedule/calendar_end.h"
 
 enum { MORE_SIZE = 128, CALENDAR_FILE_SIZE_MAX = 16 << 20 };
 
@@ -197,6 +199,34 @@ static int run_calendar_set(struct invocation *invocation)
     return code;
 }
 
+static int run_calendar_dismiss(struct invocation *invocation)
+{
+    const char *name = invocation->arguments.operands[0];
+    char etag[128];
+    auto_json cJSON *calendar = NULL;
+    const int code = resource_find(invocation, KIND_CALENDAR, name, &calendar, etag);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const struct calendar_end end = calendar_end_of(calendar);
+    if (end.date[0] == '\0') {
+        complain(NULL, "there is no calendar \"%s\" with a last date; `chronosctl calendar list` shows them", name);
+        return EXIT_CODE_REFUSED;
+    }
+
+    /* A second dismissal must not silence the end of the rules, which is years away. */
+    const bool was_dismissed = json_get_string(calendar, "dismissed_end") != NULL;
+    if (!was_dismissed || calendar_end_is_near(&end, invocation->now_ms)) {
+        cJSON_DeleteItemFromObjectCaseSensitive(calendar, "dismissed_end");
+        if (cJSON_AddStringToObject(calendar, "dismissed_end", end.date) == NULL)
+            return complain_no_memory();
+    }
+
+    char more[MORE_SIZE];
+    (void)snprintf(more, sizeof more, "no warning about the last date %s", json_get_text(calendar, "dismissed_end"));
+    return resource_store(invocation, KIND_CALENDAR, name, etag, calendar, more);
+}
+
 const struct command command_calendar_list = {
     .group = "calendar",
     .name = "list",
@@ -242,6 +272,18 @@ const struct command command_calendar_set = {
     .details =
         "DAYS are 12-25 or 12-24/01-02 (each year), 2027-12-24, 2027-12-24/2028-01-02, \"MON-FRI 22:00-06:00\" (each week),\n"
         "SAT,SUN or \"2027-01-10 22:00/04:00\" (once). Jobs name the calendar in exclude or only.\n",
+};
+
+const struct command command_calendar_dismiss = {
+    .group = "calendar",
+    .name = "dismiss",
+    .operands = "CALENDAR",
+    .operands_min = 1,
+    .operands_max = 1,
+    .run = run_calendar_dismiss,
+    .summary = "Dismiss the warning that a calendar runs out",
+    .examples = "chronosctl calendar dismiss holidays\n",
+    .details = "The warning returns if the calendar gets another last date.\n",
 };
 
 const struct command command_calendar_delete = {

@@ -27,7 +27,8 @@ extern const struct command command_host_list, command_host_get, command_host_ru
     command_host_token_list, command_host_token_delete, command_host_key_get, command_host_key_rotate;
 extern const struct command command_job_hosts, command_host_jobs, command_host_import, command_host_drop;
 extern const struct command command_cron_list, command_cron_get, command_cron_adopt, command_cron_release;
-extern const struct command command_calendar_list, command_calendar_get, command_calendar_set, command_calendar_delete;
+extern const struct command command_calendar_list, command_calendar_get, command_calendar_set, command_calendar_dismiss,
+    command_calendar_delete;
 extern const struct command command_lock_list, command_lock_get, command_lock_set, command_lock_delete;
 extern const struct command command_variable_list, command_variable_get, command_variable_set, command_variable_delete,
     command_variable_rotate;

@@ -7,10 +7,15 @@
 #include "node/api/request/route.h"
 #include "node/api/resources/resource.h"
 #include "node/job/json_slice.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+#include "lib/schedule/calendar_end.h"
 #include "model/resource_document.h"
 #include "model/resource_scope.h"
 
 /* --- calendars --- */
+
+enum { LEVEL_DISMISSED_END = 10 };
 
 static enum status get_calendar(struct state_view *view, const char *name, struct resource *ret, struct error *err)
 {
@@ -29,8 +34,29 @@ static enum status build_calendar(struct resource_edit *edit, struct state_view 
                                   edit->change.body.errors)) {
         return resource_reject_body(edit);
     }
+
+    /* An older node would refuse each later edit of such a document. */
+    const bool is_dismissed = json_get_string(edit->change.json, "dismissed_end") != NULL;
+    if (is_dismissed && cluster_feature_level(edit->change.api->config.cluster) < LEVEL_DISMISSED_END)
+        return error_set(err, STATUS_CONFLICT, "dismissed_end needs feature level %d; upgrade all nodes",
+                         LEVEL_DISMISSED_END);
     resource_append_tags(edit);
     resource_put_written(edit, RESOURCE_CALENDAR, present);
+    return STATUS_OK;
+}
+
+static enum status add_last_date(struct json_writer *w, struct state_view *view, const char *name,
+                                 struct bytes document, const struct resource_reader *reader, struct error *err)
+{
+    (void)view;
+    (void)name;
+    (void)reader;
+    auto_json cJSON *calendar = NULL;
+    TRY(json_parse(document.data, document.size, &calendar, err));
+
+    const struct calendar_end end = calendar_end_of(calendar);
+    if (end.date[0] != '\0')
+        json_member_string(w, "last_date", end.date);
     return STATUS_OK;
 }
 
@@ -44,7 +70,8 @@ static const struct resource_type calendars = {.noun = "calendar",
                                                .scoped_as = RESOURCE_CALENDAR,
                                                .exists_for = scope_sees_resource,
                                                .get = get_calendar,
-                                               .build = build_calendar};
+                                               .build = build_calendar,
+                                               .add = add_last_date};
 
 /* --- locks --- */
 

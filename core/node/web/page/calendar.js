@@ -37,11 +37,9 @@ export async function fromLines(lines, readTime, stored = []) {
 
 const NEAR_DAYS = 60;
 
-/** The last date of its days and periods, and whether that is past or near; "" if it has none. */
-export function lastDate({days = [], periods = []}, now) {
-  const dates = [...days.map((one) => one.split("/").pop()), ...periods.map(({to}) => to.slice(0, 10))];
-  const last = dates.filter((one) => one.length === 10).sort().pop();
+/** Its last date, and whether that is past or near; "" if it has none. */
+export function lastDate({last_date: last, dismissed_end: dismissed}, now) {
   if (!last) return "";
   const left = Math.ceil((Date.parse(last) - now) / 86400000);
-  return left > NEAR_DAYS ? last : `${last} (${left < 0 ? "past" : left === 0 ? "today" : `in ${count(left, "day")}`})`;
+  return left > NEAR_DAYS || last === dismissed ? last : `${last} (${left < 0 ? "past" : left === 0 ? "today" : `in ${count(left, "day")}`})`;
 }

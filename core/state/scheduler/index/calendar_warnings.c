@@ -55,6 +55,16 @@ static struct early_warning describe_calendar(const struct named_calendar *calen
 {
     struct early_warning warning = {.kind = EARLY_WARNING_CALENDAR, .job_version = job_version};
     (void)snprintf(warning.place, sizeof warning.place, "%s", calendar->name);
+    if (calendar->end.has_later_repeats) {
+        (void)snprintf(
+            warning.cause, sizeof warning.cause,
+            "its last listed date is %s, and only the dates of rules follow; import a newer file, or add dates "
+            "with `chronosctl calendar set %s --add DATE`; if no date is missing, run `chronosctl calendar "
+            "dismiss %s`",
+            calendar->end.date, calendar->name, calendar->name);
+        return warning;
+    }
+
     (void)snprintf(
         warning.cause, sizeof warning.cause,
         "its last date is %s; after it, jobs with `only` stop, and jobs with `exclude` run on each date; add "

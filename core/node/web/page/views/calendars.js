@@ -43,7 +43,11 @@ export const Calendar = ({name}) =>
     name,
     fresh: {name: "", days: [], weekly: [], periods: [], timezone: null},
     toDraft: (one) => ({...one, lines: toLines(one), timezone: one.timezone || ""}),
-    toBody: async ({lines, periods, timezone}) => ({...(await fromLines(lines, readComingTime, periods)), ...(timezone && {timezone})}),
+    toBody: async ({lines, periods, timezone, dismissed_end: dismissed}) => ({
+      ...(await fromLines(lines, readComingTime, periods)),
+      ...(timezone && {timezone}),
+      ...(dismissed && {dismissed_end: dismissed}),
+    }),
     losing: ["While a job names it, it is not deleted."],
     children: ({draft, set, errorOf}) =>
       h(Fragment, null,
