@@ -269,9 +269,9 @@ class Stops(Case):
         self.dismiss(next(problem for problem in self.problems() if problem["job_name"] == "unwanted" and problem["kind"] != "deadline"))
         self.minutes(8)
         self.assertEqual(sorted((event["job"], event["event"]) for event in self.events() if event["job"] != "unwanted"),
-                         [("late", "deadline_at_risk"), ("late", "deadline_missed"), ("saved", "deadline_at_risk"), ("saved", "recovered")])
+                         [("late", "deadline_at_risk"), ("late", "deadline_missed"), ("late", "missed"), ("saved", "deadline_at_risk"), ("saved", "recovered")])
         self.assertEqual(self.events("digest")[0]["late_jobs"], 1)
-        problem, = self.problems()
+        problem, = (one for one in self.problems() if one["kind"] == "deadline")
         self.follow(problem["command"])
         self.assertEqual((self.problems(), len(self.successes("late"))), ([], 1), problem)
 
@@ -287,8 +287,6 @@ class Stops(Case):
         late = ["both-2", "parent-2", "sets-2", "step-2"]
         self.assertEqual(sorted((event["job"], event["event"]) for event in self.events()),
                          [(name, event) for name in late for event in ("deadline_at_risk", "deadline_missed")])
-        for command, in self.problems("command"):
-            self.follow(command)
         for warning in warnings:
             self.follow(warning)
         self.assertEqual((self.problems(), [len(self.successes(name)) for name in late]), ([], [1] * 4))

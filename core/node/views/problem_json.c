@@ -13,6 +13,7 @@
 #include "node/views/run_in_front.h"
 #include "node/views/problems.h"
 #include "state/deadlines/outlook.h"
+#include "state/health/outages.h"
 #include "state/hosts/old_agent.h"
 #include "state/hosts/read.h"
 #include "state/level.h"
@@ -31,6 +32,7 @@
 #include "node/views/retry/advice.h"
 #include "node/views/retry/late_success.h"
 #include "node/views/retry/due_times.h"
+#include "node/views/retry/missing_work.h"
 #include "node/views/retry/suspect_edit.h"
 
 enum { BLOCKS_SHOWN_MAX = 100, TEXT_MAX = 8192 };
@@ -136,7 +138,9 @@ static void write_missed_runs(const struct writing *p)
     const bool is_miss = p->problem->key.kind == PROBLEM_WORK && p->part == &p->problem->missed;
     const bool names_machines = p->problem->nodes[0] != '\0' || p->problem->hosts[0] != '\0';
     const bool has_only_reason = p->part->reason != REASON_NONE && p->part->error[0] == '\0' && !names_machines;
-    if (!is_miss || !has_only_reason)
+    char outage[OUTAGE_TEXT_SIZE];
+    if (!is_miss || !has_only_reason ||
+        outage_explains_miss(p->view, (enum reason)p->part->reason, p->part->due_ms, outage))
         return;
 
     json_key(p->w, "missed_runs");
@@ -418,20 +422,6 @@ static const char *explain_no_retry(const struct writing *p, const struct job_sp
     return NULL;
 }
 
-/* A pause has dropped the due time of this deadline, and no other problem offers a retry of that work. */
-static bool needs_trigger(const struct writing *p, const struct job_spec *spec)
-{
-    const struct problem_key *key = &p->problem->key;
-    if (key->kind != PROBLEM_DEADLINE || key->values != 0 || spec->rules.every_run_counts)
-        return false;
-
-    struct deadline_row row;
-    struct error ignored; /* the general advice stays */
-    const struct deadline_key at = {p->problem->first_round, key->serial};
-    const enum status status = state_get_deadline(p->view, &deadlines_table, &at, &row, &ignored);
-    return status == STATUS_OK && row.missed_for == REASON_PAUSED;
-}
-
 static enum status write_help(const struct writing *p)
 {
     char remedy[PROBLEM_REMEDY_SIZE];
@@ -465,6 +455,8 @@ static enum status write_help(const struct writing *p)
     struct retry_advice advice = {.command = ""};
     if (can_retry)
         TRY(retry_advise(p->reader, p->view, p->problem, &advice, p->err));
+    else if (is_job && (kind == PROBLEM_SILENT || kind == PROBLEM_DEADLINE))
+        TRY(missing_work_advise(p->reader, p->view, p->problem, advice.command, p->err));
     if (advice.refusal.code != STATUS_OK)
         json_member_string(p->w, "retry_refusal", advice.refusal.message);
     if (no_retry != NULL)
@@ -477,7 +469,7 @@ static enum status write_help(const struct writing *p)
         words = "notifier test";
     } else if (advice.command[0] != '\0') {
         memcpy(remedy, advice.command, sizeof remedy);
-    } else if (kind == PROBLEM_SYSTEM || no_retry != NULL) {
+    } else if (kind == PROBLEM_SYSTEM || kind == PROBLEM_HOOK || no_retry != NULL) {
         words = "problem dismiss --comment reviewed";
         operand = p->id;
     } else if (retry != WAITING_RETRY_NONE) {
@@ -489,8 +481,6 @@ static enum status write_help(const struct writing *p)
         operand = round;
     } else if (kind == PROBLEM_STOPPED) {
         words = "job enable";
-    } else if (kind == PROBLEM_SILENT || needs_trigger(p, &spec)) {
-        words = spec.rules.watched ? "job get" : "job trigger";
     } else if (problem_is_difference(kind)) {
         words = "host get";
         operand = host;

@@ -12,6 +12,7 @@
 #include "state/rounds/rows.h"
 #include "state/rounds/values.h"
 #include "state/runs/typical.h"
+#include "state/health/outages.h"
 #include "state/tables.h"
 #include "lib/base/messages/cause.h"
 #include "lib/base/messages/released.h"
@@ -388,7 +389,12 @@ static void say_miss(char text[HEALTH_REASON_SIZE], struct state_view *view, con
         else
             say(text, "%" PRId64 " due %s no run", part->count, part->count == 1 ? "time had" : "times had");
         say_nodes(text, problem->nodes);
-        say_why(text, part);
+
+        char outage[OUTAGE_TEXT_SIZE];
+        if (outage_explains_miss(view, (enum reason)part->reason, part->due_ms, outage))
+            say(text, ": %.*s", (int)strlen(outage) - 1, outage);
+        else
+            say_why(text, part);
     }
 }
 
@@ -489,7 +495,7 @@ void problem_cause(struct state_view *view, const struct problem_owner *owner, c
             say(ret, "%s", error[0] != '\0' ? error : "a run takes longer than warn_after");
         break;
     case PROBLEM_SILENT:
-        say(ret, "no run has succeeded within max_silence");
+        say(ret, "no run has done work within max_silence");
         break;
     case PROBLEM_STOPPED:
         say(ret, "%s",

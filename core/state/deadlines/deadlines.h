@@ -36,6 +36,7 @@ struct deadline_row {
     int64_t is_owed;     /* 1: it is MISSED, and its problem stays until the leader sees that the work is done */
     int64_t missed_for;  /* enum reason: why its due time has no run, and so no round; NONE: it has one */
     int64_t set_of, set; /* the round is for a set of this job, with this values_key; 0: it is not */
+    int64_t is_listed;   /* level 10: 1: a pause has skipped its due time, which has become a problem with the miss */
 };
 /* The leader judges these rows. */
 static inline bool deadline_is_watched(const struct deadline_row *row)

@@ -135,6 +135,7 @@ struct survey {
     uint64_t values; /* of the round's first step */
     bool accepts_later;
     bool is_missed;      /* the deadline is a problem already */
+    bool is_listed;      /* as in struct deadline_row */
     bool is_on_time;     /* the leader has found no risk */
     bool outlasts_pause; /* a pause has dropped the work of `top`, which keeps its deadline */
     struct map by_serial;
@@ -334,6 +335,7 @@ static enum status find_waiver(struct survey *s, const struct step_row *row, str
     bool was_listed = work_end_of(&row->end, true) != WORK_NOT_WANTED && row->end.reason != REASON_FAILURES;
     if (is_paused_due_time(s) || (s->outlasts_pause && step->serial == s->top))
         TRY(job_work_counts(s->r->view, step->serial, false, &was_listed, s->r->err));
+    was_listed |= s->is_listed;
     const bool may_be_waived = was_listed || (s->is_missed && (is_switched_off || reason_is_overlap(cause)));
     if (!s->accepts_later || !may_be_waived)
         return STATUS_OK;
@@ -628,6 +630,7 @@ static enum status read_deadline(struct survey *s, const struct deadline_key *ke
     struct deadline_row row;
     const enum status status = state_get_deadline(s->r->view, &deadlines_table, key, &row, s->r->err);
     s->is_missed = !status && row.is_owed;
+    s->is_listed = !status && row.is_listed;
     s->is_on_time = !status && row.state == DEADLINE_ON_TIME;
     return or_absent(status);
 }

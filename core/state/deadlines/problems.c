@@ -4,8 +4,12 @@
 #include "state/deadlines/apply_internal.h"
 #include "state/health/apply/health_internal.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/counting.h"
 #include "state/rounds/correction.h"
 #include "state/sets/sets.h"
+
+/* Before it, a due time that a pause has skipped is no missed work, even if it misses its deadline. */
+#define RULE_DEADLINE_OWES_PAUSED_TIME ((enum rule)10)
 
 /* What the round says about the problem. */
 struct subject {
@@ -130,6 +134,31 @@ static enum status tell(struct job_problems *p, const struct problem *before, co
     return problem_tell(p, problem, event, is_news ? GROWTH_NEW : GROWTH_NONE);
 }
 
+/* The deadline shows that the work is wanted despite the pause, so the due time is missed, and a retry runs it. */
+static enum status list_paused_time(struct job_problems *p, struct deadline_row *row, const struct subject *subject)
+{
+    row->is_listed = 1;
+
+    /* A pause leaves some work owed in any case. */
+    bool counts = false;
+    TRY(job_work_counts(&p->a->view, p->serial, false, &counts, p->a->err));
+    struct problem known;
+    TRY(problem_load(p, &(struct problem_key){p->serial, subject->key.values, PROBLEM_WORK, 0}, &known));
+    bool has_time = false;
+    TRY(times_has(p, subject->key.values, row->due_ms, &has_time));
+    if (counts || has_time || known.last_ms >= row->due_ms)
+        return STATUS_OK;
+
+    const struct gap gap = gap_of_range(
+        &(struct decided_range){.first_ms = row->due_ms, .last_ms = row->due_ms, .count = 1, .reason = REASON_PAUSED});
+    struct work work;
+    TRY(work_of(p->a, p->serial, &gap.part.execution, &work));
+    work.is_of_set = row->set_of != 0;
+    work.values = subject->key.values;
+    memcpy(work.text, subject->values, sizeof work.text);
+    return problems_add(p, &work, &gap);
+}
+
 static enum status raise_in(struct job_problems *p, const struct deadline_note *note, struct deadline_row *row,
                             const struct subject *subject)
 {
@@ -160,8 +189,13 @@ static enum status raise_in(struct job_problems *p, const struct deadline_note *
     describe(note, row, subject, &problem);
     problem.failed.culprit = !is_missed && cause_is_open ? (int64_t)note->culprit : 0;
     row->is_owed = is_missed;
-    status = problem_save(p, &problem);
-    return status ? status : tell(p, &before, &problem);
+    TRY(problem_save(p, &problem));
+    TRY(tell(p, &before, &problem));
+
+    const bool lacks_work = is_missed && note->done_ms == 0 && !problem.is_dismissed;
+    if (lacks_work && row->missed_for == REASON_PAUSED && has_rule(p->a, RULE_DEADLINE_OWES_PAUSED_TIME))
+        return list_paused_time(p, row, subject);
+    return STATUS_OK;
 }
 
 enum status deadline_problem_raise(struct apply *a, const struct deadline_note *note, struct deadline_row *row)

@@ -7,7 +7,7 @@ static const struct member_field row_fields[] = {
     INT(1, deadline_row, due_ms),       INT(2, deadline_row, at_ms),   INT(3, deadline_row, state),
     INT(4, deadline_row, done_ms),      ID(5, deadline_row, round),    INT(6, deadline_row, risk_told_ms),
     INT(7, deadline_row, miss_told_ms), INT(8, deadline_row, is_owed), INT(9, deadline_row, missed_for),
-    INT(10, deadline_row, set_of),      INT(11, deadline_row, set),
+    INT(10, deadline_row, set_of),      INT(11, deadline_row, set),    INT(12, deadline_row, is_listed),
 };
 
 static bool is_possible(const void *decoded)

@@ -66,3 +66,13 @@ enum status outages_describe(struct state_view *view, int64_t from_ms, int64_t t
                    length, times, from, from + date, to, to + date);
     return STATUS_OK;
 }
+
+bool outage_explains_miss(struct state_view *view, enum reason reason, int64_t due_ms, char ret[OUTAGE_TEXT_SIZE])
+{
+    if (reason != REASON_CATCHUP_WINDOW)
+        return false;
+
+    struct error ignored; /* the reason is right without the outage, too */
+    const enum status status = outages_describe(view, due_ms, due_ms, ret, &ignored);
+    return status == STATUS_OK && ret[0] != '\0';
+}

@@ -16,5 +16,7 @@ void outage_encode(const struct cluster_outage *outage, struct buffer *out); /* 
  * "": there was none. */
 must_use enum status outages_describe(struct state_view *view, int64_t from_ms, int64_t to_ms,
                                       char ret[OUTAGE_TEXT_SIZE], struct error *err);
+/* Whether a due time without a run has only passed its catchup_window because of an outage, which `ret` describes. */
+bool outage_explains_miss(struct state_view *view, enum reason reason, int64_t due_ms, char ret[OUTAGE_TEXT_SIZE]);
 
 #endif
