@@ -126,6 +126,20 @@ test("problems are grouped by error and last line", () => {
   );
 });
 
+test("the error line counts instead of the last line", () => {
+  const problems = ["disk full", "no access", "disk full"].map((line, id) => ({
+    id,
+    job_name: `job-${id}`,
+    cause: "failed: 1",
+    output: `${line}\ncleaning up`,
+    last_error: line,
+  }));
+  assert.deepEqual(
+    byCause(problems).map((group) => group.map(({id}) => id)),
+    [[0, 2], [1]],
+  );
+});
+
 test("only equal failures share a row", () => {
   const runs = ["a", "a", "b", "a"].map((error, i) => ({
     job_name: "poll",

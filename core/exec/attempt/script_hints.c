@@ -4,7 +4,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#include "exec/attempt/error_words.h"
+#include "lib/base/text/error_words.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/escape.h"
 #include "lib/shell/script.h"

@@ -3,9 +3,8 @@
 #include <string.h>
 
 #include "lib/base/messages/released.h"
+#include "lib/base/text/error_line.h"
 #include "node/job/json_slice.h"
-
-enum { LAST_LINE_MAX = 300 };
 
 static bool is_string(struct bytes json)
 {
@@ -25,25 +24,25 @@ static struct bytes evidence_of(struct bytes run, const char *executor)
 
 /* In stored runs of releases before 0.10.0, a strict command has added a note, but the program's own message says more.
  * Shortens `text`. */
-static struct bytes last_line_before_note(char *text)
+static void find_before_note(char *text, char ret[ERROR_LINE_SIZE])
 {
     char *note = released_find_strict_note(text);
     if (note != NULL && note > text + strspn(text, " \t\r\n"))
         *note = '\0';
-    return text_last_lines(text, 1, SIZE_MAX);
+    error_line_find((struct bytes){text, strlen(text)}, ret);
 }
 
 static void write_value(struct json_writer *w, struct bytes run, const char *executor, char *other_output)
 {
     const struct bytes evidence = evidence_of(run, executor);
     cJSON *text = evidence.size > 0 ? cJSON_ParseWithLength(evidence.data, evidence.size) : NULL;
-    struct bytes line = {NULL, 0};
+    char line[ERROR_LINE_SIZE] = "";
     if (text != NULL && cJSON_IsString(text))
-        line = last_line_before_note(text->valuestring);
-    if (line.size == 0 && other_output != NULL)
-        line = last_line_before_note(other_output);
-    if (line.size > 0)
-        json_string_bytes(w, line.data, utf8_cut(line.data, line.size, LAST_LINE_MAX));
+        find_before_note(text->valuestring, line);
+    if (line[0] == '\0' && other_output != NULL)
+        find_before_note(other_output, line);
+    if (line[0] != '\0')
+        json_string(w, line);
     else
         json_null(w);
     cJSON_Delete(text);

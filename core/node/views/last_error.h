@@ -1,6 +1,6 @@
-/* The one line that says best why a run has failed: its error if it has a `cause`, and otherwise its last line of
- * output. The body of an HTTP response does not count, because it says less than the status. Neither does the output
- * of SQL, which ends with a hint or a pointer into the statement. Pure. */
+/* The one line that says best why a run has failed: its error if it has a `cause`, and otherwise the error line of its
+ * output (lib/base/text/error_line.h). The body of an HTTP response does not count, because it says less than the
+ * status. Neither does the output of SQL, which ends with a hint or a pointer into the statement. Pure. */
 #ifndef CHRONOS_NODE_VIEWS_LAST_ERROR_H
 #define CHRONOS_NODE_VIEWS_LAST_ERROR_H
 

@@ -1,5 +1,6 @@
 chronos_unit_test(execute_assignment tier=main SOURCES test_assignment.c USES chronos_attempt)
 chronos_unit_test(execute_dotenv tier=main SOURCES test_dotenv.c USES chronos_attempt)
+chronos_unit_test(execute_error_line tier=main SOURCES test_error_line.c USES chronos_attempt)
 chronos_unit_test(execute_error_words tier=main SOURCES test_error_words.c USES chronos_attempt)
 
 # Runs real commands.

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "../seeds.h"
-#include "exec/attempt/error_words.h"
+#include "lib/base/text/error_words.h"
 #include "exec/attempt/script_hints.h"
 #include "lib/base/cleanup.h"
 

@@ -37,10 +37,12 @@ static void append_lasting(const char *text, struct buffer *out)
     }
 }
 
-/* The error and the last line of output. */
+/* The error, and the error line of the output. A timeout or a response has none, so its last line counts. */
 static void write_key(const cJSON *problem, struct buffer *out)
 {
-    const char *output = json_get_text(problem, "output");
+    const char *output = json_get_string(problem, "last_error");
+    if (output == NULL)
+        output = json_get_text(problem, "output");
     size_t end = strlen(output);
     while (end > 0 && isspace((unsigned char)output[end - 1]))
         end--;

@@ -138,10 +138,32 @@ const char *problem_words(const struct invocation *invocation, const cJSON *prob
     return sentence_reword(invocation, text, sentence_zone_of(problem), room);
 }
 
+/* Shows the error line if the last `count` lines of the output lack it. Returns whether it has. */
+static bool append_hidden_error(const struct invocation *invocation, const cJSON *problem, size_t count,
+                                struct buffer *out)
+{
+    const char *error = json_get_text(problem, "last_error"), *output = json_get_text(problem, "output");
+    auto_buffer struct buffer plain = {.limit = TEXT_MAX};
+    output_append(&plain, output, strlen(output), false);
+    if (error[0] == '\0' || plain.size == 0 || strstr(json_get_text(problem, "cause"), error) != NULL)
+        return false;
+
+    const struct bytes shown = text_last_lines(plain.data, count < UINT32_MAX ? (uint32_t)count : UINT32_MAX, SIZE_MAX);
+    if (shown.size > 0 && memmem(shown.data, shown.size, error, strlen(error)) != NULL)
+        return false;
+
+    style_append(out, CELL_FAINT, invocation->colour, "  error: ", strlen("  error: "));
+    text_append_safe(out, error, strlen(error), TEXT_ONE_LINE);
+    buffer_append_char(out, '\n');
+    return true;
+}
+
 void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out)
 {
     const char *mark = "  output: ";
     const char *output = json_get_text(problem, "output");
+    if (append_hidden_error(invocation, problem, count, out) && count == 1)
+        return;
     struct buffer text;
     size_t lines = 0;
     buffer_init(&text, TEXT_MAX);

@@ -42,10 +42,10 @@ export function furtherOutput(problem) {
   return {text: lines.filter((_, i) => i !== at).join("\n"), isPart: at >= 0};
 }
 
-/** The error and the last line of output, without what differs between two runs of one outage. */
-function causeOf({id, job_name: job, cause, output}) {
+/** The error and the error line of the output, without what differs between two runs of one outage. A timeout or a response has no such line, so its last one counts. */
+function causeOf({id, job_name: job, cause, output, last_error: lastError = null}) {
   if (!job) return id;
-  const line = lastLine(output).replace(/(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d[\d.,]*|\[\d+\]/g, "");
+  const line = lastLine(lastError ?? output).replace(/(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d[\d.,]*|\[\d+\]/g, "");
   return `${cause.replace(/ \d+ times in a row| after \d+ ms/g, "")}\n${line}`;
 }
 

@@ -1,7 +1,7 @@
 /* Recognizes a line of output that reports an error, in English, German or French (docs/guides/failures.md).
  * Pure; any thread. The time is linear in the size of the line. */
-#ifndef CHRONOS_EXEC_ATTEMPT_ERROR_WORDS_H
-#define CHRONOS_EXEC_ATTEMPT_ERROR_WORDS_H
+#ifndef CHRONOS_LIB_BASE_TEXT_ERROR_WORDS_H
+#define CHRONOS_LIB_BASE_TEXT_ERROR_WORDS_H
 
 #include <stdbool.h>
 

@@ -1,5 +1,6 @@
-/* Finds error words. A new word gives jobs new ids of warnings, which their owners must accept again. */
-#include "exec/attempt/error_words.h"
+/* Finds error words. A new word gives jobs new ids of warnings, which their owners must accept again.
+ * Apply uses them, too: see error_line.h. */
+#include "lib/base/text/error_words.h"
 
 #include <stddef.h>
 #include <stdint.h>
