@@ -319,7 +319,8 @@ struct error_lines {
     uint32_t beyond_kind; /* without the lines that cause a warning of the report's kind */
     uint32_t beyond_id;   /* without all lines that the id of the report's warning stands for */
 };
-/* Level 8: what the machine of a success knows about its warning and its output (state/warnings/kinds.h). */
+/* Level 8: what the machine of a success knows about its warning and its output (state/warnings/kinds.h). A failure
+ * has only `lines_hash` and `output_hash`, which become `cause` and `lines` of struct output_hashes. */
 struct reported_warning {
     uint32_t kind;                  /* enum warning_kind */
     uint32_t lines_hash;            /* of the lines of output that have caused the warning; 0: unknown */

@@ -89,6 +89,8 @@
     /* sources/record.c */ \
     X(source_locks_table) X(source_heads_table) X(absences_table) X(absence_counts_table) \
     X(conflicts_table) X(taken_table) \
+    /* problems/news.c */ \
+    X(known_failures_table) X(waiting_failures_table) X(news_times_table) \
     /* problems/rows.c */ \
     X(problems_table) X(problem_times_table) X(host_problems_table) X(blocked_jobs_table) X(problem_rounds_table)
 /* clang-format on */

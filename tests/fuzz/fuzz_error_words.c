@@ -9,6 +9,10 @@ static void check_output(struct capture *capture)
     const struct error_lines all = script_find_error_lines(capture, WARNING_NONE);
     CHECK(all.beyond_kind == all.beyond_id);
 
+    struct reported_warning hashes = {.kind = WARNING_NONE};
+    script_hash_failure(capture, &hashes);
+    CHECK(hashes.lines_hash != 0 && hashes.output_hash != 0);
+
     for (int kind = WARNING_MISSING_COMMAND; kind <= WARNING_ACCESS_DENIED; kind++) {
         const struct error_lines rest = script_find_error_lines(capture, (enum warning_kind)kind);
         CHECK(rest.beyond_kind == 0 || all.beyond_kind != 0);

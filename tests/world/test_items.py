@@ -306,7 +306,7 @@ class Lists(ItemsCase):
                 self.assertEqual(self.subjects(), [("extract", "")])
         self.lists("a")
         self.assertEqual((self.play()[0], self.problems()), ("success", []))
-        self.assertEqual(self.alerts(), [("failed", "extract"), ("recovered", "extract")])
+        self.assertEqual(self.alerts(), [("failed", "extract")] * 5 + [("recovered", "extract")])  # The last two errors are the same.
 
     def test_a_failed_source_starts_nothing_and_its_repair_starts_all(self):
         self.pipeline()

@@ -6,10 +6,12 @@
 #include <string.h>
 
 #include "exec/attempt/attempts.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/messages/released.h"
 #include "lib/base/scalar.h"
+#include "lib/base/text/error_line.h"
 #include "state/problems/problems.h"
 #include "state/rows/record.h"
 #include "state/rows/rules.h"
@@ -23,6 +25,7 @@ enum {
     WHOLE_ERRORS_MAX = 3,    /* with so few events, errors are not cut, because they often end with a remedy */
     WHOLE_TIMEOUTS_MAX = 10, /* their errors end with the place where the run hung */
     GROWTH_MAX = 128,        /* bytes that escapes add to one text, so that a message stays within its limits */
+    SUBJECT_PART_MAX = 100,  /* bytes of an error line or of names of machines in a subject */
     WHOLE_ITEMS = 5,         /* subject, text, total, json, notifier */
 };
 
@@ -39,6 +42,7 @@ enum {
 #define OF_HOSTS "of_hosts"     /* stands for `held` of a problem that has no job */
 #define NOTIFIER "notifier"     /* these two stand for a trouble of another notifier, and for its end */
 #define NOTIFIER_ENDED "notifier_ended"
+#define PRINTED "printed" /* stands for `success` of a crontab line with output */
 
 /* In the order in which a message lists them. */
 static const struct {
@@ -65,6 +69,7 @@ static const struct {
     {"approval", "run waits for approval", "runs wait for approval"},
     {"warning", "job has a warning", "jobs have warnings"},
     {"unusual", "run was unusual", "runs were unusual"},
+    {PRINTED, "job printed something", "jobs printed something"},
     {"recovered", "job recovered", "jobs recovered"},
     {SYSTEM_ENDED, "problem of the cluster is closed", "problems of the cluster are closed"},
     {NOTIFIER_ENDED, "problem of a notifier is closed", "problems of notifiers are closed"},
@@ -150,6 +155,42 @@ static bool is_report(const cJSON *event)
     return json_has_string(event, "event", "report");
 }
 
+static bool is_crontab_line(const cJSON *event)
+{
+    return json_get(event, "crontab") != NULL;
+}
+
+/* Returns where the event of a crontab line has happened, or "". Several hosts have commas between them. */
+static const char *machine_of(const cJSON *event)
+{
+    static const char *const members[] = {"host", "machine", "node", "crontab"};
+    for (size_t i = 0; is_crontab_line(event) && i < sizeof members / sizeof *members; i++)
+        if (json_get_text(event, members[i])[0] != '\0')
+            return json_get_text(event, members[i]);
+
+    const char *place = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(event, "nodes"), 0));
+    return is_crontab_line(event) && place != NULL ? place : "";
+}
+
+/* Under cron, output means "look at this", whatever the exit code is. */
+static bool has_only_printed(const cJSON *event)
+{
+    return is_crontab_line(event) && json_has_string(event, "event", "success") &&
+           json_get_text(event, "output")[0] != '\0';
+}
+
+/* The number of failed items or sets for which the event stands; 0: it is about one run. */
+static int failed_parts_of(const cJSON *event)
+{
+    return number_of(event, "failed_items") + number_of(event, "failed_sets");
+}
+
+/* A real event has an alert. */
+static bool is_test(const cJSON *event)
+{
+    return json_has_string(event, "job", "sample") && json_get(event, "alert_key") == NULL;
+}
+
 /* --- users' text --- */
 
 /* Drops escape sequences, and the "\r" at the end of a line. */
@@ -226,9 +267,14 @@ static void append_time(struct buffer *out, const char *time)
         buffer_appendf(out, "%.10s %.8s UTC", time, time + 11);
 }
 
-/* Nodes or hosts. */
+/* Nodes or hosts. The subject of a crontab line begins with them instead. */
 static void append_places(struct buffer *out, const cJSON *event)
 {
+    const char *machine = machine_of(event);
+    const size_t size = strlen(machine);
+    if (size > 0 && out->size > size && memcmp(out->data, machine, size) == 0 && out->data[size] == ':')
+        return;
+
     const char *separator = " on ";
     const cJSON *node;
     cJSON_ArrayForEach(node, json_get(event, "nodes")) {
@@ -258,6 +304,8 @@ static void append_failure(struct buffer *out, const cJSON *event)
                               : is_restored                  ? " was lost in a restore"
                               : strcmp(status, "lost") == 0  ? loss_words(json_get_text(event, "reason"))
                                                              : " failed");
+    if (json_has_true(event, "is_different") && strcmp(status, "failed") == 0)
+        buffer_append_string(out, " in another way");
     append_places(out, event);
     if (count > 1)
         buffer_appendf(out, " (%d runs in a row)", count);
@@ -307,9 +355,18 @@ static void append_cron_problem(struct buffer *out, const cJSON *event)
         buffer_appendf(out, " and %d more", others);
 }
 
+/* Appends the job and its work. A due time is in the job's time zone, as in the rest of the message. */
 static void append_work(struct buffer *out, const cJSON *event)
 {
-    problem_subject(json_get_text(event, "job"), is_about_system(event) ? "" : json_get_text(event, "about"), "", out);
+    const char *about = is_about_system(event) ? "" : json_get_text(event, "about");
+    const char *local = json_get_text(event, "local_time");
+    auto_buffer struct buffer due = {.limit = TEXT_BYTES_MAX}, in_zone = {.limit = TEXT_BYTES_MAX};
+    buffer_append_string(&due, "due ");
+    append_time(&due, json_get_text(event, "scheduled_time"));
+    if (strlen(local) >= 19 && !due.failed && strncmp(about, due.data, due.size) == 0)
+        buffer_appendf(&in_zone, "due %.10s %.8s %s%s", local, local + 11, json_get_text(event, "timezone"),
+                       about + due.size);
+    problem_subject(json_get_text(event, "job"), in_zone.size > 0 ? in_zone.data : about, "", out);
 }
 
 /* Appends the event without the reason: "backup failed". */
@@ -364,8 +421,11 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         append_places(out, event);
         return;
     }
-    problem_subject(json_get_text(event, "job"), json_get_text(event, "about"), "", out);
-    if (strcmp(kind, "failed") == 0) {
+    append_work(out, event);
+    if (failed_parts_of(event) > 0) {
+        buffer_appendf(out, ": %d of %d %s failed", failed_parts_of(event), number_of(event, "out_of"),
+                       json_get(event, "failed_sets") != NULL ? "sets" : "items");
+    } else if (strcmp(kind, "failed") == 0) {
         append_failure(out, event);
     } else if (is_unwatched(event)) {
         buffer_append_string(out, " is no longer watched where it failed");
@@ -389,12 +449,12 @@ static void append_sentence(struct buffer *out, const cJSON *event)
     } else if (is_about_deadline(event)) {
         buffer_appendf(out, " %s its deadline", strcmp(kind, "deadline_missed") == 0 ? "missed" : "may miss");
     } else if (strcmp(kind, "warning") == 0) {
-        buffer_append_string(out, " succeeded with a warning");
+        buffer_append_string(out, is_crontab_line(event) ? " has a warning" : " succeeded with a warning");
         append_places(out, event);
         if (number_of(event, "count") > 1)
             buffer_appendf(out, " (and %d more)", number_of(event, "count") - 1);
     } else if (strcmp(kind, "success") == 0) {
-        buffer_append_string(out, " succeeded");
+        buffer_append_string(out, has_only_printed(event) ? " printed something" : " succeeded");
         append_places(out, event);
     } else if (strcmp(kind, "deleted") == 0) {
         buffer_append_string(out, " was deleted");
@@ -514,7 +574,116 @@ static void append_lines(struct buffer *out, const char *text, const char *inden
         buffer_append_char(out, '\n');
 }
 
+/* --- the subject --- */
+
+/* Begins the subject with the machines of its crontab lines, as in "box1: ". People filter cron's mail by machine. */
+static void append_machines(struct buffer *subject, const cJSON *events)
+{
+    auto_buffer struct buffer names = {.limit = TEXT_BYTES_MAX};
+    const cJSON *event;
+    cJSON_ArrayForEach(event, events) {
+        const char *machine = machine_of(event);
+        const cJSON *same = events->child;
+        while (strcmp(machine_of(same), machine) != 0)
+            same = same->next;
+        if (same == event && machine[0] != '\0')
+            buffer_appendf(&names, "%s%s", names.size > 0 ? ", " : "", machine);
+    }
+    if (names.size == 0)
+        return;
+
+    append_line(subject, names.data, SUBJECT_PART_MAX);
+    buffer_append_string(subject, ": ");
+}
+
+/* The subject of a crontab line quotes the output that its message has. */
+static void append_single_subject(struct buffer *subject, const cJSON *event)
+{
+    char line[ERROR_LINE_SIZE];
+    const char *output = json_get_text(event, has_only_printed(event) ? "output" : "last_error");
+    error_line_find((struct bytes){output, is_crontab_line(event) ? strlen(output) : 0}, line);
+
+    if (is_test(event)) {
+        buffer_append_string(subject, "Test of the notifier: this is a sample alert");
+    } else if (has_only_printed(event) && line[0] != '\0') {
+        append_work(subject, event);
+        buffer_append_string(subject, " printed");
+    } else {
+        append_sentence(subject, event);
+    }
+
+    if (line[0] != '\0') {
+        buffer_append_string(subject, ": ");
+        append_line(subject, line, SUBJECT_PART_MAX);
+    }
+}
+
+static int count_failures_of_job(const cJSON *events, const char *job)
+{
+    int count = 0;
+    const cJSON *event;
+    cJSON_ArrayForEach(event, events)
+        count += json_has_string(event, "job", job) && json_has_string(event, "event", "failed");
+    return count;
+}
+
+/* Returns how many more runs have failed than the message has events, because some events count many items. */
+static int count_unlisted_failures(const cJSON *events)
+{
+    int count = 0;
+    const cJSON *event;
+    cJSON_ArrayForEach(event, events) {
+        if (failed_parts_of(event) == 0)
+            continue;
+
+        /* The other events of its job are about items that it has counted. */
+        const int listed = count_failures_of_job(events, json_get_text(event, "job"));
+        count += failed_parts_of(event) >= listed ? failed_parts_of(event) - listed : -1;
+    }
+    return count;
+}
+
+/* Messages name only the first problems of a job, so their number alone would understate a large failure. */
+static void append_unnamed_problems(struct buffer *subject, const cJSON *events)
+{
+    const cJSON *event, *worst = NULL;
+    cJSON_ArrayForEach(event, events) {
+        if (failed_parts_of(event) > 0)
+            return;
+        if (json_has_string(event, "event", "failed") && number_of(event, "problems") > number_of(worst, "problems"))
+            worst = event;
+    }
+
+    const char *job = json_get_text(worst, "job");
+    const int problems = number_of(worst, "problems");
+    if (problems > PROBLEMS_TOLD_AT_ONCE && problems > count_failures_of_job(events, job) && !is_about_hosts(worst))
+        buffer_appendf(subject, "; %s has %d problems", job, problems);
+}
+
+/* The command of one problem would concern only one of the items that an event counts. */
+static bool set_commands_of_counts(cJSON *events)
+{
+    char command[sizeof "chronosctl problem list --job " + JOB_NAME_MAX];
+    cJSON *event;
+    cJSON_ArrayForEach(event, events) {
+        if (failed_parts_of(event) == 0)
+            continue;
+        (void)snprintf(command, sizeof command, "chronosctl problem list --job %s", json_get_text(event, "job"));
+        if (cJSON_AddStringToObject(event, "command", command) == NULL)
+            return false;
+    }
+    return true;
+}
+
 /* --- one event --- */
+
+/* Appends each error line after `label`, unless the message has it among the last lines of output. */
+static void append_error_lines(struct buffer *out, const cJSON *event, const char *label)
+{
+    const char *lines = json_get_text(event, "last_error");
+    if (strstr(json_get_text(event, "output"), lines) == NULL)
+        append_lines(out, lines, label);
+}
 
 static void append_fact(struct buffer *out, const char *name, const cJSON *event, const char *member)
 {
@@ -614,7 +783,7 @@ static void write_single(struct run_message *message, const cJSON *event)
 {
     struct buffer *out = &message->text;
     int attempts = number_of(event, "attempts");
-    append_sentence(&message->subject, event);
+    append_single_subject(&message->subject, event);
     buffer_append_string(out, json_get_text(event, "summary"));
     buffer_append_string(out, "\n\n");
     if (json_get_string(event, "outage") != NULL)
@@ -633,11 +802,15 @@ static void write_single(struct run_message *message, const cJSON *event)
     append_local_time(out, "Noticed: ", event, "at", "local_at");
     if (attempts > 0)
         buffer_appendf(out, "Attempts: %d\n", attempts);
+    if (number_of(event, "exit_code") > 0)
+        buffer_appendf(out, "Result: exit code %d\n", number_of(event, "exit_code"));
     append_fact(out, "Cause: ", event, "cause");
+    append_error_lines(out, event, "Error: ");
     append_cron_line(out, event, "");
     append_warning(out, event, "");
     append_fact(out, "Execution: ", event, "execution");
-    append_fact(out, "Problem: ", event, "problem");
+    if (failed_parts_of(event) == 0)
+        append_fact(out, "Problem: ", event, "problem");
     if (json_get_text(event, "problem_list")[0] != '\0')
         buffer_appendf(out, "Problems of the %s: %s%s\n", is_about_hosts(event) ? "hosts" : "job",
                        json_get_text(event, "problem_list"),
@@ -688,6 +861,8 @@ static int kind_of(const cJSON *event)
         name = is_move(event) ? MOVED : INTERRUPTED;
     if (is_about_calendar(event))
         name = CALENDAR;
+    if (has_only_printed(event))
+        name = PRINTED;
     if (is_dismissal(event))
         name = DISMISSED;
     if (have_hosts_left(event))
@@ -710,7 +885,7 @@ static void append_heading(struct buffer *out, int kind, const char *home, int c
 static void write_group(struct run_message *message, const cJSON *events, int kind, const char *home, int count)
 {
     const cJSON *event, *advised = NULL;
-    if (message->subject.size > 0)
+    if (message->subject.size > 0 && message->subject.data[message->subject.size - 1] != ' ')
         buffer_append_string(&message->subject, ", ");
     append_heading(&message->subject, kind, home, count);
     if (message->text.size > 0)
@@ -727,6 +902,7 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
             buffer_appendf(&message->text, "  %s\n", json_get_text(event, "url"));
         append_cron_line(&message->text, event, "  ");
         append_warning(&message->text, event, "  ");
+        append_error_lines(&message->text, event, "  Error: ");
         append_lines(&message->text, json_get_text(event, "output"), "    ");
         append_lines(&message->text, json_get_text(event, "inputs"), "    ");
         append_lines(&message->text, json_get_text(event, "changes"), "  Since the last success: ");
@@ -771,7 +947,11 @@ static void name_few_jobs(struct buffer *subject, const cJSON *events)
 {
     enum { NAMED_MAX = 3 };
     const cJSON *event, *first = cJSON_GetArrayItem(events, 0);
-    if (cJSON_GetArraySize(events) > NAMED_MAX)
+    int counted = 0; /* A job with a count of items is named once, however many events it has. */
+    cJSON_ArrayForEach(event, events)
+        if (failed_parts_of(event) > 0)
+            counted += count_failures_of_job(events, json_get_text(event, "job")) - 1;
+    if (cJSON_GetArraySize(events) - counted > NAMED_MAX)
         return;
     cJSON_ArrayForEach(event, events)
         if (kind_of(event) != kind_of(first) || is_about_hosts(event) || json_has_string(event, "job", HOSTS_NAME))
@@ -796,6 +976,8 @@ static void write_several(struct run_message *message, const cJSON *events, cons
         int count = number_of(counts, kinds[kind].name);
         cJSON_ArrayForEach(event, events) /* some stand under another heading than that of their event */
             count += (kind_of(event) == kind) - json_has_string(event, "event", kinds[kind].name);
+        if (strcmp(kinds[kind].name, "failed") == 0)
+            count += count_unlisted_failures(events);
         if (strcmp(kinds[kind].name, MOVED) == 0)
             write_moves(message, events, kind);
         else if (count > 0)
@@ -920,13 +1102,17 @@ static enum status fill(struct run_message *message, const struct attempt *attem
     const int total = number_of(message->tree, "total");
     if (!sort_events(events))
         return error_no_memory(err);
+    if (!set_commands_of_counts(events))
+        return error_no_memory(err);
     if (attempt->complete_message != NULL)
         TRY(attempt->complete_message(attempt->message_source, events, err));
     bool is_whole = make_safe(events) && add_summaries(events) && add_urls(events, public_url);
+    append_machines(&message->subject, events);
     if (is_whole && total <= 1)
         write_single(message, events->child);
     else if (is_whole)
         write_several(message, events, json_get(message->tree, "counts"), total);
+    append_unnamed_problems(&message->subject, events);
     if (is_whole && !message->subject.failed && !message->text.failed)
         write_json(message, notifier, events, total);
     is_whole = is_whole && message->json.size > 0 && !message->json.failed && list_items(message, notifier, events);

@@ -4,9 +4,10 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#include "lib/base/text/error_words.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/escape.h"
+#include "lib/base/text/error_line.h"
+#include "lib/base/text/error_words.h"
 #include "lib/shell/script.h"
 
 enum {
@@ -404,6 +405,17 @@ struct error_lines script_find_error_lines(struct capture *output, enum warning_
             line_set_add(&beyond_id, line);
     }
     return (struct error_lines){hash_of_error_lines(&beyond_kind), hash_of_error_lines(&beyond_id)};
+}
+
+void script_hash_failure(struct capture *output, struct reported_warning *ret)
+{
+    auto_buffer struct buffer text = {.size = 0};
+    read_whole_lines(output, &text);
+
+    char cause[ERROR_LINE_SIZE];
+    error_line_find(buffer_bytes(&text), cause);
+    ret->lines_hash = error_fingerprint(cause);
+    ret->output_hash = output_fingerprint(buffer_bytes(&text));
 }
 
 /* --- failures without output --- */

@@ -27,5 +27,7 @@ uint32_t script_hash_complaints(struct capture *output);
 /* Hashes the lines with an error word in the first and the last 8 KiB of the output, which must not be NULL. `kind` is
  * that of the run's other warning, or WARNING_NONE. */
 struct error_lines script_find_error_lines(struct capture *output, enum warning_kind kind);
+/* Sets the hashes that tell one failure from another, from the same parts of the output. */
+void script_hash_failure(struct capture *output, struct reported_warning *ret);
 
 #endif

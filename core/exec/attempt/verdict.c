@@ -444,6 +444,8 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
     warn_of_script(attempt);
     identify_warning(attempt);
     verdict_find_error_lines(attempt, attempt->capture);
+    if (attempt->report.outcome == RUN_FAILED && attempt->capture != NULL && runs_process(attempt))
+        script_hash_failure(attempt->capture, &attempt->report.warning);
     attempt->report.cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
 }
 

@@ -13,6 +13,7 @@
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/notices/overlaps.h"
 #include "state/preflight/preflight.h"
+#include "state/problems/apply/news.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/resources/apply/pauses.h"
 #include "state/results/apply/results_internal.h"
@@ -89,6 +90,7 @@ static const struct job_deletion_reaction {
     {.by_serial = preflight_forget_job},
     {.table = &lapses_table},
     {.by_serial = delete_lockouts},
+    {.by_serial = news_delete_job, .since = RULE_DIFFERENT_FAILURES},
     {.by_serial = homes_forget_job},
     {.by_job = trials_forget_job},
     {.by_job = warnings_delete_job, .since = RULE_RUN_WARNINGS},

@@ -34,7 +34,20 @@ struct health_summary {
     int64_t has_succeeded;  /* 1: since the newest event about a problem */
     int64_t grown_ms;       /* stamp of the newest message about growth; 0: none */
     int64_t owes_reminder;  /* 1: a problem has grown within PROBLEM_REMIND_MS of that */
+    /* Level 10 (state/problems/apply/news.h): */
+    int64_t news_ms;                /* a stamp: a message waits for PROBLEM_REMIND_MS from then; 0: none does */
+    int64_t has_unnamed;            /* 1: a problem has begun to fail without a message of its own */
+    int64_t told_count;             /* of failed items, in the newest message that has counted them */
+    int64_t owed_count, owed_total; /* for the next one; 0: none waits */
+    int64_t held_recovery;          /* of a step: troubles that have ended while it lacks other work */
 };
+/* Returns the stamp from which the next message that the job owes waits for PROBLEM_REMIND_MS, or 0 if it owes none. */
+static inline int64_t health_waits_since_ms(const struct health_summary *summary)
+{
+    const bool reminds_first =
+        summary->owes_reminder && (summary->news_ms == 0 || summary->grown_ms < summary->news_ms);
+    return reminds_first ? summary->grown_ms : summary->news_ms;
+}
 
 /* The members of a trouble are zero while its bit is not set. */
 struct health_row {

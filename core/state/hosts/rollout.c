@@ -96,9 +96,10 @@ static const struct member_field job_fields[] = {
     INT(10, fleet_job, rest_until_ms),
 };
 static const struct member_field group_fields[] = {
-    INT(1, output_group, status),       INT(2, output_group, exit_code),    INT(3, output_group, status_code),
-    BYTES(4, output_group, error),      BYTES(5, output_group, head),       BYTES(6, output_group, tail),
-    INT(7, output_group, output_bytes), INT(8, output_group, is_truncated),
+    INT(1, output_group, status),        INT(2, output_group, exit_code),    INT(3, output_group, status_code),
+    BYTES(4, output_group, error),       BYTES(5, output_group, head),       BYTES(6, output_group, tail),
+    INT(7, output_group, output_bytes),  INT(8, output_group, is_truncated), INT(10, output_group, hashes.cause),
+    INT(11, output_group, hashes.lines),
 };
 
 const char *host_status_name(unsigned status)

@@ -80,6 +80,7 @@ struct output_group {
     struct bytes error;             /* without a NUL */
     struct bytes head, tail;        /* as in struct run_report */
     int64_t output_bytes, is_truncated;
+    struct output_hashes hashes;
 };
 
 enum rollout_stage {

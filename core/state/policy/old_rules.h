@@ -237,6 +237,9 @@ enum rule {
     RULE_RESTORE_HOLDS_CALLS = 10, /* a call whose run has outlived a restore runs again by itself */
     RULE_DISABLED_BY = 10, /* a job does not record whether a person or a file without a source has disabled it */
     RULE_LATE_PARTIAL_SUCCESS = 10, /* a late success leaves the failure of its run if a named host is missing */
+
+    RULE_DIFFERENT_FAILURES = 10, /* a problem reports only its first failure, and no message has an error line */
+    RULE_TRUE_COUNTS = 10,        /* no message counts failed items, and a step recovers although it lacks other work */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

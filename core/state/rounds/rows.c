@@ -87,6 +87,12 @@ static const struct member_field health_fields[] = {
     INT(31, health_row, summary.has_succeeded),
     INT(32, health_row, summary.grown_ms),
     INT(33, health_row, summary.owes_reminder),
+    INT(40, health_row, summary.news_ms),
+    INT(41, health_row, summary.has_unnamed),
+    INT(42, health_row, summary.told_count),
+    INT(43, health_row, summary.owed_count),
+    INT(44, health_row, summary.owed_total),
+    INT(45, health_row, summary.held_recovery),
 };
 static const struct member_field alert_fields[] = {
     INT(1, alert_row, delivered.troubles),

@@ -370,6 +370,13 @@ enum run_phase open_row_phase(struct bytes row); /* reads only the phase; 0: the
 /* Unlike the reads of a view, this and execution_row_decode leave shared parameters empty. */
 must_use enum status open_run_decode(const struct id *key, struct bytes row, struct open_run *ret, struct error *err);
 
+/* Level 10: what the machine of a failed run has found in an output that the state has only partly
+ * (lib/base/text/error_line.h). 0: unknown. */
+struct output_hashes {
+    int64_t cause; /* error_fingerprint of its error line */
+    int64_t lines; /* output_fingerprint */
+};
+
 /* Table `executions`, key = execution id: an ended run. `json` is the response of the API. */
 struct execution_row {
     enum run_status status;
@@ -387,6 +394,7 @@ struct execution_row {
     bool lacks_values;                 /* feature level 4: as in struct run_extras */
     bool is_counted_skip;              /* feature level 5: it is skipped, and history_row.skips counts it */
     struct shared_params shared;       /* feature level 4: with a number, `json` lacks "params"; see ended.h */
+    struct output_hashes hashes;
 };
 /* The run had a config of its own, or may have had one. So it stands for no other run of its job. */
 static inline bool execution_has_own_work(const struct execution_row *run)

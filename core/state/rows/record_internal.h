@@ -57,6 +57,7 @@ struct run_end {
     struct bytes output_head, output_tail;
     uint64_t output_bytes;
     bool output_truncated;
+    struct output_hashes hashes;
     const char *error;    /* of a run without an attempt; NULL: none */
     bool names_round;     /* feature level 3 */
     struct bytes outputs; /* feature level 3, of a success: values (values.h) */

@@ -379,6 +379,12 @@ struct event_row {
     struct bytes warning_id; /* one text */
     int64_t output_group;
     int64_t alert_kind; /* level 9 */
+    /* Feature level 10, FAILED, as in struct failure (state/problems/apply/failures.h): */
+    struct bytes error_lines;  /* one text; empty: none */
+    struct bytes fingerprints; /* those that no message has had */
+    int64_t failure_list, is_different;
+    int64_t is_digest;                 /* 1: notifiers with `repeat` have got its failures already */
+    int64_t failed_items, total_items; /* not 0: it is about no single run, but counts the items or sets of its job */
 };
 
 /* Table `backfills`. */

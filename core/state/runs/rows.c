@@ -274,6 +274,7 @@ enum {
     EXECUTION_FIELD_LACKS_VALUES = 15,    /* empty */
     EXECUTION_FIELD_SHARED = 20,          /* u8 */
     EXECUTION_FIELD_IS_COUNTED_SKIP = 25, /* empty */
+    EXECUTION_FIELD_HASHES = 30,          /* u32, u32 */
 };
 
 void execution_row_encode(const struct execution_row *row, struct buffer *out)
@@ -282,7 +283,7 @@ void execution_row_encode(const struct execution_row *row, struct buffer *out)
     bool has_round = !id_is_zero(&row->round);
     bool is_tagged = row->trigger > TRIGGER_REPLAY || row->overrides.size > 0 || row->link.size > 0 || has_round ||
                      params.size > 0 || row->shared.number != 0 || row->triggered_by.size > 0 ||
-                     row->only_hosts.size > 0 || row->lacks_values || row->is_counted_skip;
+                     row->only_hosts.size > 0 || row->lacks_values || row->is_counted_skip || row->hashes.lines != 0;
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_u8(out, (uint8_t)row->status);
     put_u8(out, (uint8_t)row->trigger);
@@ -314,6 +315,12 @@ void execution_row_encode(const struct execution_row *row, struct buffer *out)
         put_field(out, EXECUTION_FIELD_SHARED, (struct bytes){&(uint8_t){(uint8_t)row->shared.number}, 1});
     if (row->is_counted_skip)
         put_field(out, EXECUTION_FIELD_IS_COUNTED_SKIP, (struct bytes){"", 0});
+    if (row->hashes.lines != 0) {
+        uint8_t hashes[8];
+        store_le32(hashes, (uint32_t)row->hashes.cause);
+        store_le32(hashes + 4, (uint32_t)row->hashes.lines);
+        put_field(out, EXECUTION_FIELD_HASHES, (struct bytes){hashes, sizeof hashes});
+    }
     fields_end(out, begin);
 }
 
@@ -358,6 +365,8 @@ enum status execution_row_decode(struct bytes bytes, struct execution_row *ret, 
             row.lacks_values = true;
         else if (tag == EXECUTION_FIELD_IS_COUNTED_SKIP)
             row.is_counted_skip = true;
+        else if (tag == EXECUTION_FIELD_HASHES && value.size == 8)
+            row.hashes = (struct output_hashes){load_le32(value.data), load_le32((const uint8_t *)value.data + 4)};
         else if (tag == EXECUTION_FIELD_SHARED && value.size == 1)
             row.shared.number = *(const uint8_t *)value.data;
     split_params(&row.params, &row.shared);

@@ -163,7 +163,8 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
     const int64_t troubles =
         watched->troubles &
         (watched->has_problems ? notifier_events_for(&notifier->given, watched->serial) : ~INT64_C(0));
-    const bool is_deleted = job == NULL && problem_serial_is_job(watched->serial), closes = is_deleted || troubles == 0;
+    const bool is_deleted = job == NULL && problem_serial_is_job(watched->serial);
+    const bool closes = is_deleted || (troubles == 0 && !watched->holds_recovery);
     if ((closes && alert == NULL) || (alert != NULL && alert->is_sending) || notifier_has_events(s, notifier, watched))
         return;
     const int64_t closing = INT64_C(1) << (is_deleted ? EVENT_DELETED : EVENT_RECOVERED);

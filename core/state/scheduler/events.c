@@ -91,6 +91,7 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
                                     .remains = row->remains,
                                     .in_flight = in_flight,
                                     .is_repeat = row->is_repeat != 0,
+                                    .is_digest = row->is_digest != 0,
                                     .told = {event + 1, row->told.size}};
     memcpy(event->key.bytes, key.data, sizeof event->key.bytes);
     if (row->executions.size == sizeof event->execution)

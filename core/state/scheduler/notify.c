@@ -99,6 +99,8 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
         return event->notifier == notifier->job->serial;
     if (event->kind == EVENT_SUCCESS && is_notifier(s, event->serial)) /* a test message from all nodes */
         return false;
+    if (event->is_digest && notifier->given.tells_repeats)
+        return false;
     if (event->printed == PRINTED_NOTHING && notifier->given.skips_empty)
         return false;
     if (event->muting == MUTING_ALL && job_event_is_note(event->kind, event->names_problem))

@@ -719,6 +719,7 @@ struct pending_event {
     struct trouble_age age;
     enum muting { MUTING_UNKNOWN, MUTING_NONE, MUTING_OTHER_HOSTS, MUTING_ALL } muting;
     bool is_dismissal;
+    bool is_digest;                                                            /* as in event_row */
     enum printed { PRINTED_UNKNOWN, PRINTED_NOTHING, PRINTED_OUTPUT } printed; /* of a success */
     struct pending_event *earlier, *later;                                     /* a message is in the list of its job */
     struct bytes told;                                                         /* behind the struct */
@@ -736,14 +737,15 @@ bool notifier_has_events(struct scheduler *s, const struct rules *notifier,
 
 /* watch.c */
 struct watched {
-    uint64_t serial;   /* the job may be deleted */
-    int64_t troubles;  /* as in health_row */
-    int64_t untold;    /* see health_untold */
-    uint64_t hold;     /* hold_hash of the reason in that row */
-    bool has_problems; /* that row sums up problems */
-    bool is_undecided; /* the search for a host goes on */
-    uint32_t warnings; /* a bit for each event of which it may have a warning */
-    int64_t remind_ms; /* a stamp: when growth of its problems is told; 0: never */
+    uint64_t serial;     /* the job may be deleted */
+    int64_t troubles;    /* as in health_row */
+    int64_t untold;      /* see health_untold */
+    uint64_t hold;       /* hold_hash of the reason in that row */
+    bool has_problems;   /* that row sums up problems */
+    bool is_undecided;   /* the search for a host goes on */
+    uint32_t warnings;   /* a bit for each event of which it may have a warning */
+    bool holds_recovery; /* see held_recovery in struct health_summary */
+    int64_t remind_ms;   /* a stamp: when growth of its problems or other news is told; 0: never */
     struct alert *alerts;
     struct pending_event *first, *last; /* messages, in the order of their keys */
     struct heap_node look;              /* key: when the leader checks it next */

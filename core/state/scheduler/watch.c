@@ -84,8 +84,9 @@ enum status health_changed(struct scheduler *s, uint64_t serial, struct bytes ro
     watched->troubles = health.troubles;
     watched->untold = health_untold(&health);
     watched->has_problems = health.summary.problems > 0;
-    watched->remind_ms =
-        health.summary.owes_reminder ? health.summary.grown_ms + scheduler_wait_ms(s, PROBLEM_REMIND_MS) : 0;
+    watched->holds_recovery = health.summary.held_recovery != 0;
+    const int64_t since_ms = health_waits_since_ms(&health.summary);
+    watched->remind_ms = since_ms != 0 ? since_ms + scheduler_wait_ms(s, PROBLEM_REMIND_MS) : 0;
     watched->hold = hold_hash(health.held.why);
     watched_changed(s, watched);
     return STATUS_OK;

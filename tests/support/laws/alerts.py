@@ -1,5 +1,5 @@
 """Law 2: when all is quiet, a receiver has one open alert for each job with a problem that it hears of, and no other.
-No message repeats an earlier one, except as a reminder or as the retry of a delivery."""
+No message repeats an earlier one, except as a reminder or as the retry of a delivery. Different failures and counts keep their hourly limits."""
 from support.laws.health import problems_of
 from support.laws.world import key_of
 
@@ -28,6 +28,9 @@ def check_alerts(world):
 
     for notice in world.inbox.repetitions():
         yield f"{notice.notifier} has got a second message for one run and problem: {notice.event} of {notice.job}"
+
+    for notice in world.inbox.floods():
+        yield f"{notice.notifier} has got too many messages about {notice.job} within an hour"
 
     problems = {job.key: problems_of(world, job) for job in world.jobs.values()}
     for notifier in world.notifiers.keys() - world.down:

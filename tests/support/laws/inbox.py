@@ -19,6 +19,11 @@ class Notice:
     event: str
     details: dict
 
+    @property
+    def fields(self):
+        """The JSON of the event."""
+        return self.details.get("payload", {}).get("custom_details", self.details)
+
 
 def notices_of(notifier, message):
     if message.get("event_action") == "resolve":
@@ -63,12 +68,29 @@ class Inbox(LocalServer):
     def events(self, notifier):
         return [(notice.job, notice.event) for notice in self.accepted if notice.notifier == notifier]
 
+    def floods(self):
+        """The notices about different failures that make a third such message of their job within an hour, and the counts of failed items that
+        make a second one. Failures that go with the end of their alert do not count, and neither does the retry of a delivery. A pager gets no
+        time with that end, so only the JSON form is checked."""
+        ends = [(notice.job, instant(notice.fields["at"])) for notice in self.accepted if notice.event in CLOSING and "at" in notice.fields]
+        times = {}
+        for notice in self.accepted:
+            for mark, most in ("is_different", 2), ("out_of", 1):
+                if mark not in notice.details:
+                    continue
+                at = instant(notice.details["at"])
+                if not any(job == notice.job and 0 <= end - at < 1 for job, end in ends):
+                    earlier = times.setdefault((notice.notifier, notice.alert, mark), set())
+                    if sum(0 < at - other < REMINDER_S for other in earlier) >= most:
+                        yield notice
+                    earlier.add(at)
+
     def repetitions(self):
         """The notices that repeat an earlier one about the same run and problem. A reminder counts further failures or hosts, or comes after
         an hour. The retry of a delivery has the same time."""
         told = {}
         for notice in self.accepted:
-            event = notice.details.get("payload", {}).get("custom_details", notice.details)
+            event = notice.fields
             if notice.event in CLOSING:
                 told = {key: at for key, at in told.items() if key[:2] != (notice.notifier, notice.alert)}
             elif "problem" in event and "execution" in event:

@@ -8,6 +8,7 @@
 #include "state/health/apply/old_health.h"
 #include "state/health/apply/senders.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/problems/apply/news.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/system.h"
 #include "state/rows/members.h"
@@ -91,6 +92,8 @@ static enum status note_dropped(struct apply *a, uint64_t notifier, const struct
     const enum status status = load_spec(a, notifier, &spec);
     if (status)
         return or_absent(status);
+    if (event->is_digest && spec.rules.tells_repeats)
+        return STATUS_OK;
 
     struct threshold threshold;
     TRY(alert_threshold(a, notifier, (uint64_t)event->serial, &threshold));
@@ -116,6 +119,7 @@ enum status alerts_drop_event(struct apply *a, const struct event_row *event)
     struct alert_row alert;
     uint64_t notifier = 0, serial = (uint64_t)event->serial, found = serial;
     enum status status = STATUS_OK;
+    TRY(news_drop_event(a, event));
     const bool may_be_news = serial == 0 ? has_rule(a, RULE_ON_CALL) : !event->is_repeat || event->streak > 0;
     if (id_is_zero(&event->problem) || !may_be_news || event->notifier != 0 || event->told.size > 0)
         return STATUS_OK;

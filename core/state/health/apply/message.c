@@ -12,6 +12,8 @@
 #include "state/hosts/rollout.h"
 #include "state/jobs/selection.h"
 #include "state/preflight/changes.h"
+#include "state/problems/apply/failures.h"
+#include "state/problems/news.h"
 #include "state/problems/system.h"
 #include "state/rounds/inheritance.h"
 #include "state/rounds/param_filter.h"
@@ -106,8 +108,10 @@ static void write_sample(struct apply *a, struct json_writer *w)
 }
 
 /* The cause of a failed run, and lines from the part of its output that the state has. */
-static enum status write_failure(struct apply *a, struct json_writer *w, struct bytes execution, bool with_output)
+static enum status write_failure(struct apply *a, struct json_writer *w, const struct event_row *event,
+                                 bool with_output)
 {
+    const struct bytes execution = event->executions;
     struct execution_row row;
     char *cause = NULL, *output = NULL;
     if (execution.size != ID_SIZE)
@@ -121,6 +125,9 @@ static enum status write_failure(struct apply *a, struct json_writer *w, struct 
     if (cause != NULL)
         json_member_string(w, "cause", cause);
     free(cause);
+    const struct bytes exit_code = document_member(row.json, "exit_code");
+    if (event->is_different && exit_code.size > 0)                          /* It may be all that differs. */
+        json_member_int(w, "exit_code", strtoll(exit_code.data, NULL, 10)); /* a comma follows */
     if (with_output && ended_text(&row, ENDED_OUTPUT, &output, a->err))
         return key_wrap_error(at, a->err);
     write_last_lines(w, output != NULL ? output : "");
@@ -194,6 +201,38 @@ static enum status write_warning(struct apply *a, struct json_writer *w, const s
     return STATUS_OK;
 }
 
+/* Level 10. It must come before the event changes the notifier's alert. */
+static enum status write_news(struct apply *a, struct json_writer *w, const struct job_spec *notifier,
+                              const struct event_row *event)
+{
+    const uint64_t serial = (uint64_t)event->serial;
+    bool is_crontab_line = false;
+    char machine[NODE_HOST_NAME_SIZE] = "";
+    if (problem_serial_is_job(serial))
+        TRY(or_absent(state_job_is_crontab_line(&a->view, serial, &is_crontab_line, machine, a->err)));
+    if (is_crontab_line)
+        json_member_string(w, "crontab", machine);
+
+    if (event->failed_items > 0) {
+        struct job_spec spec = {.serial = 0};
+        TRY(or_absent(load_spec(a, serial, &spec)));
+        json_member_int(w, spec.rules.set_count > 0 ? "failed_sets" : "failed_items", event->failed_items);
+        json_member_int(w, "out_of", event->total_items);
+    }
+
+    /* A threshold may have kept the earlier failures from this notifier. */
+    bool is_different = false;
+    if (event->is_different)
+        TRY(apply_exists(a, KEY(&alerts_table, notifier->serial, serial), &is_different));
+    if (is_different)
+        json_member_bool(w, "is_different", true);
+
+    const bool has_space = event->is_different || w->out->size <= EXPLAINED_BYTES_MAX;
+    if (event->error_lines.size > 0 && notifier->rules.tells_output && has_space)
+        json_member_string(w, "last_error", event->error_lines.data);
+    return failure_set_sent(a, event, true);
+}
+
 /* Level 3: the event opens, changes or closes an alert. */
 static enum status write_alert(struct apply *a, struct json_writer *w, const struct job_spec *notifier,
                                const struct event_row *event)
@@ -234,8 +273,7 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
     const bool is_about_notifier = name != NULL && strncmp(name, NOTIFIER_PREFIX, strlen(NOTIFIER_PREFIX)) == 0;
     if (is_about_notifier && has_rule(a, RULE_WATCHED_NOTIFIERS))
         return STATUS_OK;
-    return event->kind == EVENT_FAILED ? write_failure(a, w, event->executions, notifier->rules.tells_output != 0)
-                                       : STATUS_OK;
+    return event->kind == EVENT_FAILED ? write_failure(a, w, event, notifier->rules.tells_output != 0) : STATUS_OK;
 }
 
 /* --- level 4: which work the event is about --- */
@@ -477,6 +515,8 @@ static enum status take_event(struct apply *a, struct json_writer *w, const stru
             status = write_for_scope(a, w, event, scope);
         else
             write_event(w, &event);
+        if (!status && has_rule(a, RULE_DIFFERENT_FAILURES))
+            status = write_news(a, w, notifier, &event);
         if (!status && has_rule(a, RULE_HEALTH))
             status = write_alert(a, w, notifier, &event);
         json_object_end(w);

@@ -2,6 +2,7 @@
 #include <openssl/evp.h>
 
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/problems/apply/failures.h"
 #include "state/runs/warning.h"
 
 static struct bytes last_bytes(struct bytes text, size_t most)
@@ -35,7 +36,8 @@ enum status group_find(struct rollout *r, const struct host_run *run, const stru
                                  .head = report->output_head,
                                  .tail = report->output_tail,
                                  .output_bytes = (int64_t)(report->output_bytes & INT64_MAX),
-                                 .is_truncated = report->output_truncated};
+                                 .is_truncated = report->output_truncated,
+                                 .hashes = failure_hashes_of(r->a, report)};
     struct buffer *text = apply_new_row(r->a);
     uint8_t digest[EVP_MAX_MD_SIZE];
     row_encode(&output_groups_table, &group, text);

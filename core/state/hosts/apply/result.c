@@ -338,6 +338,7 @@ static enum status take_output(struct rollout *r, uint32_t number, struct ending
     e->end.output_tail = e->output.tail;
     e->end.output_bytes = (uint64_t)e->output.output_bytes;
     e->end.output_truncated = e->output.is_truncated != 0;
+    e->end.hashes = e->output.hashes;
     return STATUS_OK;
 }
 

@@ -70,6 +70,8 @@ enum growth { GROWTH_NONE, GROWTH_MORE /* further hosts */, GROWTH_NEW /* a new 
 /* Adds the event for a problem that was just saved. Notifiers without `repeat` get it only if it is news. */
 must_use enum status problem_tell(struct job_problems *p, const struct problem *problem, enum job_event kind,
                                   enum growth growth);
+/* The same for a run whose failure the problem has had before. It adds the event only for a different failure. */
+must_use enum status problem_tell_if_different(struct job_problems *p, const struct problem *problem);
 /* As add_event, unless the job is a notifier. */
 must_use enum status add_problem_event(struct apply *a, const struct event_row *event);
 /* The troubles of the problem that open no alert. A restore makes most jobs miss a time, and a person has asked for it.
@@ -77,7 +79,9 @@ must_use enum status add_problem_event(struct apply *a, const struct event_row *
 int64_t problem_untold(const struct problem *problem);
 /* Level 4. Adds the event for the newest problem with this trouble. `notifier` 0: for all. */
 must_use enum status problems_tell_again(struct apply *a, uint64_t serial, enum job_event kind, uint64_t notifier);
-/* The same for growth that was no news when it came. STALE: there is none. */
+/* Adds the event that counts the failed items or sets of the job. */
+must_use enum status problems_tell_count(struct apply *a, uint64_t serial, int64_t failed, int64_t total);
+/* Adds the events that have waited for their hour. STALE: there is none. */
 must_use enum status problems_remind(struct apply *a, uint64_t serial);
 
 /* --- work.c --- */

@@ -6,6 +6,7 @@
 #include "state/hosts/apply/owing_hosts.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/late_nodes.h"
+#include "state/problems/apply/news.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/apply/replaced_hosts.h"
 #include "state/problems/apply/short_outage.h"
@@ -440,6 +441,8 @@ enum status problems_count_result(struct apply *a, uint64_t serial, struct job_m
         status = job_problems_close(&p, status ? status : count_end(&p, marks, result, end, &is_added));
         has_healed = (p.health.troubles & TROUBLE_FAILED) != 0 && !is_added;
     }
+    if (!status && looks && (result->flags & ROUND_OF_SET) != 0)
+        status = news_count_sets(a, serial, marks);
     if (!status && has_healed)
         status = forget_failures(a, serial, marks);
     const bool is_current = (result->flags & (STEP_IS_OLD_VERSION | STEP_IS_NARROWED)) == 0;

@@ -2,6 +2,8 @@
 #include "state/health/apply/health_internal.h"
 #include "state/hosts/apply/owing_hosts.h"
 #include "state/jobs/apply/jobs_internal.h"
+#include "state/problems/apply/failures.h"
+#include "state/problems/apply/news.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/sets/items.h"
@@ -122,6 +124,7 @@ enum status problem_delete(struct job_problems *p, const struct problem_key *key
         return or_absent(status);
     p->is_changed = true;
     p->health.summary.problems--;
+    TRY(failures_delete(p->a, key));
     if (key->kind == PROBLEM_TIMES)
         status = times_delete_all(p->a, key);
     else if (key->kind == PROBLEM_HOOK)
@@ -223,7 +226,8 @@ enum status job_problems_open(struct apply *a, uint64_t serial, struct job_probl
     return status ? status : inheriting.status;
 }
 
-static enum status summarize(struct job_problems *p, struct health_row *ret)
+/* *ret_lacks_work: a problem is about unfinished work. */
+static enum status summarize(struct job_problems *p, struct health_row *ret, bool *ret_lacks_work)
 {
     struct rows rows = apply_rows(p->a, KEY(&problems_table, p->serial));
     struct problem problem;
@@ -232,6 +236,7 @@ static enum status summarize(struct job_problems *p, struct health_row *ret)
     ret->summary.problems = ret->summary.open = 0;
     while (rows_next(&rows, &problem)) {
         ret->summary.problems++;
+        *ret_lacks_work |= problem_is_work(problem.key.kind);
         const bool is_stopped_by_failure =
             problem.failed.reason == REASON_FAILURES && (ret->troubles & TROUBLE_FAILED) != 0;
         if (!problem_holds_group(&problem))
@@ -247,14 +252,34 @@ static enum status summarize(struct job_problems *p, struct health_row *ret)
     return rows_end(&rows, STATUS_OK);
 }
 
-/* The leader finds the other ends of alerts by comparing (state/scheduler/alerts.c). */
-static enum status tell_recovery(struct job_problems *p, const struct health_row *health)
+/* Sets the troubles whose end the event `recovered` reports now. A step has not succeeded again while it lacks other
+ * work, even if no notifier reports that, as of an item that an earlier step blocks. So `health` keeps them until then.
+ * The leader finds the other ends of alerts by comparing (state/scheduler/alerts.c). */
+static enum status find_ended_troubles(struct job_problems *p, struct health_row *health, bool lacks_work, int64_t *ret)
 {
-    const int64_t with_event = p->recovery.closes | TROUBLE_FAILED | TROUBLE_MISSED;
+    const bool is_dismissal = p->a->dismissal != NULL; /* also for the jobs that the problem has blocked */
+    const int64_t with_event = is_dismissal ? ~INT64_C(0) : p->recovery.closes | TROUBLE_FAILED | TROUBLE_MISSED;
+    *ret = ((p->announced & with_event) | health->summary.held_recovery) & ~health->troubles;
+    health->summary.held_recovery = 0;
+
+    const int64_t of_work = *ret & (TROUBLE_FAILED | TROUBLE_MISSED);
+    if (of_work == 0 || !lacks_work || is_dismissal || !has_rule(p->a, RULE_TRUE_COUNTS))
+        return STATUS_OK;
+
+    struct job_spec spec = {.serial = 0};
+    TRY(or_absent(load_spec(p->a, p->serial, &spec)));
+    if (spec.rules.depends_count > 0) {
+        health->summary.held_recovery = of_work;
+        *ret = 0;
+    }
+    return STATUS_OK;
+}
+
+static enum status tell_recovery(struct job_problems *p, const struct health_row *health, int64_t ended)
+{
     struct event_row event = p->recovery;
-    event.closes = p->announced & ~health->troubles & with_event;
-    if (p->a->dismissal != NULL) { /* also for the jobs that the problem has blocked */
-        event.closes = p->announced & ~health->troubles;
+    event.closes = ended;
+    if (p->a->dismissal != NULL) {
         event.reason = REASON_USER;
         event.error = texts_one(p->a->dismissal);
     }
@@ -276,16 +301,19 @@ static enum status tell_recovery(struct job_problems *p, const struct health_row
 enum status job_problems_close(struct job_problems *p, enum status status)
 {
     struct health_row health;
-    bool had_row = false;
+    bool had_row = false, lacks_work = false;
+    int64_t ended = 0;
     if (status || !p->is_changed || p->serial == 0)
         return status;
-    status = summarize(p, &health);
-    if (!status && health.summary.problems == 0)
+    TRY(summarize(p, &health, &lacks_work));
+    TRY(news_follow_problems(p, &health));
+    TRY(find_ended_troubles(p, &health, lacks_work, &ended));
+    if (health.summary.problems == 0)
         status = job_has_problems(p->a, p->serial, &had_row);
     if (!status && (health.summary.problems > 0 || had_row))
         status = save_health(p->a, p->serial, &health);
     if (!status)
-        status = tell_recovery(p, &health);
+        status = tell_recovery(p, &health, ended);
     if (!status)
         status = line_group_release(p);
     const bool was_of_restore = p->announced == 0 && (p->health.summary.untold & TROUBLE_MISSED) != 0;

@@ -1,6 +1,8 @@
 /* The events about problems, and which of them are news. */
 #include "state/health/apply/health_internal.h"
 #include "state/health/lapses.h"
+#include "state/problems/apply/failures.h"
+#include "state/problems/apply/news.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/system.h"
 #include "state/rounds/apply/rounds_internal.h"
@@ -119,6 +121,33 @@ static enum status note_lapse(struct apply *a, const struct problem *problem, en
     return apply_put(a, key, &lapses);
 }
 
+/* Adds the event of a failure. `event->is_repeat` says so far whether the problem or its growth is news. */
+static enum status tell_failure(struct job_problems *p, const struct failure *failure, struct event_row event)
+{
+    failure_describe(failure, &event);
+    if (failure->is_different)
+        TRY(news_add_failure(p, &event));
+    return add_problem_event(p->a, &event);
+}
+
+enum status problem_tell_if_different(struct job_problems *p, const struct problem *problem)
+{
+    const bool is_told = (problem->troubles & ~problem_untold(problem) & TROUBLE_FAILED) != 0;
+    if (!is_told || p->a->state->work.notifier_count == 0)
+        return STATUS_OK;
+
+    struct failure failure;
+    TRY(failure_compare(p->a, problem, &failure));
+    if (!failure.is_different)
+        return STATUS_OK;
+
+    char about[PROBLEM_ABOUT_SIZE];
+    struct event_row event = event_of(p->a, problem, EVENT_FAILED, about);
+    event.is_repeat = 1;
+    TRY(problem_streak(&p->a->view, problem, p->a->level, &event.streak, p->a->err));
+    return tell_failure(p, &failure, event);
+}
+
 enum status problem_tell(struct job_problems *p, const struct problem *problem, enum job_event kind, enum growth growth)
 {
     char about[PROBLEM_ABOUT_SIZE];
@@ -135,7 +164,15 @@ enum status problem_tell(struct job_problems *p, const struct problem *problem, 
     if (has_streak(p->a, kind))
         TRY(problem_streak(&p->a->view, problem, p->a->level, &event.streak, p->a->err));
     p->announced |= INT64_C(1) << kind;
-    return add_problem_event(p->a, &event);
+    if (kind != EVENT_FAILED)
+        return add_problem_event(p->a, &event);
+
+    if (growth == GROWTH_NEW && event.is_repeat && has_rule(p->a, RULE_TRUE_COUNTS))
+        p->health.summary.has_unnamed = 1;
+
+    struct failure failure;
+    TRY(failure_compare(p->a, problem, &failure));
+    return tell_failure(p, &failure, event);
 }
 
 /* --- what the leader asks for --- */
@@ -201,20 +238,53 @@ enum status problems_tell_again(struct apply *a, uint64_t serial, enum job_event
     event.notifier = (int64_t)notifier;
     if (has_streak(a, kind))
         TRY(problem_streak(&a->view, &newest.problem, a->level, &event.streak, a->err));
+
+    struct failure failure = {.lines = ""};
+    if (kind == EVENT_FAILED)
+        TRY(failure_compare(a, &newest.problem, &failure));
+    failure.is_different = false; /* It is no further run. */
+    failure_describe(&failure, &event);
+    return add_problem_event(a, &event);
+}
+
+/* The event names a problem, because mutes and thresholds need one. */
+enum status problems_tell_count(struct apply *a, uint64_t serial, int64_t failed, int64_t total)
+{
+    struct newest newest = {.troubles = TROUBLE_FAILED, .kind = EVENT_FAILED, .wall_ms = a->wall_ms};
+    TRY(state_walk_problems(&a->view, serial, keep_newest, &newest, a->err));
+    if (problem_is_new(&newest.problem))
+        return STATUS_OK;
+
+    struct event_row event = {.kind = EVENT_FAILED,
+                              .serial = (int64_t)serial,
+                              .at_ms = a->wall_ms,
+                              .scheduled_ms = newest.problem.failed.due_ms,
+                              .count = 1,
+                              .problem = newest.problem.id,
+                              .is_digest = 1,
+                              .failed_items = failed,
+                              .total_items = total};
+    TRY(problem_streak(&a->view, &newest.problem, a->level, &event.streak, a->err));
     return add_problem_event(a, &event);
 }
 
 enum status problems_remind(struct apply *a, uint64_t serial)
 {
     struct health_row health;
-    enum status status = load_health(a, serial, &health);
-    if (status || !health.summary.owes_reminder)
-        return status ? status : STATUS_STALE;
-    health.summary.owes_reminder = 0;
-    health.summary.grown_ms = a->now_ms;
-    status = save_health(a, serial, &health);
-    if (status)
-        return status;
+    struct health_summary *summary = &health.summary;
+    TRY(load_health(a, serial, &health));
+    if (!summary->owes_reminder && summary->news_ms == 0)
+        return STATUS_STALE;
+
+    if (summary->news_ms != 0)
+        TRY(news_send_due(a, serial, summary));
+    if (!summary->owes_reminder)
+        return save_health(a, serial, &health);
+
+    summary->owes_reminder = 0;
+    summary->grown_ms = a->now_ms;
+    TRY(save_health(a, serial, &health));
+
     const enum job_event kind = (health.troubles & TROUBLE_FAILED) != 0   ? EVENT_FAILED
                                 : (health.troubles & TROUBLE_MISSED) != 0 ? EVENT_MISSED
                                                                           : EVENT_HELD;

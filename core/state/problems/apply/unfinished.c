@@ -193,7 +193,7 @@ static enum status add_gap(struct job_problems *p, const struct work *work, cons
     if (!status)
         status = problem_settle(p, &problem);
     if (gap->is_known && growth == GROWTH_NONE)
-        return status;
+        return status || gap->event != EVENT_FAILED ? status : problem_tell_if_different(p, &problem);
     if (status || gap->event == EVENT_BLOCKED) /* the leader finds that event, unless a resume is quicker */
         return status;
     if (gap->is_told && growth == GROWTH_MORE)

@@ -9,6 +9,7 @@
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/detach.h"
+#include "state/problems/apply/failures.h"
 #include "state/runs/apply/runs_internal.h"
 #include "state/runs/leases.h"
 #include "state/runs/recall.h"
@@ -124,6 +125,7 @@ static enum status end_run(struct apply *a, struct open_run *run, struct job_mar
         .output_tail = report->output_tail,
         .output_bytes = report->output_bytes,
         .output_truncated = report->output_truncated,
+        .hashes = failure_hashes_of(a, report),
         .outputs = report->outputs,
     };
     TRY(warnings_judge_run(a, run, marks, report, &end));

@@ -134,6 +134,7 @@ static enum status put_execution(struct apply *a, const struct open_run *run, co
         .lacks_values = run->extras.lacks_values != 0,
         .is_counted_skip = end->status == RUN_SKIPPED && has_rule(a, RULE_SKIPS_KEPT_APART),
         .shared = run->extras.shared,
+        .hashes = end->hashes,
     };
     enum status status = apply_insert(a, KEY(&executions_table, &run->execution), &execution);
     state->work.executions_count++;

@@ -5,6 +5,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/time_order.h"
+#include "state/problems/apply/news.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
 #include "state/rounds/conditions.h"
@@ -465,6 +466,8 @@ static enum status settle(struct apply *a, struct step *summary, int64_t total)
     for (int i = 0; i < JOB_OUTPUTS_MAX; i++)
         buffer_deinit(&sum.arrays[i]);
     TRY(status);
+
+    TRY(news_count_items(a, summary->serial, sum.counts[SHARE_FAILED] - sum.blocked, total));
     return step_settle_stored(a, summary);
 }
 
