@@ -53,14 +53,14 @@ static bool stays_unresolved(const struct event_type *type)
     return type->role != CLOSES_ALERT && type->closed_by == EVENT_NONE;
 }
 
-/* Returns the bits of the events with this choice that suit the receiver. */
-static int64_t events_of_choice(enum event_choice choice, bool is_pagerduty)
+/* Returns the bits of the default events that suit the receiver. */
+static int64_t default_events(bool is_pagerduty)
 {
     int64_t events = 0;
     for (enum job_event kind = EVENT_NONE; kind < EVENT_COUNT; kind++) {
         const struct event_type *type = job_event_type(kind);
         const bool is_unsuitable = is_pagerduty && stays_unresolved(type);
-        if (type->choice == choice && !is_unsuitable)
+        if (type->choice == SENT_BY_DEFAULT && !is_unsuitable)
             events |= INT64_C(1) << kind;
     }
     return events;
@@ -70,7 +70,7 @@ static int64_t events_of_choice(enum event_choice choice, bool is_pagerduty)
 static int64_t events_of_word(const char *word, bool is_pagerduty)
 {
     if (strcmp(word, RECOMMENDED_EVENTS) == 0)
-        return events_of_choice(SENT_BY_DEFAULT, is_pagerduty) | events_of_choice(SENT_IF_RECOMMENDED, is_pagerduty);
+        return default_events(is_pagerduty);
 
     const enum job_event kind = job_event_parse(word);
     return notifier_event_name(kind) != NULL ? INT64_C(1) << kind : 0;
@@ -106,8 +106,7 @@ static int64_t read_events(const struct fields *fields)
     const bool is_pagerduty =
         is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
     const cJSON *list = field_get(fields, "on");
-    const int64_t events =
-        list != NULL ? events_of_list(list, is_pagerduty) : events_of_choice(SENT_BY_DEFAULT, is_pagerduty);
+    const int64_t events = list != NULL ? events_of_list(list, is_pagerduty) : default_events(is_pagerduty);
     if (events == 0) {
         refuse_event_words(fields);
         return 0;
@@ -259,14 +258,13 @@ static void write_text(struct notifier_document *document, const char *name)
     buffer_deinit(&own);
 }
 
-/* A notifier that has become one for PagerDuty keeps the events that `recommended` gave it before. */
+/* A notifier that has become one for PagerDuty keeps the default events that it had before. */
 static void advise_on_unresolved_events(struct notifier_document *document)
 {
     if (!is_for_pagerduty(json_get(document->input, "config")))
         return;
 
-    const int64_t usual = events_of_word(RECOMMENDED_EVENTS, false);
-    const int64_t suitable = events_of_word(RECOMMENDED_EVENTS, true);
+    const int64_t usual = default_events(false), suitable = default_events(true);
     const int64_t unresolved = document->job.spec.rules.tells & usual & ~suitable;
     if (unresolved != 0)
         warnings_put(&document->job.warnings,

@@ -20,8 +20,7 @@ void notifier_document_deinit(struct notifier_document *document);
 /* Writes what users see of a stored document, whose secrets were masked. False: damaged. */
 bool notifier_document_show(const cJSON *document, struct buffer *out);
 
-/* In `on`, it stands for the default and the recommended events (state/rows/events.h). A stored document has their
- * names. */
+/* In `on`, it stands for the default events (state/rows/events.h). A stored document has their names. */
 #define RECOMMENDED_EVENTS "recommended"
 /* The name of an event that `on` can list; NULL for another enum job_event. */
 const char *notifier_event_name(uint32_t kind);

@@ -60,9 +60,9 @@ class Flags(on_call.Case):
         self.out("job", "validate", "-f", file)
         self.out("job", "apply", "-f", file)
         self.out("job", "diff", "-f", file)
-        self.assertCountEqual(self.api("GET", "/notifiers/log")["on"], [*usual, "early_warning", "warning", "unusual"])
+        self.assertCountEqual(self.api("GET", "/notifiers/log")["on"], [*usual, "unusual"])
         self.notifier("pager", on=["recommended"], webhook={"url": self.hook.url, "form": "pagerduty", "routing_key": "k"})
-        self.assertEqual(set(self.api("GET", "/notifiers/pager")["on"]) ^ set(usual), {"approval"})
+        self.assertEqual(set(self.api("GET", "/notifiers/pager")["on"]) ^ set(usual), {"approval", "early_warning", "warning"})
 
 
 class Broken(on_call.Case):

@@ -570,8 +570,7 @@ const struct command command_notifier_get = {
 };
 
 static const struct flag flags_before_forms[] = {
-    {"on", 0, FLAG_LIST, "EVENT[,EVENT...]",
-     "events to send (default: all but blocked, early_warning, warning, unusual, success and report)"},
+    {"on", 0, FLAG_LIST, "EVENT[,EVENT...]", "events to send (default: all but blocked, unusual, success and report)"},
     {"add-on", 0, FLAG_LIST, "EVENT[,EVENT...]", "send these events too, and keep the others"},
     JOB_TAG_FLAG,
     {"notify-after-failures", 0, FLAG_NUMBER, "N", "notify only after N failures in a row; 0 removes it"},
@@ -640,8 +639,8 @@ const struct command command_notifier_set = {
         "chronosctl notifier set chat --job backup --slack '${file:/etc/chronos/secrets/slack}' --test\n",
     .details =
         "Events: failed, recovered, missed, running_too_long, silent, held, approval, deadline_at_risk, deadline_missed,\n"
-        "blocked, early_warning, warning, unusual, success and report. The word recommended means the default events\n"
-        "with early_warning and warning, which PagerDuty does not get.\n",
+        "blocked, early_warning, warning, unusual, success and report. The word recommended means the default events.\n"
+        "By default, PagerDuty gets no approval, early_warning and warning, because nothing resolves those.\n",
 };
 
 static const struct flag delete_flags[] = {

@@ -2,6 +2,7 @@
 
 #include "state/homes/apply/homes_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/apply/notifier_defaults.h"
 #include "state/level.h"
 #include "state/nodes/settings.h"
 #include "state/restore/apply_internal.h"
@@ -25,6 +26,9 @@ enum status raise_feature_level(struct apply *a, uint32_t level)
         status = homes_upgrade(a);
     if (!status && brings_homes)
         status = node_settings_upgrade(a);
+    const bool brings_warnings = level >= LEVEL_DEFAULT_WARNINGS && a->level < LEVEL_DEFAULT_WARNINGS;
+    if (!status && brings_warnings)
+        status = notifiers_upgrade_events(a);
     if (status)
         return status;
     return apply_put(a, META_KEY(META_FEATURE_LEVEL), &(struct bytes){row, sizeof row});

@@ -45,11 +45,11 @@ static const struct event_type types[EVENT_COUNT] = {
         .name = "approval", .level = 3, .choice = SENT_BY_DEFAULT, .role = IS_NOTE, .severity = "info",
         .position = 9, .label = "waits for approval", .noun = "approvals"},
     [EVENT_EARLY_WARNING] = {
-        .name = "early_warning", .level = 5, .choice = SENT_IF_RECOMMENDED, .role = IS_NOTE,
+        .name = "early_warning", .level = 5, .choice = SENT_BY_DEFAULT, .role = IS_NOTE,
         .is_urgent = true, .severity = "info", .lacks_result = true, .key_bit = ALERT_OF_WARNING,
         .position = 10, .label = "will not be able to start", .noun = "early warnings"},
     [EVENT_WARNING] = {
-        .name = "warning", .level = 8, .choice = SENT_IF_RECOMMENDED, .role = IS_NOTE,
+        .name = "warning", .level = 8, .choice = SENT_BY_DEFAULT, .role = IS_NOTE,
         .severity = "info", .lacks_result = true, .key_bit = ALERT_OF_RUN_WARNING,
         .position = 11, .label = "succeeds, but with a warning", .noun = "warnings"},
     [EVENT_BLOCKED] = {

@@ -35,11 +35,10 @@ enum job_event {
 
 /* How a notifier comes to send an event. */
 enum event_choice {
-    SENT_NEVER,          /* it does not: the event is work for the leader */
-    SENT_WITH_OTHER,     /* the event comes with another one, and `on` cannot name it */
-    SENT_BY_DEFAULT,     /* it has no `on` */
-    SENT_IF_RECOMMENDED, /* its `on` has the word `recommended`, which also stands for the default events */
-    SENT_ON_REQUEST,     /* only if its `on` names the event */
+    SENT_NEVER,      /* it does not: the event is work for the leader */
+    SENT_WITH_OTHER, /* the event comes with another one, and `on` cannot name it */
+    SENT_BY_DEFAULT, /* it has no `on`, or the word `recommended` in it */
+    SENT_ON_REQUEST, /* only if its `on` names the event */
 };
 
 /* What an event does to the alert of its job. */

@@ -80,7 +80,8 @@ class Settings(PageCase):
             page.sees("ops is saved")
             page.sees("failures, recoveries, long runs, silence, held jobs, deadlines at risk")
             stored = node.get("/api/v1/notifiers/ops").json
-            self.assertEqual((stored["tags"], stored["on"]), ({"team": "backend"}, ["failed", "recovered", "running_too_long", "silent", "held", "approval", "deadline_at_risk", "deadline_missed"]))
+            self.assertEqual((stored["tags"], stored["on"]), ({"team": "backend"}, ["failed", "recovered", "running_too_long", "silent", "held", "approval", "deadline_at_risk", "deadline_missed",
+                                                                                    "early_warning", "warning"]))
             page.press("Send a test message to ops")
             page.press("See the result")
             page.sees("told: .*sample")
@@ -89,7 +90,7 @@ class Settings(PageCase):
             node.put("/api/v1/notifiers/ops", {**stored, "description": "theirs"})
             page.press("Notify of each failure, not only the first in a row")
             page.press("Send the last lines of the output, too")
-            page.press("Recommended events: the default ones and warnings")
+            page.press("is missed")
             page.press("Save")
             page.sees("Somebody has changed this notifier meanwhile")
             page.press("Keep my text, to save it over theirs")

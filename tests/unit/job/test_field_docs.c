@@ -203,7 +203,6 @@ static void append_event(struct buffer *out, const struct event_type *type)
     json_member_string(&w, "label", type->label);
     json_member_string(&w, "noun", type->noun);
     json_member_bool(&w, "isDefault", type->choice == SENT_BY_DEFAULT);
-    json_member_bool(&w, "isRecommended", type->choice == SENT_BY_DEFAULT || type->choice == SENT_IF_RECOMMENDED);
     json_member_bool(&w, "isResolved", type->role == CLOSES_ALERT || type->closed_by != EVENT_NONE);
     json_object_end(&w);
     buffer_append_string(out, ",\n");

@@ -14,10 +14,7 @@ import {act, Action, Ask, Check, Mark, REFUSAL, say} from "../parts/parts.js";
 
 const namesOf = (events) => events.map(({name}) => name);
 const USUAL = namesOf(EVENTS.filter(({isDefault}) => isDefault));
-const RECOMMENDED = EVENTS.filter(({isRecommended}) => isRecommended);
-const WARNINGS = namesOf(RECOMMENDED.filter(({isDefault}) => !isDefault));
-const NOTES = namesOf(RECOMMENDED.filter(({isResolved}) => !isResolved)); // no incidents: nothing resolves them
-const recommended = (notifier) => RECOMMENDED.filter(({name}) => !NOTES.includes(name) || notifierType(notifier) !== "pagerduty");
+const NOTES = namesOf(EVENTS.filter(({isDefault, isResolved}) => isDefault && !isResolved)); // no incidents: nothing resolves them
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
 const toBody = ({config, description, executor, on, repeat, output, skip_empty, group_wait, notify_after_failures, notify_after, report, report_at, timezone}) =>
@@ -36,7 +33,7 @@ const FIELDS = {
     ["password", "Password", "", true],
   ],
   http: [["url", "URL", "It gets a POST with JSON."]],
-  shell: [["command", "Command", "It runs on one of the nodes. $CHRONOS_EVENT_SUBJECT has the message."]],
+  shell: [["command", "Command", "It runs on one of the nodes. $CHRONOS_EVENT_SUBJECT has the subject, and its standard input has the text."]],
 };
 
 const THRESHOLDS = [
@@ -56,13 +53,6 @@ function Timing({draft, set, errorOf}) {
     h(Choice, {legend: "Summary report", name: "report", options: [["", "None"], ["daily", "Daily"], ["weekly", "Weekly, on Mondays"]], chosen: draft.report ?? "", onChange: setReport}),
     draft.report && h("div", {className: "row halves"}, REPORT.map(control)),
   );
-}
-
-/** The word `recommended` of files and chronosctl. Without it, the default events remain. */
-function Recommended({draft, set}) {
-  const events = namesOf(recommended(draft));
-  const onChange = (isChosen) => set({on: isChosen ? [...new Set([...draft.on, ...events])] : draft.on.filter((event) => !WARNINGS.includes(event))});
-  return h(Check, {text: "Recommended events: the default ones and warnings", checked: events.every((event) => draft.on.includes(event)), onChange});
 }
 
 function eventWords({on}) {
@@ -160,7 +150,6 @@ export function NewNotifier({onMade, onClose}) {
   return h(Ask, {title: "New notifier", action: "Save and test", onConfirm: save, onClose},
     h(Field, {label: "Notifier's name", required: true, value: draft.name, onChange: (event) => set({name: event.target.value})}),
     h(Type, {draft, set, errorOf: () => undefined}),
-    h(Recommended, {draft, set}),
     mayName && h(Check, {text: "Only for this job", checked: isOwn, onChange: setOwn}),
     !isOwn && h(Lines, {label: "Only for jobs with these tags, one per line", help: UNTAGGED, placeholder: "team=backend", value: draft.labels, onChange: (labels) => set({labels})}),
   );
@@ -206,7 +195,6 @@ export const Notifier = ({name, now}) =>
         const tell = (event) => (isTold) => set({on: isTold ? [...draft.on, event] : draft.on.filter((one) => one !== event)});
         return h(Fragment, null,
           h(Type, {draft, set, errorOf}),
-          h(Recommended, {draft, set}),
           h("fieldset", {className: "field in-lines"},
             h("legend", null, "It sends when a job"),
             EVENTS.map(({name: event, label: text}) => h(Check, {key: event, text, checked: draft.on.includes(event), onChange: tell(event)})),
