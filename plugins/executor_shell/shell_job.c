@@ -614,17 +614,32 @@ static int signal_number(const struct chronos_param *param)
     return SIGTERM;
 }
 
-static int32_t copy_input(struct shell_job *job, const struct chronos_param *input, struct chronos_error *err)
+/* Unless the job has an input, the command of a notifier reads the text of its message, which can be too long for a
+ * variable. A memory file needs no path in the sandbox, other users cannot open it, and a crash leaves nothing. */
+static struct chronos_bytes find_input(const struct view *view, const struct chronos_run *run)
 {
-    if (input == NULL) {
+    if (view->input != NULL) {
+        return view->input->value;
+    }
+
+    const char *text = plugin_context_get(run, "whole_text");
+    if (text == NULL) {
+        text = plugin_context_get(run, "text");
+    }
+    return (struct chronos_bytes){text, text != NULL ? strlen(text) : 0};
+}
+
+static int32_t copy_input(struct shell_job *job, struct chronos_bytes input, struct chronos_error *err)
+{
+    if (input.data == NULL) {
         return CHRONOS_OK;
     }
-    job->stdin_size = (size_t)input->value.size;
+    job->stdin_size = (size_t)input.size;
     job->stdin_text = malloc(job->stdin_size + 1);
     if (job->stdin_text == NULL) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for the standard input");
     }
-    memcpy(job->stdin_text, input->value.data, job->stdin_size);
+    memcpy(job->stdin_text, input.data, job->stdin_size);
     return CHRONOS_OK;
 }
 
@@ -680,7 +695,7 @@ int32_t shell_job_init(struct shell_job *job, const struct shell_node *node, con
     }
     (void)pack_spec(made.spec, &view, node, run);
     status = run_outputs_init(&made.outputs, run)
-                 ? copy_input(&made, view.input, err)
+                 ? copy_input(&made, find_input(&view, run), err)
                  : plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for the command");
     if (status != CHRONOS_OK) {
         shell_job_deinit(&made);

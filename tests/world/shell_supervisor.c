@@ -85,6 +85,16 @@ static void adapt_environment(char **environment, bool has_outputs)
         *variable = path;
 }
 
+static int open_input(const struct shell_job *job)
+{
+    const int fd =
+        job->stdin_text != NULL ? memfd_create("stdin", MFD_CLOEXEC) : open("/dev/null", O_RDONLY | O_CLOEXEC);
+    need(fd >= 0, "stdin");
+    if (job->stdin_size > 0)
+        need(pwrite(fd, job->stdin_text, job->stdin_size, 0) == (ssize_t)job->stdin_size, "stdin");
+    return fd;
+}
+
 static void spawn(struct command *command)
 {
     struct run *run = &command->run;
@@ -96,7 +106,8 @@ static void spawn(struct command *command)
     memcpy(&spec, run->job.spec, sizeof spec);
     char **texts = unpack(&run->job, &spec), **arguments = texts + SPEC_TEXTS;
     char **environment = arguments + spec.argument_count + 1;
-    need(texts[SPEC_TEXTS - 1][0] == '\0' && run->job.stdin_text == NULL, "the world has no #! and no stdin");
+    need(texts[SPEC_TEXTS - 1][0] == '\0', "the world has no #!");
+    const int input = open_input(&run->job);
     adapt_environment(environment, spec.has_outputs);
     need(pipe2(output, O_CLOEXEC) == 0 && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, waits) == 0, "pipe");
     run->outputs_fd = memfd_create("outputs", MFD_CLOEXEC);
@@ -105,7 +116,7 @@ static void spawn(struct command *command)
         posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
     failed |= posix_spawnattr_setsigmask(&attributes, &none) | posix_spawnattr_setsigdefault(&attributes, &all);
     failed |= posix_spawn_file_actions_init(&files);
-    failed |= posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    failed |= posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
     failed |= posix_spawn_file_actions_adddup2(&files, output[1], STDOUT_FILENO);
     failed |= posix_spawn_file_actions_adddup2(&files, output[1], STDERR_FILENO);
     /* By way of a third number, because each of the two may have the final number of the other. */
@@ -118,6 +129,7 @@ static void spawn(struct command *command)
          arguments[0]);
     (void)posix_spawn_file_actions_destroy(&files);
     (void)posix_spawnattr_destroy(&attributes);
+    (void)close(input);
     (void)close(output[1]);
     (void)close(waits[1]);
     free(texts);

@@ -11,6 +11,7 @@
 #include "exec/attempt/crash_notes.h"
 #include "exec/attempt/dispatcher_internal.h"
 #include "exec/attempt/guard_notice.h"
+#include "exec/attempt/mail/whole_text.h"
 #include "exec/attempt/params.h"
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
@@ -285,6 +286,9 @@ bool dispatcher_call_start(struct dispatcher *dispatcher, struct attempt *attemp
         dispatcher_fail_start(dispatcher, attempt, retry_of_config(attempt, status), err.message);
         return true;
     }
+    __attribute__((cleanup(whole_text_deinit))) struct whole_text whole = {.whole.data = NULL};
+    whole_text_add(&whole, &message, attempt);
+
     struct run_environment env;
     run_environment_fill(&env, attempt, &params, &message, dispatcher->config.node_id, dispatcher->config.output_limit,
                          dispatcher->config.trace_sample_rate);

@@ -9,7 +9,9 @@
 #include "node/runner/consent/consent.h"
 #include "node/runner/facts.h"
 #include "node/runner/jobs_file/held.h"
+#include "node/runner/mail/fetch.h"
 #include "node/runner/runner_internal.h"
+#include "node/runner/starts.h"
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
 #include "state/homes/homes.h"
@@ -50,6 +52,36 @@ void starts_dispatch(struct runner *runner, struct attempt *attempt)
         attempt_give_back(runner, attempt, REASON_CAPACITY);
     else
         instances_watch(runner);
+}
+
+void starts_launch(struct runner *runner, struct attempt *attempt, bool leaves_sandbox_first)
+{
+    if (leaves_sandbox_first)
+        first_start_hold(runner, attempt);
+    else
+        starts_dispatch(runner, attempt);
+}
+
+bool starts_check_held(struct runner *runner, struct attempt *attempt, bool is_ready)
+{
+    if (attempt->phase != ATTEMPT_QUEUED) {
+        attempt_started(runner, attempt); /* it only leaves the dispatcher */
+        attempts_reap(&runner->attempts, attempt);
+        return false;
+    }
+
+    const bool is_still_ours = !attempt->given_up && lease_is_held(runner);
+    if (runner->stage != RUNNER_OPEN)
+        attempt_give_back(runner, attempt, REASON_SHUTDOWN);
+    else if (attempt->cancel != REASON_NONE && attempt->cancel != REASON_NODE_LOSS)
+        attempt_never_ran(runner, attempt, RUN_CANCELLED, attempt->cancel, "");
+    else if (!is_ready || !is_still_ours)
+        attempt_give_back(runner, attempt, REASON_NO_NODE);
+    else if (attempt->cancel == REASON_NODE_LOSS)
+        attempt_give_back(runner, attempt, REASON_NODE_LOSS);
+    else
+        return true;
+    return false;
 }
 
 static void start(struct runner *runner, struct attempt *attempt, const struct open_run *run)
@@ -105,10 +137,10 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
     }
     attempt->runs_alone = dispatcher_can_abandon(attempt) && strikes_suspect(runner, run);
     attempt->cluster_id = cluster_id_of(runner);
-    if (leaves_sandbox_first)
-        first_start_hold(runner, attempt);
+    if (attempt->context != NULL)
+        mail_fetch_and_launch(runner, attempt, leaves_sandbox_first);
     else
-        starts_dispatch(runner, attempt);
+        starts_launch(runner, attempt, leaves_sandbox_first);
 }
 
 static bool is_internal(const struct open_run *run)

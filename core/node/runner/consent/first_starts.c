@@ -6,27 +6,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/invariant.h"
 #include "node/runner/consent/consent.h"
-
-static void go_on(struct runner *runner, struct attempt *attempt, bool is_committed)
-{
-    if (attempt->phase != ATTEMPT_QUEUED) {
-        attempt_started(runner, attempt); /* it only leaves the dispatcher */
-        attempts_reap(&runner->attempts, attempt);
-        return;
-    }
-
-    const bool is_still_ours = !attempt->given_up && lease_is_held(runner);
-    if (runner->stage != RUNNER_OPEN)
-        attempt_give_back(runner, attempt, REASON_SHUTDOWN);
-    else if (attempt->cancel != REASON_NONE && attempt->cancel != REASON_NODE_LOSS)
-        attempt_never_ran(runner, attempt, RUN_CANCELLED, attempt->cancel, "");
-    else if (!is_committed || !is_still_ours)
-        attempt_give_back(runner, attempt, REASON_NO_NODE);
-    else if (attempt->cancel == REASON_NODE_LOSS)
-        attempt_give_back(runner, attempt, REASON_NODE_LOSS);
-    else
-        starts_dispatch(runner, attempt);
-}
+#include "node/runner/starts.h"
 
 /* NULL: the end. */
 static struct attempt *take_attempt(struct runner *runner, struct reader *tokens)
@@ -41,7 +21,8 @@ static void release(struct runner *runner, bool is_committed)
     struct buffer *proposed = &runner->consent->proposed;
     struct reader tokens = reader_of(proposed->data, proposed->size);
     for (struct attempt *attempt; (attempt = take_attempt(runner, &tokens)) != NULL;)
-        go_on(runner, attempt, is_committed);
+        if (starts_check_held(runner, attempt, is_committed))
+            starts_dispatch(runner, attempt);
 
     buffer_clear(proposed);
     attempts_wake(&runner->attempts); /* the loop sends the reports */
