@@ -22,7 +22,9 @@ void recipients_note_reply(struct recipients *r, const char *line, size_t size)
     if (!r->is_waiting || size == 0 || r->classes[r->asked - 1] != 0) {
         return;
     }
-    r->classes[r->asked - 1] = line[0];
+    /* Some servers say "too many recipients" with 552 instead of 452 (RFC 5321, section 4.5.3.1.10). */
+    const bool is_too_many = size >= 3 && memcmp(line, "552", 3) == 0;
+    r->classes[r->asked - 1] = is_too_many ? TEMPORARY : line[0];
     if ((line[0] == TEMPORARY || line[0] == PERMANENT) && r->reply[0] == '\0') {
         r->named = r->asked - 1;
         memcpy(r->reply, line, size < sizeof(r->reply) - 1 ? size : sizeof(r->reply) - 1);

@@ -94,9 +94,12 @@ static size_t on_reply(char *line, size_t one, size_t size, void *arg)
     struct transfer *t = arg;
     const struct chronos_host *host = t->sender->host;
     bool is_refusal = line[0] == '4' || line[0] == '5';
+    const bool is_farewell = strncmp(line, "221", 3) == 0; /* as the last line, it would hide a refusal */
 
     (void)one; /* always 1 */
-    (void)host->ops->output(host, t->task.token, CHRONOS_STREAM_STDOUT, line, size);
+    if (!is_farewell) {
+        (void)host->ops->output(host, t->task.token, CHRONOS_STREAM_STDOUT, line, size);
+    }
     recipients_note_reply(&t->recipients, line, size);
     login_note_reply(&t->login, line, size);
     t->has_reply = true;
@@ -104,8 +107,7 @@ static size_t on_reply(char *line, size_t one, size_t size, void *arg)
         size_t kept = size < sizeof(t->refusal) - 1 ? size : sizeof(t->refusal) - 1;
         memcpy(t->refusal, line, kept);
         t->refusal[strcspn(t->refusal, "\r\n")] = '\0';
-    } else if (!is_refusal &&
-               strncmp(line, "221", 3) != 0) { /* the session continues, for example with another recipient */
+    } else if (!is_refusal && !is_farewell) { /* the session continues, for example with another recipient */
         t->refusal[0] = '\0';
     }
     return size;

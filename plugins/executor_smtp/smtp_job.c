@@ -44,6 +44,14 @@ static int32_t check_address(const char *option, const char *text, bool saving, 
     if (is_address(text) || (saving && text_has_secret(text))) {
         return CHRONOS_OK;
     }
+    for (const char *at = text; *at != '\0'; at++) {
+        if ((unsigned char)*at > 0x7f) {
+            return plugin_error(err, CHRONOS_INVALID, 0,
+                                "%s: write an address with only ASCII characters, and without a name; write an "
+                                "international domain in Punycode (xn--...)",
+                                option);
+        }
+    }
     return plugin_error(err, CHRONOS_INVALID, 0, "%s: write an address such as ops@example.com, without a name",
                         option);
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A mail server on a loopback port, for test_smtp.c: `smtp_server.py FOLDER plain|starttls|implicit [PORT]`. Prints its port. With PORT it needs no login. Writes each
 mail to FOLDER/mail as a reader sees it: envelope, decoded headers, text. Users: ops, ops@example.com and cram, with the password secret. Refuses the recipient
-nobody@example.com, and late@example.com the first time; never answers to slow@example.com. As Postfix does, it refuses the greeting
+nobody@example.com, many@example.com with 552, and late@example.com the first time; never answers to slow@example.com. As Postfix does, it refuses the greeting
 `short` at the recipient. The file FOLDER/offer, if there is one, has the mechanisms that it offers; CRAM-MD5 is only for the user cram."""
 import asyncio
 import email
@@ -41,6 +41,8 @@ class Handler:
             await asyncio.sleep(3600)
         if address == "nobody@example.com":
             return "550 5.1.1 nobody has no mailbox here"
+        if address == "many@example.com":
+            return "552 5.5.3 too many recipients"
         if address == "late@example.com" and not Handler.has_deferred:
             Handler.has_deferred = True
             return "450-4.2.0 greylisted\r\n450 4.2.0 try again later"

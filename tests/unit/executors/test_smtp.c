@@ -332,7 +332,7 @@ static void test_refusals_of_the_server(void **state)
 {
     struct world *w = world_new("plain");
     struct run_message message = notification(1, 0, "exit code 1");
-    struct job job = notifier(w, "none"), only = job, clear = job, closed = job;
+    struct job job = notifier(w, "none"), only = job, clear = job, closed = job, many = job;
     (void)state;
     job_tell(&job, &message);
     job_set(&job, "to", "nobody@example.com");
@@ -340,6 +340,13 @@ static void test_refusals_of_the_server(void **state)
     expect(r->message, "[progress: delivered 1 of 2; refused 2] 127.0.0.1:");
     expect(r->message, "refused the e-mail for <nobody@example.com>: 550 5.1.1 nobody has no mailbox here");
     assert_int_equal(r->result.retry, CHRONOS_RETRY_NO);
+    expect(read_mail(w), "-> ops@example.com\n");
+
+    job_tell(&many, &message);
+    job_set(&many, "to", "many@example.com");
+    r = send_mail(w, &many, CHRONOS_OUTCOME_FAILED);
+    expect(r->message, "552 5.5.3 too many recipients");
+    assert_int_not_equal(r->result.retry, CHRONOS_RETRY_NO);
     expect(read_mail(w), "-> ops@example.com\n");
 
     job_tell(&only, &message);
@@ -387,6 +394,7 @@ static void test_validate(void **state)
         {"from", "ops", "from: write an address"},
         {"to", "a@b,c@d", "to: write an address"},
         {"to", "a@b>", "to: write an address"},
+        {"to", "j\xc3\xb6rg@b", "only ASCII characters"},
         {"to", "@b", "to: write an address"},
         {"host", "mail/x", "host: "},
         {"host", "user@mail", "host: "},
