@@ -20,7 +20,7 @@ class Case(CtlCase):
 
     def notifier(self, name, *flags):
         receiver = self.enterContext(Receiver())
-        self.ctl("notifier", "set", name, "--on", "recommended", "--webhook", receiver.url + "/", *flags)
+        self.ctl("notifier", "set", name, "--webhook", receiver.url + "/", *flags)
         return lambda: [json.loads(body)["text"] for *_, body in receiver.received]
 
     def problems(self):
@@ -128,6 +128,22 @@ class EditedCrontab(Case):
         self.assertEqual(self.out("audit", "list", "-o", "json").count('"node.report_crontab"'), 1)
         self.node.post(f"/api/v1/problems/{self.problems()[0]['id']}/dismiss", {"comment": "known"})
         self.assertEqual((self.report(cause="it differs"), self.problems()), (True, []))
+
+    def test_the_tag_of_the_cluster_gets_its_problems_and_no_job(self):
+        self.node.create(name="backup", schedule="@daily", command="false")
+        root, team = self.notifier("root", "--tag", "chronos=cluster"), self.notifier("team", "--tag", "chronos=cluster", "--tag", "team=a")
+        self.node.ended(self.node.trigger("backup")["id"])
+        self.report(cause="it differs", job="")
+        self.ctl("node", "drain", "node-1")
+        self.node.clock.set(self.node.clock.now() + 3600)
+        self.node.clock.step(120)
+        self.assertEqual({one["kind"]: one["alert"]["state"] for one in self.problems() if one["job_name"] is None},
+                         {"crontab": "delivered", "node_drained": "delivered"})
+
+        self.ctl("node", "drain", "node-1", "--undo")
+        self.node.clock.step(120)
+        self.assertRegex("".join(root()), "(?s)was edited.*node-1 is still drained.*Closed: node node-1")
+        self.assertEqual((len(root()), "backup" in "".join(root()), team()), (3, False, []))
 
     def test_bad_reports(self):
         for body in ({}, {"crontab": "a\nb"}, {"crontab": "a", "cause": 513 * "x"}, {"crontab": 1}):

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "lib/base/text/json_scan.h"
+#include "state/health/cluster_tag.h"
 #include "state/rows/members.h"
 #include "state/problems/system.h"
 #include "state/sources/record.h"
@@ -220,6 +221,9 @@ enum status state_find_selected(struct state_view *view, uint64_t serial, struct
 {
     struct job_spec spec;
     struct job_row row;
+    const bool has_only_tags = names.size == 0 && tags.size > 0;
+    if (problem_serial_is_system(serial) && has_only_tags && tags_select_cluster(tags))
+        return STATUS_OK;
     if (problem_serial_is_system(serial) && system_kind_of(serial) == SYSTEM_CRONTAB && names.size == 0)
         TRY(find_job_of_crontab(view, serial, &serial, err));
     if (problem_serial_is_system(serial) && names.size == 0) {

@@ -66,7 +66,7 @@ class ImportCron(InstalledCase):
 
     def test_a_refusal_changes_nothing(self):
         said = self.shell("echo n | script -qec 'chronos-setup import-cron' /dev/null", 1)
-        self.assertRegex(" ".join(said.split()), "The test failed,.* so no mail.*only the end of a long output.*Users to allow: root, ann Each administrator.*Nothing has changed")
+        self.assertRegex(" ".join(said.split()), "The test failed,.* so no mail.*Root gets no mail about problems.*can name several jobs.*Users to allow: root, ann Each administrator.*Nothing has changed")
         self.assertIn("add --yes", self.shell("chronos-setup import-cron", 2))
         self.assertIn("unknown argument --udno", self.shell("chronos-setup import-cron --udno", 2))
         self.assertIn("as root", self.shell(f"runuser -u ann -- {IMPORT}", 1))

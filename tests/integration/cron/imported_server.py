@@ -86,7 +86,7 @@ class Mail(InstalledCase):
                 server.shell(f"crontab -u {user} lines")
             server.shell("systemctl start cron")
         said = imported.shell(IMPORT, timeout_s=600)
-        self.assertEqual(said.count("The test mail was sent"), len(USERS), said)
+        self.assertEqual(said.count("The test mail was sent"), len(USERS) + 1, said)
         self.assertLess(time.time(), due)
 
         wait_until(due + 5)
@@ -133,7 +133,7 @@ class Server(InstalledCase):
         self.shell("echo Wants=multi-user.target >>/etc/systemd/system/guest.target; ln -sf /usr/share/zoneinfo/UTC /etc/localtime")
 
     def add_notifier(self):
-        self.shell(f"chronosctl notifier set all --on recommended --command 'echo \"$CHRONOS_EVENT_TEXT\" >>{MESSAGES}'")
+        self.shell(f"chronosctl notifier set all --command 'echo \"$CHRONOS_EVENT_TEXT\" >>{MESSAGES}'")
 
     def messages(self):
         return self.shell(f"cat {MESSAGES} 2>/dev/null || :")
@@ -195,7 +195,7 @@ class Server(InstalledCase):
         self.shell(UPGRADE, timeout_s=600)
         self.server.await_ready()
 
-        self.assertRegex(self.shell(IMPORT), "nothing to import.\n9 jobs of this machine alert nobody")
+        self.assertRegex(self.shell(IMPORT), "(?s)nothing to import.\nMail:\n  The new notifier mail-cluster .*\n9 jobs of this machine alert nobody")
         self.await_check()
         self.assertEqual((self.shell(CRONTABS), crontab_problems(self.server)), (marked, {}))
         self.assertEqual([(job["version"], job["catchup_window"]) for job in self.server.ask("job list")["jobs"]], [(1, "1h")] * len(jobs))

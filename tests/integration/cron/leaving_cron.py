@@ -98,6 +98,8 @@ class LeavingCron(InstalledCase):
         nodes[1].shell("install /bin/true /srv/only-here; echo '0 0 1 1 * root /srv/only-here' >/etc/cron.d/shop")
         for node in reversed(nodes):
             node.shell("chronos-setup import-cron --yes")
+        of_cluster = "chronosctl notifier list -o name | grep mail-cluster"
+        self.assertEqual(nodes[0].shell(of_cluster), "mail-cluster\n")
 
         for name, node in (("hostname", nodes[2]), ("hostname-2", nodes[1]), ("hostname-3", nodes[0])):
             self.assertIn(node.name, nodes[0].shell(f"chronosctl job trigger {name} --wait").split())
@@ -105,6 +107,7 @@ class LeavingCron(InstalledCase):
         nodes[1].path("/etc/cron.d/copy").write_text(nodes[0].shell("crontab -l").replace("hostname", "root hostname"))
         nodes[1].shell("chmod 644 /etc/cron.d/copy; chronos-setup import-cron --undo --yes")
         self.assertEqual(nodes[1].shell("chronosctl job list -o name").split(), ["hostname", "hostname-3"])
+        self.assertEqual(nodes[1].shell(of_cluster), "mail-cluster\n")
 
         restore = line_of(nodes[2].shell("apt-get remove -y chronos chronosctl"), "sed -i")
         self.assertEqual(nodes[2].shell(f"{restore}; crontab -l"), "0 0 1 1 * hostname\n")
@@ -120,6 +123,7 @@ class LeavingCron(InstalledCase):
         # Another node sends the mail only while the machine is away.
         cedar.shell("systemctl stop chronos")
         alder.wait_until("chronosctl notifier test mail-ann --wait && grep 'sample failed' /var/mail/ann")
+        alder.wait_until("chronosctl notifier test mail-cluster --wait")
         cedar.shell("systemctl start chronos")
         cedar.await_ready()
         cedar.shell("chronosctl job trigger hostname --wait")

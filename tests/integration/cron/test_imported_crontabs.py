@@ -91,7 +91,7 @@ class ImportedCrontabs(InstalledCase):
         self.assertEqual((self.mails(""), self.shell("chronosctl notifier list -o name")), ([], ""))
 
         said = self.shell(IMPORT)
-        self.assertEqual((said.count("The test mail was sent"), self.shell("chronos-setup allow-user")), (2, "ann\n"))
+        self.assertEqual((said.count("The test mail was sent"), self.shell("chronos-setup allow-user")), (3, "ann\n"))
         self.shell("for job in date hostname whoami uname; do chronosctl job trigger $job --wait; done")
         call = "ann -FCronDaemon -i -B8BITMIME -oem "
         self.assertEqual(wait_for(lambda: self.mails("whoami"), "the owner's mail"), [(call + "ann", "root (Cron Daemon)", "ann")])
@@ -100,12 +100,32 @@ class ImportedCrontabs(InstalledCase):
 
         self.shell("crontab -u ann -r")
         self.check()
-        wait_for(lambda: self.mails("was edited after its import"), "the mail about the crontab")
+        wait_for(lambda: len(self.mails("was edited after its import")) == 2, "the mails about the crontab")
+        self.assertIn((call + "root", "root (Cron Daemon)", "root"), self.mails("was edited after its import"))
 
         self.assertIn("2 jobs of this machine alert nobody", said)
         self.assertEqual(self.shell(SUDO + line_of(said, "List them").split(":", 1)[1] + " -o name").split(), ["date", "hostname"])
         self.shell(SUDO + line_of(said, "Get alerts").split(":", 1)[1].replace("ADDRESS", "ops@example.org").replace("SERVER", "localhost"))
         self.assertNotIn("nobody", self.shell(IMPORT))
+
+    def test_mail_of_root(self):
+        self.node.path("/usr/sbin/sendmail").write_text(SENDMAIL)
+        self.shell("chmod 755 /usr/sbin/sendmail; mkdir -m 1777 /srv/mail; rm -f /etc/cron.d/*; echo '0 0 1 1 * seq 100000; false' | crontab -")
+        self.assertIn("mail-cluster mails problems of nodes and of the cluster to root, through sendmail as root", self.shell(IMPORT))
+        self.assertNotIn("Mail:", self.shell(IMPORT))
+        self.shell("chronosctl notifier delete mail-cluster")  # as after an import by 0.9.0
+        self.assertIn("mail-cluster: The test mail was sent", self.shell(IMPORT))
+
+        self.shell("for one in root cluster; do chronosctl notifier set mail-$one --group-wait 0s; done; chronosctl job trigger $(chronosctl job list -o name)")
+        wait_for(lambda: self.mails("".join(f"\n{number}" for number in range(1, 100001))), "the whole output")
+        self.shell("crontab -l | sed s/false/true/ | crontab -")
+        self.check()
+        wait_for(lambda: self.mails("was edited after its import"), "the mail about the crontab")
+        sent = [len(self.node.ask(f"run list --job notifier:mail-{one}")["executions"]) for one in ("root", "cluster")]
+        self.assertEqual(sent, [2, 2], "a test, and either the failure or the edit")
+
+        self.assertIn("no more mail about the cluster: mail-cluster", self.shell(UNDO))
+        self.assertEqual(self.shell("chronosctl notifier list -o name"), "mail-root\n")
 
     def test_further_edits(self):
         self.node.path("/usr/sbin/sendmail").write_text(SENDMAIL)

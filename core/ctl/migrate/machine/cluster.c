@@ -91,6 +91,18 @@ const cJSON *machine_job_of(const struct machine *machine, const struct moved_li
     return map_get(&machine->jobs_by_key, line->key, strlen(line->key));
 }
 
+bool machine_has_imported_job(const struct machine *machine, bool of_other_machine)
+{
+    const cJSON *job;
+    cJSON_ArrayForEach(job, json_get(machine->job_list, "jobs")) {
+        const cJSON *tags = json_get(job, "tags");
+        const bool is_other = !json_has_string(tags, MACHINE_TAG, machine->host_name);
+        if (json_get(tags, LINE_TAG) != NULL && is_other == of_other_machine)
+            return true;
+    }
+    return false;
+}
+
 int machine_delete_jobs(const cJSON *jobs)
 {
     if (cJSON_GetArraySize(jobs) == 0)

@@ -69,9 +69,9 @@ void edits_describe(const struct machine *machine, const cJSON *edits, enum edit
         buffer_appendf(out, " (to change the mail, undo and repeat the import on %s, which replaces all its jobs)",
                        machine->host_name);
     else if (kind >= EDIT_MARKED_LINE)
-        buffer_appendf(out,
-                       " (make the change in the %s, then run `chronosctl problem dismiss PROBLEM --comment done`)",
-                       is_one ? "job" : "jobs");
+        buffer_appendf(
+            out, " (an administrator must change the %s, then run `chronosctl problem dismiss PROBLEM --comment done`)",
+            is_one ? "job" : "jobs");
 }
 
 void edits_advise(const cJSON *edits, enum edit_kind kind, char out[EDIT_COMMAND_SIZE])

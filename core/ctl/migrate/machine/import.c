@@ -315,12 +315,38 @@ static int ask(const struct import *import)
     return machine_confirm(import->machine, question);
 }
 
+/* Says what mail there will be. See notifiers_prepare. */
+static int prepare_mail(const struct import *import, cJSON *created)
+{
+    auto_json cJSON *users = cJSON_Duplicate(import->users, true);
+    const cJSON *user;
+    cJSON_ArrayForEach(user, import->allowed)
+        if (!cJSON_AddItemToArray(users, cJSON_CreateString(user->valuestring)))
+            return complain_no_memory();
+    return notifiers_prepare(import->machine, import->new_jobs, users, created, import->notifiers);
+}
+
+/* A machine whose lines an earlier release has moved lacks the mail about the cluster. */
+static int offer_cluster_mail(const struct import *import)
+{
+    if (!machine_has_imported_job(import->machine, false) || !machine_can_ask(import->machine))
+        return EXIT_CODE_OK;
+
+    int code = prepare_mail(import, NULL);
+    if (code != EXIT_CODE_OK || cJSON_GetArraySize(import->notifiers) == 0)
+        return code;
+
+    code = machine_confirm(import->machine, "Create this notifier?");
+    if (code != EXIT_CODE_OK)
+        return code;
+    return notifiers_create_planned(import->machine, import->notifiers, import->new_jobs);
+}
+
 /* The notifiers must exist for their test, so a refusal deletes them again. */
 static int test_mail_and_ask(const struct import *import)
 {
     auto_json cJSON *created = cJSON_CreateArray();
-    int code = notifiers_prepare(import->machine, import->new_jobs, machine_can_ask(import->machine), created,
-                                 import->notifiers);
+    int code = prepare_mail(import, created);
     if (code == EXIT_CODE_OK)
         code = ask(import);
     if (code == EXIT_CODE_OK || cJSON_GetArraySize(created) == 0)
@@ -398,6 +424,7 @@ static int run_steps(struct import *import)
     (void)watch_show_edits(machine); /* a crontab that cannot be read has stopped the import already */
     if (import->line_count == 0) {
         say_line(machine->invocation, "There is nothing to import.");
+        code = offer_cluster_mail(import);
     } else {
         code = test_mail_and_ask(import);
         if (code != EXIT_CODE_OK)

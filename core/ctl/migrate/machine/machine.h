@@ -78,6 +78,8 @@ int machine_check_leader(const struct machine *machine);
 /* Replaces the list of jobs by the leader's present one. */
 int machine_read_jobs(struct machine *machine);
 const cJSON *machine_job_of(const struct machine *machine, const struct moved_line *line); /* NULL: it has none */
+/* Whether the cluster has a job that was imported on this machine, or on another one. */
+bool machine_has_imported_job(const struct machine *machine, bool of_other_machine);
 /* `jobs`: an array of names or ids. */
 int machine_delete_jobs(const cJSON *jobs);
 
@@ -137,10 +139,16 @@ int machine_confirm(const struct machine *machine, const char *question);
 /* --- notifiers.c --- */
 
 /* Says what mail the new `jobs` will get, and gives them the tags for that. It adds the notifiers that need an allowed
- * user to `planned`. With `creates`, it creates and tests the other ones, and adds their names to `created`. */
-int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool creates, cJSON *created, cJSON *planned);
-/* Creates and tests those of `planned` that one of the `jobs` needs. */
+ * user to `planned`, among them one for the problems of the cluster. `users` are those that will be allowed. If the
+ * import can ask, it creates and tests the other notifiers, and adds their names to `created`. */
+int notifiers_prepare(const struct machine *machine, const cJSON *jobs, const cJSON *users, cJSON *created,
+                      cJSON *planned);
+/* Creates and tests those of `planned` that the cluster or one of the `jobs` needs. */
 int notifiers_create_planned(const struct machine *machine, const cJSON *planned, const cJSON *jobs);
+/* Returns the notifier that an import has created for the problems of the cluster, or NULL. */
+const cJSON *notifiers_find_cluster_mail(const cJSON *notifiers);
+/* Whether the import has given the job a notifier whose only recipient is root. */
+bool job_mails_only_root(const cJSON *job);
 /* Counts the imported jobs of this machine whose failure would reach nobody, and says how to change that. */
 void say_jobs_that_alert_nobody(const struct machine *machine);
 

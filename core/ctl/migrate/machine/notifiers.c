@@ -2,7 +2,9 @@
  *
  * If cron can send mail, each user and MAILTO gets a notifier that runs cron's mail program as that user. It can be
  * created only after root has allowed the user. Otherwise each MAILTO gets a notifier for the mail server on port 25.
- */
+ *
+ * Those notifiers have tags, so they report no node that is down. One further notifier mails such problems to root, for
+ * all machines of the cluster. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -15,8 +17,11 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/crontab/daemon.h"
+#include "state/health/cluster_tag.h"
 
 #define MAIL_TAG "crontab-mail" /* joins jobs to such a notifier: USER@NODE/MAILTO, or USER@NODE/MAILTO/MAILFROM */
+/* The description of the notifier for the problems of the cluster. --undo deletes only a notifier that has it. */
+#define CLUSTER_MAIL "Mails the problems of nodes and of the cluster. Made by chronos-setup import-cron."
 
 enum { NOTIFIERS_KEPT_FREE = 10 }; /* for the administrator */
 
@@ -228,27 +233,38 @@ static bool has_room(const struct mailing *mailing)
     return cJSON_GetArraySize(mailing->stored) + new_count < NOTIFIERS_MAX - NOTIFIERS_KEPT_FREE;
 }
 
+static const char *program_words(const struct cron_mail *mail)
+{
+    return mail->program != NULL ? "cron's mail command" : "sendmail";
+}
+
+/* Returns the new element of `planned`, which lacks its tags. NULL: out of memory. */
+static cJSON *add_planned(const struct mailing *mailing, const char *name, const char *user, const char *command)
+{
+    cJSON *notifier = cJSON_CreateObject();
+    bool is_whole = cJSON_AddItemToArray(mailing->planned, notifier);
+    is_whole &= cJSON_AddStringToObject(notifier, "name", name) != NULL;
+
+    cJSON *config = cJSON_AddObjectToObject(notifier, "config");
+    is_whole &= cJSON_AddStringToObject(config, "command", command) != NULL;
+    is_whole &= cJSON_AddFalseToObject(config, "strict") != NULL; /* It may be cron's own mail command. */
+    is_whole &= cJSON_AddStringToObject(config, "user", user) != NULL;
+    is_whole &= cJSON_AddStringToObject(config, "cwd", "/") != NULL;
+    return is_whole ? notifier : NULL;
+}
+
 /* `job` is the first one that needs the notifier. False: out of memory. */
-static bool add_planned(const struct mailing *mailing, const struct cron_mail *mail, const char *command,
-                        const cJSON *job)
+static bool add_planned_for_job(const struct mailing *mailing, const struct cron_mail *mail, const char *command,
+                                const cJSON *job)
 {
     char name[MAIL_NAME_SIZE];
     mail_notifier_name(mail->to, name);
     choose_name(mailing, name);
     say_line(mailing->invocation, "  The new notifier %s mails failures and output to %s, through %s as %s.", name,
-             mail->to, mail->program != NULL ? "cron's mail command" : "sendmail", mail->user);
+             mail->to, program_words(mail), mail->user);
 
-    cJSON *notifier = cJSON_CreateObject();
-    bool is_whole = cJSON_AddItemToArray(mailing->planned, notifier);
-    is_whole &= cJSON_AddStringToObject(notifier, "name", name) != NULL;
-    is_whole &= cJSON_AddItemToObject(notifier, "tags", cJSON_Duplicate(json_get(job, "tags"), true));
-
-    cJSON *config = cJSON_AddObjectToObject(notifier, "config");
-    is_whole &= cJSON_AddStringToObject(config, "command", command) != NULL;
-    is_whole &= cJSON_AddFalseToObject(config, "strict") != NULL; /* It may be cron's own mail command. */
-    is_whole &= cJSON_AddStringToObject(config, "user", mail->user) != NULL;
-    is_whole &= cJSON_AddStringToObject(config, "cwd", "/") != NULL;
-    return is_whole;
+    cJSON *notifier = add_planned(mailing, name, mail->user, command);
+    return notifier != NULL && cJSON_AddItemToObject(notifier, "tags", cJSON_Duplicate(json_get(job, "tags"), true));
 }
 
 static int plan_for_program(struct mailing *mailing, const cJSON *job, const struct cron_mail *mail)
@@ -282,9 +298,14 @@ static int plan_for_program(struct mailing *mailing, const cJSON *job, const str
     if (stored != NULL)
         say_line(mailing->invocation, "  The notifier %s exists, and reports the new jobs of %s, too.",
                  json_get_text(stored, "name"), mail->user);
-    else if (!add_planned(mailing, mail, command.data, job))
+    else if (!add_planned_for_job(mailing, mail, command.data, job))
         return complain_no_memory();
     return EXIT_CODE_OK;
+}
+
+static bool is_cluster_mail(const cJSON *notifier)
+{
+    return json_has_string(notifier, "description", CLUSTER_MAIL);
 }
 
 static int create_planned(const struct machine *machine, const cJSON *notifier)
@@ -300,11 +321,15 @@ static int create_planned(const struct machine *machine, const cJSON *notifier)
         return complain_no_memory();
 
     /* clang-format off */
-    const char *const words[] = {
+    const char *const for_jobs[] = {
         "notifier", "set", name, "--executor=shell", "--config", config.data, "--on=recommended,success",
         "--skip-empty", "--last-lines", mail_tag, mailto != NULL ? mailto_tag : NULL, NULL};
+    const char *const for_cluster[] = {
+        "notifier", "set", name, "--executor=shell", "--config", config.data, "--tag", CLUSTER_TAG,
+        "--description", CLUSTER_MAIL, NULL};
     /* clang-format on */
-    auto_child struct child creation = child_run(CHRONOSCTL, words, NULL, NULL);
+    auto_child struct child creation =
+        child_run(CHRONOSCTL, is_cluster_mail(notifier) ? for_cluster : for_jobs, NULL, NULL);
     if (creation.code != EXIT_CODE_OK)
         return child_report(&creation);
 
@@ -323,6 +348,8 @@ static int create_planned(const struct machine *machine, const cJSON *notifier)
 
 static bool is_needed(const cJSON *notifier, const cJSON *jobs)
 {
+    if (is_cluster_mail(notifier))
+        return true;
     return find_by_mail_tag(jobs, json_get_text(json_get(notifier, "tags"), MAIL_TAG)) != NULL;
 }
 
@@ -335,6 +362,93 @@ int notifiers_create_planned(const struct machine *machine, const cJSON *planned
             return code;
     }
     return EXIT_CODE_OK;
+}
+
+/* --- the problems of the cluster --- */
+
+static bool reports_problems(const cJSON *notifier)
+{
+    const cJSON *events = json_get(notifier, "on");
+    return list_has(events, "failed") || list_has(events, "held");
+}
+
+/* Returns a notifier with which somebody has already chosen the mail about the cluster, or NULL. */
+static const cJSON *find_cluster_notifier(const cJSON *notifiers)
+{
+    const cJSON *notifier;
+    cJSON_ArrayForEach(notifier, notifiers) {
+        const cJSON *tags = json_get(notifier, "tags");
+        if (cJSON_GetArraySize(tags) == 1 && json_has_string(tags, CLUSTER_TAG_KEY, CLUSTER_TAG_VALUE))
+            return notifier;
+
+        const bool mails_all = cJSON_GetArraySize(tags) == 0 && json_has_string(notifier, "executor", "smtp");
+        if (mails_all && reports_problems(notifier))
+            return notifier;
+    }
+    return NULL;
+}
+
+static bool can_mail_root(const struct mailing *mailing, const cJSON *users)
+{
+    const bool cron_mails = mailing->has_program && !mailing->is_turned_off;
+    return cron_mails && cJSON_GetArraySize(users) > 0 && has_room(mailing);
+}
+
+static void describe_cluster_notifier(const struct mailing *mailing, const cJSON *notifier, const cJSON *users)
+{
+    say_line(mailing->invocation, "  The notifier %s exists, and reports the problems of nodes and of the cluster.",
+             json_get_text(notifier, "name"));
+
+    const char *user = json_get_string(json_get(notifier, "config"), "user");
+    if (is_cluster_mail(notifier) && user != NULL && !list_has(users, user))
+        say_line(mailing->invocation,
+                 "    This machine can report that another node is down only after: sudo chronos-setup allow-user %s",
+                 user);
+}
+
+/* Sendmail needs an allowed user, and this mail is no reason to allow root. So any of the `users` can send it. */
+static int plan_cluster_mail(const struct mailing *mailing, const cJSON *users)
+{
+    const cJSON *stored = find_cluster_notifier(mailing->stored);
+    if (stored != NULL) {
+        describe_cluster_notifier(mailing, stored, users);
+        return EXIT_CODE_OK;
+    }
+
+    auto_buffer struct buffer command = {.limit = JOB_DOCUMENT_MAX};
+    const char *user = list_has(users, "root") ? "root" : cJSON_GetStringValue(cJSON_GetArrayItem(users, 0));
+    const struct cron_mail mail = {mailing->machine->cron.flavour, mailing->program, user, "root", mailing->mailfrom};
+    if (!can_mail_root(mailing, users) || !cron_mail_write_command(&mail, &command)) {
+        say_line(mailing->invocation, "  Root gets no mail about problems of nodes and of the cluster, such as a full "
+                                      "disk. See \"Set up mail\" in the manual.");
+        return EXIT_CODE_OK;
+    }
+
+    char name[MAIL_NAME_SIZE] = "mail-cluster";
+    choose_name(mailing, name);
+    say_line(mailing->invocation,
+             "  The new notifier %s mails problems of nodes and of the cluster to root, through %s as %s.", name,
+             program_words(&mail), user);
+
+    cJSON *notifier = command.failed == STATUS_OK ? add_planned(mailing, name, user, command.data) : NULL;
+    if (notifier == NULL || cJSON_AddStringToObject(notifier, "description", CLUSTER_MAIL) == NULL)
+        return complain_no_memory();
+    return EXIT_CODE_OK;
+}
+
+const cJSON *notifiers_find_cluster_mail(const cJSON *notifiers)
+{
+    const cJSON *notifier;
+    cJSON_ArrayForEach(notifier, notifiers)
+        if (is_cluster_mail(notifier))
+            return notifier;
+    return NULL;
+}
+
+bool job_mails_only_root(const cJSON *job)
+{
+    const char *mailto = strchr(json_get_text(json_get(job, "tags"), MAIL_TAG), '/');
+    return mailto != NULL && (strcmp(mailto, "/root") == 0 || strncmp(mailto, "/root/", strlen("/root/")) == 0);
 }
 
 /* --- all jobs --- */
@@ -385,8 +499,7 @@ static void say_differences(const struct mailing *mailing)
     struct invocation *invocation = mailing->invocation;
     const bool has_planned = cJSON_GetArraySize(mailing->planned) > 0;
     if (has_planned || mailing->has_new)
-        say_line(invocation, "  Unlike cron's, a mail can name several jobs, and has only the end of a long output. "
-                             "Equal failures send one mail.");
+        say_line(invocation, "  Unlike cron's, a mail can name several jobs. Equal failures send one mail.");
     if (has_planned)
         say_line(invocation, "  Each new notifier sends a test mail after you agree.");
     if (has_planned && mailing->has_other_nodes)
@@ -403,11 +516,9 @@ static void say_differences(const struct mailing *mailing)
     say_reasons(invocation, "These jobs lose the mail that cron sends for their lines:", mailing->losses);
 }
 
-int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool creates, cJSON *created, cJSON *planned)
+int notifiers_prepare(const struct machine *machine, const cJSON *jobs, const cJSON *users, cJSON *created,
+                      cJSON *planned)
 {
-    if (cJSON_GetArraySize(jobs) == 0)
-        return EXIT_CODE_OK;
-
     auto_json cJSON *list = NULL;
     int code = rest_list(machine->invocation, "/api/v1/notifiers?consistent=true", "notifiers", 0, &list);
     if (code != EXIT_CODE_OK)
@@ -418,7 +529,7 @@ int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool cre
     struct mailing mailing = {.machine = machine,
                               .invocation = machine->invocation,
                               .stored = json_get(list, "notifiers"),
-                              .creates = creates,
+                              .creates = machine_can_ask(machine),
                               .created = created,
                               .planned = planned,
                               .has_other_nodes = machine->has_other_nodes,
@@ -428,9 +539,15 @@ int notifiers_prepare(const struct machine *machine, const cJSON *jobs, bool cre
     cron_daemon_read("", &daemon);
     read_mail_options(&daemon, &mailing);
 
+    const bool lacks_cluster_mail = find_cluster_notifier(mailing.stored) == NULL && can_mail_root(&mailing, users);
+    if (cJSON_GetArraySize(jobs) == 0 && !lacks_cluster_mail)
+        return EXIT_CODE_OK;
+
     say_line(machine->invocation, "Mail:");
     for (const cJSON *job = jobs->child; job != NULL && code == EXIT_CODE_OK; job = job->next)
         code = plan_for_job(&mailing, job);
+    if (code == EXIT_CODE_OK)
+        code = plan_cluster_mail(&mailing, users);
     if (code == EXIT_CODE_OK)
         say_differences(&mailing);
     return code;
@@ -449,9 +566,8 @@ bool notifiers_select_job(const cJSON *notifiers, const cJSON *job)
 {
     const cJSON *notifier;
     cJSON_ArrayForEach(notifier, notifiers) {
-        const cJSON *tags = json_get(notifier, "tags"), *events = json_get(notifier, "on");
-        const bool reports = list_has(events, "failed") || list_has(events, "held");
-        if (reports && cJSON_GetArraySize(tags) > 0 && has_tags(job, tags))
+        const cJSON *tags = json_get(notifier, "tags");
+        if (reports_problems(notifier) && cJSON_GetArraySize(tags) > 0 && has_tags(job, tags))
             return true;
     }
     return false;
@@ -476,7 +592,7 @@ void say_jobs_that_alert_nobody(const struct machine *machine)
              count == 1 ? "" : "s", count == 1 ? "s" : "");
     say_line(machine->invocation, "  List them:    sudo chronosctl job list %s --alerts-nobody", tag);
     say_line(machine->invocation,
-             "  Get alerts:   sudo chronosctl notifier set alerts --on recommended --last-lines --email ADDRESS "
+             "  Get alerts:   sudo chronosctl notifier set alerts --last-lines --email ADDRESS "
              "--sender root@%s --smtp smtp://SERVER",
              machine->mail_domain);
 }

@@ -27,15 +27,17 @@ bool cron_mail_write_command(const struct cron_mail *mail, struct buffer *out)
     if (mail->program != NULL && !is_plain(mail->program))
         return false;
 
-    buffer_append_string(out, "printf '%s\\n' ");
+    buffer_append_string(out, "{ printf '%s\\n' ");
     if (is_cronie)
         buffer_appendf(out, "'From: \"(Cron Daemon)\" <%s>'", from);
     else
         buffer_appendf(out, "'From: %s%s'", from, mail->from == NULL ? " (Cron Daemon)" : "");
     buffer_appendf(out, " 'To: %s' \"Subject: $CHRONOS_EVENT_SUBJECT\"", mail->to);
     buffer_append_string(out, " 'MIME-Version: 1.0' 'Content-Type: text/plain; charset=UTF-8'"
-                              " 'Content-Transfer-Encoding: 8bit' 'Auto-Submitted: auto-generated'"
-                              " '' \"$CHRONOS_EVENT_TEXT\" | ");
+                              " 'Content-Transfer-Encoding: 8bit' 'Auto-Submitted: auto-generated' ''; ");
+
+    /* grep copies the text from the standard input. That is empty on a node of 0.9.0, during a rolling upgrade. */
+    buffer_append_string(out, "grep -a '' || printf '%s\\n' \"$CHRONOS_EVENT_TEXT\"; } | ");
 
     if (mail->program != NULL)
         buffer_append_string(out, mail->program);

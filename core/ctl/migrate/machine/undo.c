@@ -2,6 +2,7 @@
  * because nothing else would do that work. */
 #include <stdio.h>
 
+#include "ctl/client/rest.h"
 #include "ctl/migrate/machine/machine.h"
 #include "ctl/terminal/card.h"
 #include "lib/base/cleanup.h"
@@ -187,16 +188,54 @@ static int undo_crontab(const struct machine *machine, struct machine_crontab *c
     return switch_end(&window, crontab, code);
 }
 
+/* --- the mail about the cluster --- */
+
+/* Sets the name of the notifier that the undo deletes, or "". It stays while another machine has imported jobs. */
+static int find_cluster_mail(const struct machine *machine, char ret_name[JOB_NAME_MAX + 1])
+{
+    ret_name[0] = '\0';
+    if (machine_has_imported_job(machine, true))
+        return EXIT_CODE_OK;
+
+    auto_json cJSON *list = NULL;
+    const int code = rest_list(machine->invocation, "/api/v1/notifiers?consistent=true", "notifiers", 0, &list);
+    const cJSON *notifier = notifiers_find_cluster_mail(json_get(list, "notifiers"));
+    (void)snprintf(ret_name, JOB_NAME_MAX + 1, "%s", json_get_text(notifier, "name"));
+    return code;
+}
+
+/* Removes what the import has added besides the jobs. `cluster_mail` is from find_cluster_mail. */
+static int end_import(struct machine *machine, const char *cluster_mail)
+{
+    show_lines_moved_by_hand(machine);
+    const int code = watch_end(machine);
+    if (code != EXIT_CODE_OK || cluster_mail[0] == '\0')
+        return code;
+
+    const char *const words[] = {"notifier", "delete", cluster_mail, NULL};
+    auto_child struct child deletion = child_run(CHRONOSCTL, words, NULL, NULL);
+    return child_report(&deletion);
+}
+
 int machine_undo(struct machine *machine)
 {
     size_t count = 0;
+    char cluster_mail[JOB_NAME_MAX + 1];
     int code = show_lines(machine, &count);
+    if (code == EXIT_CODE_OK)
+        code = find_cluster_mail(machine, cluster_mail);
     if (code != EXIT_CODE_OK)
         return code;
-    if (count == 0) {
+
+    if (count == 0)
         say_line(machine->invocation, "No line of this machine is imported.");
-        show_lines_moved_by_hand(machine);
-        return watch_end(machine);
+    if (cluster_mail[0] != '\0')
+        say_line(machine->invocation, "This notifier is deleted, so root gets no more mail about the cluster: %s",
+                 cluster_mail);
+    if (count == 0) {
+        if (cluster_mail[0] != '\0')
+            code = machine_confirm(machine, "Delete it?");
+        return code == EXIT_CODE_OK ? end_import(machine, cluster_mail) : code;
     }
 
     char question[ERROR_MESSAGE_SIZE];
@@ -207,9 +246,8 @@ int machine_undo(struct machine *machine)
     if (code != EXIT_CODE_OK)
         return code;
 
-    say_line(machine->invocation, "Gave %zu line%s back to cron. The notifiers stay, and the users stay allowed.",
+    say_line(machine->invocation, "Gave %zu line%s back to cron. Their notifiers stay, and the users stay allowed.",
              count, count == 1 ? "" : "s");
     say_line(machine->invocation, "  To revoke a user: sudo chronos-setup deny-user USER");
-    show_lines_moved_by_hand(machine);
-    return watch_end(machine);
+    return end_import(machine, cluster_mail);
 }

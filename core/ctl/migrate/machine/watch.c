@@ -6,7 +6,7 @@
  *   label       the name of the crontab in its problem
  *   has_notice  the import has written its two comments into this crontab
  *   reported    the ids of the edits that the open problem covers
- *   job         the key of the job whose notifiers report that problem
+ *   job         the key of the job whose notifiers report that problem, or ""
  *   dismissed   the ids of those that somebody has dismissed. They are kept here, so that a further edit opens the
  *               problem again, and does not name them
  *
@@ -491,8 +491,12 @@ static int read_cluster(struct check *check)
 
 static int report_edits(const struct check *check, cJSON *baseline, const cJSON *edits, bool *ret_is_dismissed)
 {
-    cJSON *key =
-        cJSON_CreateString(choose_job(check->machine, json_get(check->notifiers, "notifiers"), baseline, edits));
+    const cJSON *notifiers = json_get(check->notifiers, "notifiers");
+    const char *chosen = choose_job(check->machine, notifiers, baseline, edits);
+    if (notifiers_find_cluster_mail(notifiers) != NULL && job_mails_only_root(job_of_key(check->machine, chosen)))
+        chosen = ""; /* Root gets the problem as one of the cluster. */
+
+    cJSON *key = cJSON_CreateString(chosen);
     cJSON_DeleteItemFromObjectCaseSensitive(baseline, "job");
     if (!cJSON_AddItemToObject(baseline, "job", key))
         return complain_no_memory();
