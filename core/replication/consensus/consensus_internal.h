@@ -31,6 +31,8 @@ struct write_times {
     uint64_t submitted, finished; /* numbers of batches */
     struct slow_writes slow;
     uint64_t slow_tick, logged_tick; /* when the newest slow write ended, and when one was last logged */
+    uint64_t sync_ticks[2];          /* how long the newest two syncs took */
+    uint64_t synced_tick;            /* when the newest one ended */
 };
 
 struct consensus {

@@ -117,7 +117,7 @@ static void on_tick(uv_timer_t *timer)
 {
     struct consensus *consensus = timer->data;
     const struct consensus_ops *ops = &consensus->config.ops;
-    if (ops->may_campaign(ops->arg))
+    if (ops->may_campaign(ops->arg) && !slow_writes_skip_tick(consensus))
         raft_tick(consensus->raft);
     if (++consensus->ticks % LOOK_TICKS == 0) {
         contact_look(consensus);

@@ -4,7 +4,11 @@
 #include "lib/base/logging.h"
 #include "replication/consensus/consensus_internal.h"
 
-enum { LOG_EVERY_TICKS = 60 * 1000 / CORE_TICK_MS };
+enum {
+    LOG_EVERY_TICKS = 60 * 1000 / CORE_TICK_MS,
+    SYNCS_PER_ELECTION = 2,
+    SLOWDOWN_MAX = 20, /* enough for syncs of nearly ten election timeouts; no leader keeps its role with slower ones */
+};
 
 #define SLOW_DISK_HINT "find what slows the disk, or raise cluster.raft.election_timeout on all nodes"
 
@@ -32,10 +36,36 @@ void slow_writes_submit(struct consensus *consensus)
         (struct write_start){consensus->ticks, consensus_monotonic_ms(consensus)};
 }
 
+static void measure_sync(struct write_times *times, uint64_t now)
+{
+    const uint64_t submitted = times->starts[times->finished % RAFT_BATCHES_MAX].tick;
+    const bool is_of_same_sync = now == times->synced_tick && submitted < now;
+    if (is_of_same_sync)
+        return;
+
+    const uint64_t began = submitted > times->synced_tick ? submitted : times->synced_tick;
+    times->sync_ticks[1] = times->sync_ticks[0];
+    times->sync_ticks[0] = now - began;
+    times->synced_tick = now;
+}
+
+bool slow_writes_skip_tick(const struct consensus *consensus)
+{
+    if (raft_leader(consensus->raft) != 0)
+        return false;
+
+    /* The faster sync counts, so that the end of a stall delays no election. */
+    const uint64_t *ticks = consensus->write_times.sync_ticks;
+    const uint64_t sync_ticks = ticks[0] < ticks[1] ? ticks[0] : ticks[1];
+    const uint64_t slowdown = 1 + SYNCS_PER_ELECTION * sync_ticks / election_ticks(consensus);
+    return consensus->ticks % (slowdown < SLOWDOWN_MAX ? slowdown : SLOWDOWN_MAX) != 0;
+}
+
 void slow_writes_finish(struct consensus *consensus)
 {
     struct write_times *times = &consensus->write_times;
     const struct write_start *write = find_slow_write(consensus);
+    measure_sync(times, consensus->ticks);
     times->finished++;
     if (write == NULL)
         return;
@@ -60,8 +90,9 @@ void slow_writes_step_down(struct consensus *consensus)
     struct write_times *times = &consensus->write_times;
     const struct write_start *write = find_slow_write(consensus);
 
-    /* A transfer of leadership can outlast the write that has caused it. */
-    const bool was_slow = times->slow.count > 0 && consensus->ticks - times->slow_tick < election_ticks(consensus);
+    /* A transfer of leadership outlasts the write that has caused it, by the syncs of the successor's election. */
+    const uint64_t transfer_ticks = election_ticks(consensus) + SYNCS_PER_ELECTION * times->sync_ticks[0];
+    const bool was_slow = times->slow.count > 0 && consensus->ticks - times->slow_tick < transfer_ticks;
     if (write == NULL && !was_slow)
         return;
 

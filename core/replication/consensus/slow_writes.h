@@ -1,9 +1,10 @@
-/* Notices the writes of the log that wait for longer than the election timeout. Such a write makes a leader give up
- * its role, and keeps a node from being elected (raft_disk_tick). Waits count in ticks, as they do in the core, so a
+/* Notices the writes of the log that wait for longer than the election timeout. Such a write can make a leader give
+ * up its role (raft_disk_tick), and elections then need more time. Waits count in ticks, as they do in the core, so a
  * process that stood still has no slow write, and neither has a single node. Loop thread. */
 #ifndef CHRONOS_REPLICATION_CONSENSUS_SLOW_WRITES_H
 #define CHRONOS_REPLICATION_CONSENSUS_SLOW_WRITES_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct consensus;
@@ -21,5 +22,8 @@ struct slow_writes consensus_slow_writes(const struct consensus *consensus);
 void slow_writes_submit(struct consensus *consensus);    /* the log has got a batch of the core */
 void slow_writes_finish(struct consensus *consensus);    /* the oldest of those batches is durable */
 void slow_writes_step_down(struct consensus *consensus); /* this node's leadership has ended, for any reason */
+/* Whether the core does not get this tick. An election needs a sync of the candidate, and then one of the voter. So
+ * without a leader, time passes more slowly for the core, until both syncs fit into its election timeout. */
+bool slow_writes_skip_tick(const struct consensus *consensus);
 
 #endif
