@@ -159,6 +159,15 @@ static void fail(struct keeper *keeper, enum trouble trouble, const char *text)
     wait_for(&keeper->connection, next_wait_ms(&keeper->connection, urgency_of(keeper)));
 }
 
+/* The agents of a silent node notice it at different times, so they need no random delay of several seconds. */
+static void leave_silent_node(struct keeper *keeper)
+{
+    struct connection *connection = &keeper->connection;
+    const enum urgency urgency = urgency_of(keeper);
+    note_trouble(connection, TROUBLE_ROUTE, "the node has stopped answering");
+    wait_for(connection, next_wait_ms(connection, urgency == URGENCY_IDLE ? URGENCY_OPEN : urgency));
+}
+
 static void fail_with(struct keeper *keeper, struct error *err)
 {
     if (err->code == STATUS_FORBIDDEN)
@@ -416,7 +425,7 @@ int64_t connection_work(struct keeper *keeper)
     int64_t now_ms = clock_boot_ms();
     if (connection->stage == CONNECTION_UP) {
         if (now_ms >= answer_due_ms(keeper))
-            fail(keeper, TROUBLE_ROUTE, "the node has stopped answering");
+            leave_silent_node(keeper);
         else if (now_ms >= beat_due_ms(keeper))
             beat(keeper);
     } else if (now_ms >= connection->deadline_ms) {

@@ -10,7 +10,7 @@
 
 enum urgency {
     URGENCY_IDLE,
-    URGENCY_OPEN,   /* the host has attempts, or its node has sent it away */
+    URGENCY_OPEN,   /* the host has attempts, or its node has sent it away or is silent */
     URGENCY_LEASED, /* an attempt ends unless a node answers soon */
 };
 

@@ -9,6 +9,7 @@
 #include <chronos/host.h>
 
 #include "exec/attempt/expectation.h"
+#include "exec/attempt/job.h"
 #include "exec/attempt/progress.h"
 #include "exec/attempt/guard_notice.h"
 #include "exec/attempt/run_values.h"
@@ -20,7 +21,8 @@
 
 /* A token has a generation, which always increases, and the index in the table, so it never repeats. */
 enum { SLOT_BITS = 20, FIRST_CAPACITY = 64, NS_PER_MS = 1000000 };
-static_assert(RUN_ATTEMPTS_MAX <= 1 << SLOT_BITS, "a token must hold the place");
+enum { DIRECT_SLOT = (1 << SLOT_BITS) - 1 }; /* in the tokens of all direct attempts */
+static_assert((int)RUN_ATTEMPTS_MAX <= (int)DIRECT_SLOT, "a token must hold the place");
 
 static uint32_t slot_of(uint64_t token)
 {
@@ -76,8 +78,19 @@ static void free_attempt(struct attempt *attempt)
     free(attempt);
 }
 
+static void free_direct(struct attempts *attempts, struct attempt **link)
+{
+    struct attempt *attempt = *link;
+    *link = attempt->next_posted;
+    attempts->direct_count--;
+    job_unref(attempt->job);
+    free_attempt(attempt);
+}
+
 void attempts_deinit(struct attempts *attempts)
 {
+    while (attempts->direct != NULL)
+        free_direct(attempts, &attempts->direct);
     for (uint32_t i = 0; i < attempts->capacity; i++)
         if (attempts->slots[i] != NULL)
             free_attempt(attempts->slots[i]);
@@ -182,16 +195,40 @@ enum status attempts_add(struct attempts *attempts, const struct open_run *run, 
 }
 
 /* Call it with the lock held, or on the loop, which is the only thread that changes the table. */
-static struct attempt *at(const struct attempts *attempts, uint64_t token)
+static struct attempt *in_slot(const struct attempts *attempts, uint64_t token)
 {
     uint32_t slot = slot_of(token);
     struct attempt *attempt = slot < attempts->capacity ? attempts->slots[slot] : NULL;
     return attempt != NULL && attempt->token == token ? attempt : NULL;
 }
 
+/* Also finds a direct attempt. Call it with the lock held. */
+static struct attempt *at(const struct attempts *attempts, uint64_t token)
+{
+    if (slot_of(token) != DIRECT_SLOT)
+        return in_slot(attempts, token);
+
+    struct attempt *attempt = attempts->direct;
+    while (attempt != NULL && attempt->token != token)
+        attempt = attempt->next_posted;
+    return attempt;
+}
+
+/* Returns the slots, which may be NULL, and then the direct attempts. Call it with the lock held. */
+static struct attempt *at_position(const struct attempts *attempts, uint32_t position)
+{
+    if (position < attempts->capacity)
+        return attempts->slots[position];
+
+    struct attempt *attempt = attempts->direct;
+    for (uint32_t i = attempts->capacity; i < position; i++)
+        attempt = attempt->next_posted;
+    return attempt;
+}
+
 struct attempt *attempts_by_token(struct attempts *attempts, uint64_t token)
 {
-    return at(attempts, token);
+    return in_slot(attempts, token);
 }
 
 struct attempt *attempts_newest(struct attempts *attempts, const struct id *execution)
@@ -205,6 +242,44 @@ struct attempt *attempts_find(struct attempts *attempts, const struct id *execut
     while (attempt != NULL && attempt->number != number)
         attempt = attempt->same_run;
     return attempt;
+}
+
+/* --- direct attempts --- */
+
+bool attempt_is_direct(const struct attempt *attempt)
+{
+    return slot_of(attempt->token) == DIRECT_SLOT;
+}
+
+enum status attempts_add_direct(struct attempts *attempts, const struct open_run *run, struct attempt **ret,
+                                struct error *err)
+{
+    struct attempt *attempt = copy_run(run);
+    if (attempt == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory for an attempt");
+
+    lock(attempts);
+    attempt->token = ++attempts->direct_generation << SLOT_BITS | DIRECT_SLOT;
+    attempt->next_posted = attempts->direct;
+    attempts->direct = attempt;
+    attempts->direct_count++;
+    unlock(attempts);
+    *ret = attempt;
+    return STATUS_OK;
+}
+
+void attempts_release_direct(struct attempts *attempts, struct attempt *attempt)
+{
+    lock(attempts);
+    attempt->written_off = true;
+    for (struct attempt **link = &attempts->direct; *link != NULL;) {
+        const bool has_left_executor = (*link)->start_returned && (!(*link)->called || (*link)->completed);
+        if ((*link)->written_off && has_left_executor)
+            free_direct(attempts, link);
+        else
+            link = &(*link)->next_posted;
+    }
+    unlock(attempts);
 }
 
 /* --- changes and removal --- */
@@ -329,7 +404,7 @@ static void wake(struct attempts *attempts)
 
 static void post(struct attempts *attempts, struct attempt *attempt)
 {
-    if (attempt->posted)
+    if (attempt->posted || attempt_is_direct(attempt))
         return;
     attempt->posted = true;
     attempt->next_posted = NULL;
@@ -469,9 +544,14 @@ static void lose(struct attempts *attempts, struct attempt *attempt, const char 
     post(attempts, attempt);
 }
 
+static bool is_of_job(const struct attempt *attempt)
+{
+    return attempt->tried == NULL && !attempt_is_direct(attempt);
+}
+
 static bool is_suspect(const struct attempt *attempt, const struct plugin_end *end)
 {
-    if (attempt->tried != NULL)
+    if (!is_of_job(attempt))
         return false;
     return end->run_token == 0 ? attempt->detaching == NULL : end->run_token == attempt->token;
 }
@@ -483,8 +563,8 @@ uint32_t attempts_lose(struct attempts *attempts, const struct dispatcher *dispa
     uint32_t count = 0;
     struct id *suspects = calloc(end->runs->count + 1, sizeof *suspects);
     lock(attempts);
-    for (uint32_t i = 0; i < attempts->capacity; i++) {
-        struct attempt *attempt = attempts->slots[i];
+    for (uint32_t i = 0; i < attempts->capacity + attempts->direct_count; i++) {
+        struct attempt *attempt = at_position(attempts, i);
         if (!is_active(attempt, dispatcher) || map_get(end->runs, &attempt->token, sizeof attempt->token) == NULL)
             continue;
         if (suspects != NULL && is_suspect(attempt, end))
@@ -841,7 +921,7 @@ bool attempts_note_kept(struct attempts *attempts, const struct dispatcher *disp
 {
     lock(attempts);
     struct attempt *attempt = at(attempts, token);
-    bool is_active_run = is_active(attempt, dispatcher) && !attempt->written_off && attempt->tried == NULL;
+    bool is_active_run = is_active(attempt, dispatcher) && !attempt->written_off && is_of_job(attempt);
     if (is_active_run) {
         attempt->is_kept = true;
         *ret_execution = attempt->execution;
@@ -928,8 +1008,8 @@ static struct masker *next_masker(struct attempts *attempts, const struct dispat
 {
     struct masker *masker = NULL;
     lock(attempts);
-    while (masker == NULL && *next < attempts->capacity) {
-        const struct attempt *attempt = attempts->slots[(*next)++];
+    while (masker == NULL && *next < attempts->capacity + attempts->direct_count) {
+        const struct attempt *attempt = at_position(attempts, (*next)++);
         if (is_active(attempt, dispatcher))
             masker = masker_ref(attempt->masker);
     }

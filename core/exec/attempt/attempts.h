@@ -204,6 +204,9 @@ struct attempts {
     struct attempt **slots; /* NULL: free */
     uint32_t capacity;
     struct attempt *posted, **posted_tail;
+    struct attempt *direct; /* see attempts_add_direct; linked by next_posted */
+    uint32_t direct_count;
+    uint64_t direct_generation;
     void (*wake)(void *arg); /* notifies the loop; NULL: not any more */
     void *wake_arg;
     /* [loop] */
@@ -254,6 +257,15 @@ struct detach_news attempts_detach_news(struct attempts *attempts,
 /* For an attempt that no executor of this process has: it counts as completed, and is posted. */
 void attempts_end(struct attempts *attempts, struct attempt *attempt);
 void attempts_stop_posting(struct attempts *attempts);
+
+/* [any] Adds a direct attempt, which the calling thread owns in place of the loop. The loop never sees it, so the owner
+ * polls attempts_times. The attempt takes the reference in its member `job`. */
+must_use enum status attempts_add_direct(struct attempts *attempts, const struct open_run *run, struct attempt **ret,
+                                         struct error *err);
+/* [any] The owner gives up a direct attempt that has gone to a dispatcher or has failed. The table frees it once no
+ * executor has it. */
+void attempts_release_direct(struct attempts *attempts, struct attempt *attempt);
+bool attempt_is_direct(const struct attempt *attempt);
 
 /* [any] Wakes the loop without a change of an attempt. */
 void attempts_wake(struct attempts *attempts);

@@ -617,10 +617,21 @@ bool dispatcher_take_back(struct dispatcher *dispatcher, struct attempt *attempt
     return queued;
 }
 
+/* Skips direct attempts, because only their owner may take them back. */
+static struct attempt *first_of_loop(const struct attempt_queue *queue)
+{
+    struct attempt *attempt = queue->head;
+    while (attempt != NULL && attempt_is_direct(attempt))
+        attempt = attempt->queue_next;
+    return attempt;
+}
+
 struct attempt *dispatcher_take_back_any(struct dispatcher *dispatcher)
 {
     wake_lock(&dispatcher->wake);
-    struct attempt *attempt = dispatcher->starts.head != NULL ? dispatcher->starts.head : dispatcher->set_aside.head;
+    struct attempt *attempt = first_of_loop(&dispatcher->starts);
+    if (attempt == NULL)
+        attempt = first_of_loop(&dispatcher->set_aside);
     if (attempt == NULL)
         attempt = dispatcher->held.head;
     if (attempt != NULL)

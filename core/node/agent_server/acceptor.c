@@ -15,6 +15,7 @@
 #include "exec/agent_protocol/message.h"
 #include "lib/base/clock.h"
 #include "lib/base/system_clock.h"
+#include "lib/base/time_order.h"
 #include "lib/transport/frame.h"
 #include "state/hosts/local.h"
 
@@ -25,6 +26,7 @@ enum {
     LATE_MS = 1000,             /* a caller that has waited so long in the kernel shows that the thread is behind */
     LATE_FULL_MAX = 100,        /* full handshakes of such callers in a second */
     LOOK_MS = 100,
+    LOOP_PATIENCE_MS = 3000, /* for the loop to take an arrival; after that it counts as hung */
     READ_SIZE = 16 * 1024,
     RECEIVED_MAX = PROTOCOL_HELLO_MAX + 8 * 1024, /* from one connection, with the handshake */
     FIRST_PENDING = 1 + ACCEPTOR_LISTENERS_MAX,
@@ -50,6 +52,7 @@ struct acceptor {
     struct protocol_context *context;
     struct arrival ready[ACCEPTOR_PENDING_MAX]; /* a ring */
     uint32_t first_ready, ready_count;
+    int64_t untaken_ms; /* how long arrivals have waited since the loop last looked for one */
 
     /* The thread's own: */
     struct pending pending[ACCEPTOR_PENDING_MAX];
@@ -231,25 +234,44 @@ static void wait_for_events(struct acceptor *a)
 {
     bool has_context;
     eventfd_t ignored;
-    bool is_open = free_places(a, &has_context) > 0 && clock_monotonic_ms() >= a->rest_until_ms;
+    const uint32_t places = free_places(a, &has_context);
+    bool is_open = places > 0 && clock_monotonic_ms() >= a->rest_until_ms;
     bool listens = is_open && (has_context || !a->wants_context);
     a->polled[0] = (struct pollfd){.fd = a->event_fd, .events = POLLIN};
     for (int i = 0; i < ACCEPTOR_LISTENERS_MAX; i++)
         a->polled[1 + i] = (struct pollfd){.fd = listens ? a->config.listeners[i] : -1, .events = POLLIN};
     for (uint32_t i = 0; i < a->pending_count; i++)
         a->polled[FIRST_PENDING + i] = (struct pollfd){.fd = a->pending[i].arrival.fd, .events = POLLIN};
-    int timeout_ms = a->has_unseen ? 0 : is_open && a->pending_count == 0 ? -1 : LOOK_MS;
+    const bool is_idle = is_open && a->pending_count == 0 && places == a->config.pending_max;
+    int timeout_ms = a->has_unseen ? 0 : is_idle ? -1 : LOOK_MS;
     (void)clock_poll(a->polled, FIRST_PENDING + a->pending_count, timeout_ms);
     a->has_unseen = false;
     if (a->polled[0].revents != 0)
         (void)eventfd_read(a->event_fd, &ignored);
 }
 
+/* Closes the arrivals if the loop hangs, such as in a read from its disk. Their agents then call another node at once,
+ * instead of waiting for a welcome. A longer wait than LOOK_MS means that the whole process stood still. */
+static void close_untaken(struct acceptor *a, int64_t waited_ms)
+{
+    (void)pthread_mutex_lock(&a->mutex);
+    if (a->ready_count > 0)
+        a->untaken_ms += earlier(waited_ms, LOOK_MS);
+    for (; a->ready_count > 0 && a->untaken_ms >= LOOP_PATIENCE_MS; a->ready_count--) {
+        arrival_close(&a->ready[a->first_ready]);
+        a->first_ready = (a->first_ready + 1) % ACCEPTOR_PENDING_MAX;
+        a->failures++;
+    }
+    (void)pthread_mutex_unlock(&a->mutex);
+}
+
 static void *run(void *arg)
 {
     struct acceptor *a = arg;
     while (!a->is_stopping) {
+        const int64_t began_ms = clock_monotonic_ms();
         wait_for_events(a);
+        close_untaken(a, clock_monotonic_ms() - began_ms);
         serve_pending(a, clock_monotonic_ms());
         for (int i = 0; i < ACCEPTOR_LISTENERS_MAX; i++)
             if (a->polled[1 + i].revents != 0)
@@ -315,6 +337,7 @@ bool acceptor_take(struct acceptor *a, struct arrival *ret)
 {
     (void)pthread_mutex_lock(&a->mutex);
     uint32_t count = a->ready_count;
+    a->untaken_ms = 0;
     if (count > 0) {
         *ret = a->ready[a->first_ready];
         a->first_ready = (a->first_ready + 1) % ACCEPTOR_PENDING_MAX;

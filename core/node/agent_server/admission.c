@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "node/agent_server/server_internal.h"
+#include "replication/cluster/disk_faults.h"
 #include "state/copies/read.h"
 #include "state/hosts/old_agent.h"
 
@@ -244,12 +245,17 @@ static void judge_hello(struct agent_server *server, struct agent *agent)
                         "the key belongs to another machine; a clone must join anew");
     else if (agent_version_is_refused(agent->facts.version)) /* after the others, so that a removal reaches it */
         refuse_version(server, agent);
-    else
+    else if (!evacuation_refuses(server, agent, row.serial, strcmp(row.node, agent->identity.node) == 0))
         announce(server, agent, &row);
 }
 
 void admission_judge(struct agent_server *server, struct agent *agent)
 {
+    /* The outdated state of such a node may lack the token or the host. */
+    const bool is_stuck = cluster_evacuation(server->config.cluster) == EVACUATION_REQUIRED;
+    if (is_stuck && evacuation_refuses(server, agent, 0, false))
+        return;
+
     const char *text;
     enum protocol_refusal_code obstacle = agent_server_obstacle(server, 0, &text);
     if (obstacle != 0)

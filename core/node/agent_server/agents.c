@@ -391,6 +391,8 @@ static void tick(struct agent_server *server, struct agent *agent)
         agent_refuse(server, agent, PROTOCOL_REFUSED_ELSEWHERE, "the link did not answer a probe");
     } else if (agent->stage == AGENT_SERVED && agent->leaves_ms != 0 && server->now_ms >= agent->leaves_ms) {
         agent_refuse(server, agent, PROTOCOL_REFUSED_ELSEWHERE, "this node cannot store output; its disk may be full");
+    } else if (is_link(agent->stage) && evacuation_refuses(server, agent, agent->serial, true)) {
+        return;
     } else if (agent->stage == AGENT_SERVED) {
         if (agent->welcome_version != server->welcome_version)
             agent_send_welcome(server, agent, PROTOCOL_UPDATE);

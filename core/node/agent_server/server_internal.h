@@ -257,6 +257,12 @@ struct agent_server {
     /* clocks.c: the links with a measured clock; of them, those that are behind and those that are ahead */
     int64_t clocks, skewed[2], skews_s[2]; /* skews_s: their sum */
 
+    /* evacuation.c */
+    struct evacuated_hosts {
+        int64_t until_ms;
+        uint8_t refusals[1 << 16]; /* by serial; a collision only lets a host stay */
+    } evacuated;
+
     /* restore.c */
     int64_t hosts_looked_ms;
     bool awaits_hosts;
@@ -269,6 +275,7 @@ struct agent_server {
     /* setup.c */
     struct server_place setup; /* in its outbox: the state may lack something */
     bool is_setup_stale, has_complained;
+    bool has_other_listener;                /* another node has addresses for agents */
     bool is_published;                      /* the state has had the key and the addresses of this node */
     int64_t first_led_ms;                   /* 0: no leader yet */
     int64_t context_version;                /* of the key that the acceptor has; 0: none */
@@ -315,6 +322,11 @@ void agent_free(struct agent_server *server, struct agent *agent);
 /* admission.c */
 void admission_begin(struct agent_server *server, struct agent *agent, const struct protocol_message *message);
 void admission_judge(struct agent_server *server, struct agent *agent);
+
+/* evacuation.c */
+/* Ends the link of this host's agent if it should move to another node, and returns whether it has done so.
+ * `is_own`: the newest link of the host is or was at this node. */
+bool evacuation_refuses(struct agent_server *server, struct agent *agent, uint32_t serial, bool is_own);
 
 /* attempts.c */
 struct assigned *assigned_find(const struct agent *agent, const struct protocol_attempt *id);

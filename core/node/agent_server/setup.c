@@ -174,6 +174,15 @@ static enum status read_addresses(struct state_view *view, const char *node, cha
     return rows_end(&rows, STATUS_OK);
 }
 
+static enum status find_other_listener(struct agent_server *server, struct error *err)
+{
+    struct rows rows = rows_of(&server->view, KEY(&node_addresses_table), err);
+    server->has_other_listener = false;
+    while (rows_next_key(&rows))
+        server->has_other_listener |= strcmp(key_text(&rows.key, 0), cluster_node_id(server->config.cluster)) != 0;
+    return rows_end(&rows, STATUS_OK);
+}
+
 static bool has_all(const char *list, const char *wanted)
 {
     char word[HOST_ADDRESSES_MAX];
@@ -218,6 +227,8 @@ void setup_read(struct agent_server *server)
     struct error ignored; /* the next tick tries again */
     if (read_addresses(&server->view, NULL, welcome.addresses, &ignored) != STATUS_OK ||
         read_removed(&server->view, welcome.removed, &ignored) != STATUS_OK)
+        return;
+    if (find_other_listener(server, &ignored) != STATUS_OK)
         return;
     enum status status = state_get_cluster_key(&server->view, &row, &ignored);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)

@@ -100,6 +100,7 @@ static void begin_stopping(struct node *node)
     node->leader.holds_due_times = cluster.member_count <= 1;
     api_drain(node->api);
     agent_server_stop(node->agent_server);
+    condition_watch_stop(&node->condition_watch);
 
     const bool leads_alone = cluster.member_count <= 1 && node->leader.leads;
     const bool runs_file = node->config->jobs.is_used && !node->leader.awaits_jobs;
@@ -316,7 +317,7 @@ static enum status start(struct node *node, struct error *err)
     if (status == STATUS_OK && node->restore.drill == DRILL_NONE && !key_watch_start(&node->key_watch))
         status = error_set(err, STATUS_INTERNAL, "make the timer that checks tokens and certificates");
     if (status == STATUS_OK && node->restore.drill == DRILL_NONE)
-        condition_watch_start(&node->condition_watch, node);
+        status = condition_watch_start(&node->condition_watch, node, err);
     if (status == STATUS_OK && !job_review_start(&node->job_review, &node->loop, node->cluster, node->runner))
         status = error_set(err, STATUS_INTERNAL, "make the timer that checks the stored jobs");
     return status;

@@ -9,6 +9,7 @@
 #include "lib/schedule/walk.h"
 #include "lib/base/turn.h"
 #include "lib/secrets/variable.h"
+#include "node/daemon/condition/watch.h"
 #include "node/daemon/settings/watch.h"
 #include "replication/cluster/members.h"
 #include "replication/cluster/node.h"
@@ -35,6 +36,7 @@ static void on_changes(void *arg, const struct state_changes *changes, struct st
         twin_hold_read(&leader->hold);
     if (has_nodes || changes->settings)
         settings_watch_look(leader->settings);
+    condition_watch_follow(leader->condition, changes);
     api_changes(leader->api, changes, applied);
     if (leader->trace != NULL && leader->leads)
         trace_changes(leader->trace, cluster_state(leader->cluster), changes);
@@ -118,6 +120,7 @@ static void on_reload(void *arg)
     if (status != STATUS_OK)
         fatal("the state from a snapshot cannot be read", &err);
     settings_watch_look(leader->settings);
+    condition_watch_follow(leader->condition, NULL);
     twin_hold_read(&leader->hold);
     turn_switch(before);
 }

@@ -22,6 +22,7 @@ struct leader {
     const struct keyring *keys;
     struct shutdown_handover *handover;
     struct settings_watch *settings;
+    struct condition_watch *condition;
     bool leads;
     const struct clock *clock;
     struct backup_job backup;

@@ -492,6 +492,7 @@ void parts_attach(struct node *node)
     node->leader.handover = &node->handover;
     node->leader.page_url = node->page_url;
     node->leader.settings = &node->settings;
+    node->leader.condition = &node->condition_watch;
     cluster_attach(node->cluster, leader_ops(&node->leader), agent_server_runner_ops(node->agent_server));
     cluster_attach_output(node->cluster, read_output, node->runner);
     cluster_attach_passed(node->cluster, api_passed, node->api);

@@ -1,4 +1,4 @@
-/* Lets the daemon notice that a write of output or reports hangs. Loop thread. */
+/* Lets the daemon notice that a write of output or reports hangs. Any thread, until runner_free. */
 #ifndef CHRONOS_NODE_RUNNER_RUNNING_WRITE_H
 #define CHRONOS_NODE_RUNNER_RUNNING_WRITE_H
 

@@ -1,16 +1,16 @@
 /* A config that runs once without a job: its attempt is in no state, and its report goes to a function instead of the
  * cluster. */
+#include "node/runner/trial.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "node/runner/consent/consent.h"
-#include "node/runner/runner_internal.h"
 #include "node/runner/variables.h"
 
-/* A job that is in no cache. */
-static enum status make_job(const struct trial *trial, struct job **ret, struct error *err)
+enum status trial_make_job(const struct trial *trial, struct job **ret, struct error *err)
 {
     if (trial->job != NULL) {
         trial->job->references++;
@@ -43,9 +43,8 @@ static enum status make_job(const struct trial *trial, struct job **ret, struct 
     return status;
 }
 
-static enum status add(struct runner *runner, const struct trial *trial, struct attempt **ret, struct error *err)
+struct open_run trial_make_run(const struct trial *trial, const struct clock *clock)
 {
-    const struct clock *clock = runner->config.clock;
     struct open_run run = {.execution = trial->id,
                            .job = trial->id,
                            .trigger = trial->context.size > 0 ? TRIGGER_NOTIFICATION : TRIGGER_MANUAL,
@@ -54,7 +53,7 @@ static enum status add(struct runner *runner, const struct trial *trial, struct 
                            .scheduled_ms = clock_read_wall_ms(clock)};
     size_t size = utf8_cut(trial->name, strlen(trial->name), sizeof run.job_name - 1);
     memcpy(run.job_name, trial->name, size);
-    return attempts_add(&runner->attempts, &run, ret, err);
+    return run;
 }
 
 enum status runner_try(struct runner *runner, const struct trial *trial, struct error *err)
@@ -64,7 +63,7 @@ enum status runner_try(struct runner *runner, const struct trial *trial, struct 
     struct buffer variables = {.size = 0};
     if (runner->stage != RUNNER_OPEN)
         return error_set(err, STATUS_SHUTTING_DOWN, "this node is shutting down; ask another node");
-    enum status status = make_job(trial, &job, err);
+    enum status status = trial_make_job(trial, &job, err);
     if (status != STATUS_OK)
         return status;
     struct instance *instance = instance_find(runner, job->executor);
@@ -75,8 +74,9 @@ enum status runner_try(struct runner *runner, const struct trial *trial, struct 
     if (status == STATUS_OK)
         status = variables_take(cluster_state(runner->cluster), buffer_bytes(&job->variables), (struct bytes){NULL, 0},
                                 (struct bytes){NULL, 0}, false, &variables, err);
+    const struct open_run run = trial_make_run(trial, runner->config.clock);
     if (status == STATUS_OK)
-        status = add(runner, trial, &attempt, err);
+        status = attempts_add(&runner->attempts, &run, &attempt, err);
     if (status != STATUS_OK) {
         buffer_deinit(&variables);
         job_unref(job);

@@ -20,7 +20,6 @@
 struct stored_state {
     struct store *store;
     struct state *state; /* NULL: none */
-    struct resident_files resident;
     uint32_t readers;
     char path[DATA_DIR_PATH_SIZE];
 };
@@ -31,6 +30,7 @@ struct applier {
     uint64_t live;
     struct stored_state used;
     struct apply_worker *worker; /* NULL: not started */
+    _Atomic uint64_t running_write;
     void (*notify)(void *arg);
     void *notify_arg;
     bool is_stopped; /* do not call `notify` any more */
@@ -60,7 +60,6 @@ static void close_state(struct stored_state *stored)
 {
     state_free(stored->state);
     store_close(stored->store);
-    resident_files_close(&stored->resident);
     stored->state = NULL;
     stored->store = NULL;
 }
@@ -141,7 +140,7 @@ bool applier_is_synced(const struct applier *applier)
 enum status applier_start(struct applier *applier, void (*notify)(void *arg), void *arg, struct error *err)
 {
     struct apply_worker_config worker = {.directory = applier->used.path,
-                                         .resident = &applier->used.resident,
+                                         .running_write = &applier->running_write,
                                          .state = applier->used.state,
                                          .clock = applier->store.clock,
                                          .notify = notify,
@@ -192,6 +191,11 @@ void applier_stats(const struct applier *applier, struct applier_stats *ret)
     *ret = (struct applier_stats){.batches = 0};
     if (applier->worker != NULL)
         apply_worker_stats_get(applier->worker, ret);
+}
+
+uint64_t applier_running_write(const struct applier *applier)
+{
+    return applier->running_write;
 }
 
 /* --- deleting the previous state --- */

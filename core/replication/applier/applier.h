@@ -55,11 +55,12 @@ void applier_recycle(struct applier *applier, struct applied *applied);
 
 struct applier_stats {
     uint64_t batches, entries, apply_ns;
-    uint64_t file_bytes;    /* the size of the state, as of a recent transaction */
-    uint64_t running_write; /* the number of the transaction that the thread is in; 0: none */
+    uint64_t file_bytes; /* the size of the state, as of a recent transaction */
     bool out_of_space;
 };
 void applier_stats(const struct applier *applier, struct applier_stats *ret); /* zeroes before applier_start */
+/* Returns the number of the transaction that the thread is in, or 0. Any thread, at any time. */
+uint64_t applier_running_write(const struct applier *applier);
 
 /* --- loading a snapshot --- */
 

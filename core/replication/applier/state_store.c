@@ -1,6 +1,7 @@
 #include "replication/applier/state_store.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,17 @@ enum { READERS = 64 };
 
 static const char prefix[] = "state-";
 
+/* New files inherit the attribute. An update of the access time would make a read wait for a disk that hangs. */
+static void disable_access_times(const char *directory)
+{
+    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return; /* opening the store reports it */
+
+    file_disable_access_time(fd);
+    (void)close(fd); /* only read */
+}
+
 enum status state_store_open(const struct state_store_config *config, const char *directory, struct store **ret,
                              struct error *err)
 {
@@ -24,6 +36,7 @@ enum status state_store_open(const struct state_store_config *config, const char
                                     .has_checksums = !config->is_plain,
                                     /* the manual reads the documents of jobs with the SQLite shell */
                                     .is_never_packed = strcmp(config->backend->id, "sqlite") == 0};
+    disable_access_times(directory);
     enum status status = config->is_settled ? STATUS_OK : directory_settle(directory, err);
     return status == STATUS_OK
                ? store_open(config->backend, "state", config->backend_options, config->clock, &options, ret, err)

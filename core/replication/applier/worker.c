@@ -75,20 +75,9 @@ static bool hold_for_space(struct apply_worker *worker, const struct error *caus
     return !stopping;
 }
 
-static void set_running_write(struct apply_worker *worker, uint64_t number)
+/* The loop must not do this, because it would stop with a disk that hangs. */
+static void measure_files(struct apply_worker *worker)
 {
-    wake_lock(&worker->wake);
-    worker->stats.running_write = number;
-    wake_unlock(&worker->wake);
-}
-
-/* Measures and locks the files of the state. The loop must not do that, because it would stop with a disk that hangs.
- */
-static void follow_files(struct apply_worker *worker)
-{
-    if (worker->config.resident != NULL)
-        resident_files_update(worker->config.resident, worker->config.directory);
-
     const int64_t now_ms = clock_read_monotonic_ms(worker->config.clock);
     if (now_ms < worker->measure_at_ms)
         return;
@@ -106,11 +95,11 @@ static bool apply_entries(struct apply_worker *worker, struct applied *applied, 
     struct error err;
     for (;;) {
         uint64_t began = clock_read_monotonic_ns(worker->config.clock);
-        set_running_write(worker, ++worker->writes);
+        *worker->config.running_write = ++worker->writes;
         enum status status =
             state_apply(worker->config.state, worker->entries, count, applied->results, &applied->changes, &err);
-        follow_files(worker);
-        set_running_write(worker, 0);
+        measure_files(worker);
+        *worker->config.running_write = 0;
         if (status == STATUS_OK) {
             applied->count = count;
             applied->position = state_applied(worker->config.state);
@@ -212,7 +201,7 @@ static void *run(void *arg)
     struct batch_queue queue;
     (void)pthread_setname_np(pthread_self(), "applier");
     batch_queue_init(&queue);
-    follow_files(worker);
+    measure_files(worker);
     for (;;) {
         wake_lock(&worker->wake);
         while (worker->submitted.head == NULL && !worker->stopping)

@@ -3,14 +3,13 @@
 #define CHRONOS_REPLICATION_APPLIER_WORKER_H
 
 #include "replication/applier/applier.h"
-#include "replication/applier/resident.h"
 
 struct apply_worker;
 
 struct apply_worker_config {
     struct state *state;
     const char *directory;           /* of the state; borrowed */
-    struct resident_files *resident; /* of that directory; borrowed; may be NULL */
+    _Atomic uint64_t *running_write; /* see applier_running_write; borrowed */
     const struct clock *clock;
     void (*notify)(void *arg); /* any thread */
     void *notify_arg;

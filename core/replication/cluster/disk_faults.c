@@ -7,29 +7,56 @@
 struct disk_activity cluster_disk_activity(const struct cluster *cluster)
 {
     struct log_stats log;
-    struct applier_stats state;
     log_stats(cluster->stores.log, &log);
-    applier_stats(cluster->stores.applier, &state);
     return (struct disk_activity){.log_directory = cluster->stores.dirs.log_path,
                                   .data_directory = cluster->stores.dirs.data.path,
                                   .missing_directory = log.missing_directory,
-                                  .log_write = log.running_write,
-                                  .state_write = state.running_write,
                                   .slow = consensus_slow_writes(cluster->consensus),
                                   .election_timeout_ms = cluster->config.election_timeout_ms};
 }
 
-void cluster_set_disk_fault(struct cluster *cluster, enum disk_fault fault)
+uint64_t cluster_running_log_write(const struct cluster *cluster)
 {
-    lease_set_disk_fault(cluster->lease, fault);
+    return log_running_write(cluster->stores.log);
+}
+
+uint64_t cluster_running_state_write(const struct cluster *cluster)
+{
+    return applier_running_write(cluster->stores.applier);
+}
+
+void cluster_set_disk_fault(struct cluster *cluster, enum disk_fault fault, bool is_blocked)
+{
+    lease_set_disk_fault(cluster->lease, fault, is_blocked);
+}
+
+void cluster_note_stall(struct cluster *cluster, struct past_stall stall)
+{
+    lease_note_stall(cluster->lease, stall);
+}
+
+enum evacuation cluster_evacuation(const struct cluster *cluster)
+{
+    return lease_evacuation(cluster->lease);
+}
+
+/* Returns the Raft id of this node or of a member; 0: there is none. */
+static uint64_t find_node(const struct cluster *cluster, const char *node)
+{
+    const struct raft_status raft = consensus_status(cluster->consensus)->core;
+    if (strcmp(node, cluster->config.node_id) == 0)
+        return raft.id;
+
+    const struct raft_member *member = consensus_member_called(raft.conf, node);
+    return member != NULL ? member->id : 0;
 }
 
 enum disk_fault cluster_disk_fault(const struct cluster *cluster, const char *node)
 {
-    const struct raft_status raft = consensus_status(cluster->consensus)->core;
-    if (strcmp(node, cluster->config.node_id) == 0)
-        return lease_disk_fault(cluster->lease, raft.id);
+    return lease_disk_fault(cluster->lease, find_node(cluster, node));
+}
 
-    const struct raft_member *member = consensus_member_called(raft.conf, node);
-    return member != NULL ? lease_disk_fault(cluster->lease, member->id) : DISK_FAULT_NONE;
+struct past_stall cluster_past_stall(const struct cluster *cluster, const char *node)
+{
+    return lease_past_stall(cluster->lease, find_node(cluster, node));
 }

@@ -12,6 +12,45 @@ enum { BEAT_FRAME_MAX = 64, BEAT_EVERY_MAX_MS = 1000 };
 
 /* --- formats: each writer beside its reader --- */
 
+static int64_t take_wall_ms(struct reader *r)
+{
+    int64_t wall_ms = take_i64(r);
+    if (wall_ms < 0 || wall_ms > CLOCK_WALL_MAX_MS)
+        r->failed = true;
+    return wall_ms;
+}
+
+/* The optional end of both frames. Nodes before 0.10.0 neither send nor read it. */
+struct disk_news {
+    bool lacks_healthy_peer; /* only in an answer */
+    struct node_stall newest;
+};
+
+static void put_news(struct buffer *out, const struct disk_news *news)
+{
+    if (!news->lacks_healthy_peer && news->newest.node == 0)
+        return;
+
+    put_u8(out, news->lacks_healthy_peer);
+    put_u64(out, news->newest.node);
+    put_i64(out, news->newest.stall.from_ms);
+    put_i64(out, news->newest.stall.to_ms);
+}
+
+static struct disk_news take_news(struct reader *r)
+{
+    struct disk_news news = {.lacks_healthy_peer = false};
+    if (reader_done(r))
+        return news;
+
+    struct reader rest = *r; /* a damaged end does not cost the node its lease */
+    news.lacks_healthy_peer = take_u8(&rest) == 1;
+    news.newest.node = take_u64(&rest);
+    news.newest.stall.from_ms = take_wall_ms(&rest);
+    news.newest.stall.to_ms = take_wall_ms(&rest);
+    return rest.failed ? (struct disk_news){.lacks_healthy_peer = false} : news;
+}
+
 static void put_beat(struct buffer *out, const struct heard_beat *beat, uint64_t applied)
 {
     put_u64(out, beat->seq);
@@ -25,15 +64,7 @@ static void put_beat(struct buffer *out, const struct heard_beat *beat, uint64_t
     put_u8(out, (uint8_t)beat->disk_fault);
 }
 
-static int64_t take_wall_ms(struct reader *r)
-{
-    int64_t wall_ms = take_i64(r);
-    if (wall_ms < 0 || wall_ms > CLOCK_WALL_MAX_MS)
-        r->failed = true;
-    return wall_ms;
-}
-
-static bool take_beat(struct bytes payload, struct heard_beat *ret, uint64_t *ret_applied)
+static bool take_beat(struct bytes payload, struct heard_beat *ret, uint64_t *ret_applied, struct disk_news *ret_news)
 {
     struct reader r = reader_of(payload.data, payload.size);
     struct heard_beat beat = {.seq = take_u64(&r)};
@@ -50,6 +81,7 @@ static bool take_beat(struct bytes payload, struct heard_beat *ret, uint64_t *re
     const uint8_t fault = take_u8(&r);
     beat.disk_fault = fault < DISK_FAULT_COUNT ? (enum disk_fault)fault : DISK_FAULT_NONE;
     *ret = beat;
+    *ret_news = take_news(&r);
     return !r.failed && beat.session != 0 && is_full <= 1 && disk <= DISK_CRITICAL && is_announced <= 1;
 }
 
@@ -64,7 +96,7 @@ static void put_answer(struct buffer *out, uint64_t seq, bool is_over, int64_t w
 }
 
 static bool take_answer(struct bytes payload, uint64_t *ret_seq, bool *ret_over, int64_t *ret_wall_ms,
-                        uint64_t *ret_target, uint64_t *ret_commit)
+                        uint64_t *ret_target, uint64_t *ret_commit, struct disk_news *ret_news)
 {
     struct reader r = reader_of(payload.data, payload.size);
     *ret_seq = take_u64(&r);
@@ -73,6 +105,7 @@ static bool take_answer(struct bytes payload, uint64_t *ret_seq, bool *ret_over,
     *ret_wall_ms = take_wall_ms(&r);
     *ret_target = take_u64(&r);
     *ret_commit = take_u64(&r);
+    *ret_news = take_news(&r);
     return !r.failed && is_over <= 1;
 }
 
@@ -127,6 +160,7 @@ static void answer(struct lease *lease, const struct heard_beat *beat, bool is_o
     buffer_init(&payload, BEAT_FRAME_MAX);
     put_answer(&payload, beat->seq, is_over, lease_own_clock_ms(lease), a_second_ago(lease),
                standing(lease)->core.commit);
+    put_news(&payload, &(struct disk_news){!disks_have_healthy_peer(lease, beat->node), lease->disks.newest_stall});
     /* If it is lost, the next beat gets an answer. */
     if (payload.failed == STATUS_OK)
         (void)consensus_send_frame(lease->config.consensus, beat->node, CHANNEL_CONTROL, FRAME_BEAT_ANSWER,
@@ -206,12 +240,14 @@ bool beats_heard(struct lease *lease, const struct hello *remote, struct bytes p
 {
     struct heard_beat beat;
     uint64_t applied;
-    if (!take_beat(payload, &beat, &applied)) {
+    struct disk_news news;
+    if (!take_beat(payload, &beat, &applied, &news)) {
         (void)error_set(err, STATUS_MALFORMED, "a heartbeat is damaged"); /* the caller returns false */
         return false;
     }
     beat.node = remote->node;
     clocks_told(lease, remote, beat.wall_ms);
+    disks_note_stall(&lease->disks, &news.newest);
     beat.is_behind = applied < a_second_ago(lease);
     disks_heard(&lease->disks, &(struct disk_seen){.node = beat.node,
                                                    .heard_ms = lease_monotonic_ms(lease),
@@ -230,13 +266,16 @@ bool beats_answered(struct lease *lease, const struct hello *remote, struct byte
     bool is_over;
     int64_t wall_ms;
     uint64_t target, commit;
-    if (!take_answer(payload, &seq, &is_over, &wall_ms, &target, &commit)) {
+    struct disk_news news;
+    if (!take_answer(payload, &seq, &is_over, &wall_ms, &target, &commit, &news)) {
         (void)error_set(err, STATUS_MALFORMED, "an answer to a heartbeat is damaged"); /* the caller returns false */
         return false;
     }
     if (remote->node != lease->beats.leader || lease->config.lease_timeout_ms == 0)
         return true;
     clocks_told(lease, remote, wall_ms);
+    disks_note_stall(&lease->disks, &news.newest);
+    lease->disks.lacks_healthy_peer = news.lacks_healthy_peer;
     lease->beats.target = target;
     lease->beats.is_target_known = true;
     answered(lease, seq, is_over, commit);
@@ -246,6 +285,7 @@ bool beats_answered(struct lease *lease, const struct hello *remote, struct byte
 void lease_look(struct lease *lease)
 {
     lease->beats.commits[lease->beats.samples++ % COMMIT_SAMPLES] = standing(lease)->core.commit;
+    disks_follow_progress(lease);
 }
 
 bool lease_is_behind(const struct lease *lease)
@@ -330,6 +370,7 @@ static void send_beat(struct lease *lease)
     struct buffer payload;
     buffer_init(&payload, BEAT_FRAME_MAX);
     put_beat(&payload, &beat, standing(lease)->applied_index);
+    put_news(&payload, &(struct disk_news){.newest = lease->disks.newest_stall});
     /* If it is lost, the next one follows soon. */
     if (payload.failed == STATUS_OK)
         (void)consensus_send_frame(lease->config.consensus, beats->leader, CHANNEL_CONTROL, FRAME_BEAT,

@@ -54,8 +54,13 @@ int64_t lease_clock_tolerance_ms(const struct lease *lease);
 /* What the newest heartbeat of another node said to this leader; false: there was none in the last ten seconds. */
 bool lease_member_report(const struct lease *lease, uint64_t node, enum disk_state *ret_disk, bool *ret_lacks_inodes,
                          bool *ret_is_behind);
-/* Sets the fault that this node's heartbeats report. */
-void lease_set_disk_fault(struct lease *lease, enum disk_fault fault);
+/* Sets the fault that this node's heartbeats report. `is_blocked`: a write has waited for several seconds. */
+void lease_set_disk_fault(struct lease *lease, enum disk_fault fault, bool is_blocked);
+/* Records a stall of this node's disk. The heartbeats tell all nodes about the newest stall in the cluster. */
+void lease_note_stall(struct lease *lease, struct past_stall stall);
+/* Returns the newest stall of a node's disk, as far as this node knows. */
+struct past_stall lease_past_stall(const struct lease *lease, uint64_t node);
+enum evacuation lease_evacuation(const struct lease *lease);
 /* The fault of this node, or the one that another node has reported to this leader in the last ten seconds. */
 enum disk_fault lease_disk_fault(const struct lease *lease, uint64_t node);
 /* By how much that node's clock is ahead of this one's; false: unknown. */

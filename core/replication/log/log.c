@@ -16,6 +16,7 @@ struct log {
     char directory[DATA_DIR_PATH_SIZE], state_directory[DATA_DIR_PATH_SIZE];
     struct log_store *entries;
     struct log_writer *writer; /* NULL: not started */
+    _Atomic uint64_t running_write;
 };
 
 static enum status allocate(const struct log_config *config, struct log **ret, struct error *err)
@@ -132,6 +133,7 @@ enum status log_start(struct log *log, void (*notify)(void *arg), void *arg, str
                                        .own_directory = log->config.own_directory,
                                        .min_free_bytes = log->config.min_free_bytes,
                                        .log_bytes_max = log->config.log_bytes_max,
+                                       .running_write = &log->running_write,
                                        .notify = notify,
                                        .notify_arg = arg};
     return log_writer_start(&writer, &log->writer, err);
@@ -166,6 +168,11 @@ struct log_fetch *log_take_read(struct log *log)
 void log_cut(struct log *log, uint64_t kept, uint64_t upto)
 {
     log_writer_allow_cut(log->writer, kept, upto);
+}
+
+uint64_t log_running_write(const struct log *log)
+{
+    return log->running_write;
 }
 
 void log_stats(const struct log *log, struct log_stats *ret)

@@ -88,12 +88,13 @@ struct log_stats {
     bool is_state_disk_low;
     int64_t state_disk_free_bytes; /* -1: unknown */
     int64_t log_bytes;
-    uint64_t log_offset; /* bytes of all entries ever appended */
-    /* The number of the write, or of the other work on the disk, that the thread is in; 0: it waits for work. */
-    uint64_t running_write;
+    uint64_t log_offset;           /* bytes of all entries ever appended */
     const char *missing_directory; /* of the log or the state, if it was deleted, emptied or replaced; NULL: none */
 };
 
 void log_stats(const struct log *log, struct log_stats *ret); /* zeroes and an unknown disk before log_start */
+/* Returns the number of the write, or of the other work on the disk, that the thread is in; 0: it waits for work. Any
+ * thread, at any time. */
+uint64_t log_running_write(const struct log *log);
 
 #endif

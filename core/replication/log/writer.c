@@ -58,10 +58,10 @@ static const char *find_missing_directory(const struct log_writer *writer)
     return is_same ? NULL : writer->config.directories[0];
 }
 
-/* Tells the loop that the thread has moved on to its next write. Call it with the mutex held. */
+/* Shows that the thread has moved on to its next write. */
 static void note_progress(struct log_writer *writer)
 {
-    writer->stats.running_write = ++writer->writes;
+    *writer->config.running_write = ++writer->writes;
 }
 
 /* The file system with the least free space counts. */
@@ -439,7 +439,7 @@ static void *run(void *arg)
     writer->directory = open(writer->config.directories[0], O_PATH | O_DIRECTORY | O_CLOEXEC);
     for (;;) {
         wake_lock(&writer->wake);
-        writer->stats.running_write = 0;
+        *writer->config.running_write = 0;
         if (writer->submitted.head == NULL && writer->wanted == NULL && !writer->stopping)
             wake_wait(&writer->wake, IDLE_MS);
         note_progress(writer);
@@ -457,6 +457,7 @@ static void *run(void *arg)
         look_at_disk(writer);
         cut_step(writer, kept, cut);
     }
+    *writer->config.running_write = 0;
     entry_batch_free(queue.head); /* only after a stop on a full disk; the node never acknowledged these entries */
     if (writer->directory >= 0)
         (void)close(writer->directory);

@@ -19,7 +19,8 @@ struct log_writer_config {
     const char *own_directory;  /* this and the next as in log_config */
     int64_t min_free_bytes;
     int64_t log_bytes_max;
-    void (*notify)(void *arg); /* called on any thread when a result can be taken; must not block */
+    _Atomic uint64_t *running_write; /* see log_running_write; borrowed */
+    void (*notify)(void *arg);       /* called on any thread when a result can be taken; must not block */
     void *notify_arg;
 };
 

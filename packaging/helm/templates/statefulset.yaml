@@ -120,7 +120,8 @@ spec:
               {{- end }}
             periodSeconds: 10
             timeoutSeconds: 5
-            failureThreshold: 6
+            # A disk that hangs can stop the API, and the node needs more than a minute to send its alert.
+            failureThreshold: 12
           # Ready: the node has a leader, and its data is at most a second old.
           readinessProbe:
             httpGet:

@@ -32,8 +32,13 @@ static void applying_start(struct applying *a)
     wake_init(&a->wake);
     a->store = store_of("lmdb", a->folder, CHRONOS_STORAGE_STATE);
     OK(state_new(a->store, &a->state, &failure));
-    struct apply_worker_config config = {
-        .directory = a->folder, .state = a->state, .clock = &clock_system, .notify = on_applied, .notify_arg = a};
+    static _Atomic uint64_t running_write;
+    struct apply_worker_config config = {.directory = a->folder,
+                                         .running_write = &running_write,
+                                         .state = a->state,
+                                         .clock = &clock_system,
+                                         .notify = on_applied,
+                                         .notify_arg = a};
     OK(apply_worker_start(&config, &a->worker, &failure));
 }
 

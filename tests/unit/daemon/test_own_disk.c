@@ -15,7 +15,7 @@ enum { MINUTE = 12, HOUR = 60 * MINUTE }; /* in looks */
 struct scene {
     struct own_disk disk;
     struct disk_activity activity;
-    uint64_t output_write;
+    uint64_t accesses[DISK_USER_COUNT];
 };
 
 static struct scene new_scene(void)
@@ -26,8 +26,10 @@ static struct scene new_scene(void)
 
 static enum disk_fault look(struct scene *scene, int count)
 {
-    for (int i = 0; i < count; i++)
-        own_disk_look(&scene->disk, &scene->activity, scene->output_write);
+    for (int i = 0; i < count; i++) {
+        disk_waits_look(&scene->disk.waits, scene->accesses);
+        own_disk_look(&scene->disk, &scene->activity, scene->accesses[DISK_USER_LOG]);
+    }
     return own_disk_worst_fault(&scene->disk);
 }
 
@@ -48,22 +50,21 @@ static void assert_says(const struct scene *scene, const char *part)
     assert_non_null(strstr(text.data, part));
 }
 
-static void test_each_writer_stalls_after_a_minute(void **state)
+static void test_each_thread_stalls_after_a_minute(void **state)
 {
     (void)state;
-    for (int writer = 0; writer < DISK_WRITER_COUNT; writer++) {
+    for (int writer = 0; writer < DISK_USER_COUNT; writer++) {
         struct scene scene = new_scene();
-        uint64_t *writes[] = {&scene.activity.log_write, &scene.activity.state_write, &scene.output_write};
         assert_int_equal(look(&scene, HOUR), DISK_FAULT_NONE);
 
-        *writes[writer] = 7;
+        scene.accesses[writer] = 7;
         assert_int_equal(look(&scene, MINUTE), DISK_FAULT_NONE);
         assert_int_equal(look(&scene, 1), DISK_FAULT_STALLED);
-        assert_says(&scene, writer == WRITER_OF_LOG ? "the disk of /log" : "the disk of /data");
+        assert_says(&scene, writer == DISK_USER_LOG ? "the disk of /log" : "the disk of /data");
 
-        *writes[writer] += 2; /* the next write hangs too */
+        scene.accesses[writer] += 2; /* the next write hangs too */
         assert_int_equal(look(&scene, 1), DISK_FAULT_STALLED);
-        *writes[writer] = 0;
+        scene.accesses[writer] = 0;
         assert_int_equal(look(&scene, 1), DISK_FAULT_NONE);
     }
 }
@@ -73,7 +74,7 @@ static void test_a_busy_writer_does_not_stall(void **state)
     (void)state;
     struct scene scene = new_scene();
     for (int i = 0; i < HOUR; i++) {
-        scene.activity.log_write++;
+        scene.accesses[DISK_USER_LOG]++;
         assert_int_equal(look(&scene, 1), DISK_FAULT_NONE);
     }
 }
@@ -111,19 +112,19 @@ static void test_the_end_of_a_stall_is_no_slow_write(void **state)
 {
     (void)state;
     struct scene scene = new_scene();
-    scene.activity.log_write = 1;
+    scene.accesses[DISK_USER_LOG] = 1;
     scene.activity.slow.lost_roles++;
     assert_int_equal(look(&scene, MINUTE + 1), DISK_FAULT_STALLED);
     assert_says(&scene, "election_timeout (1s)");
 
-    scene.activity.log_write = 0;
+    scene.accesses[DISK_USER_LOG] = 0;
     assert_int_equal(look_at_slow_writes(&scene, 1, 1), DISK_FAULT_NONE);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_writer_stalls_after_a_minute),
+        cmocka_unit_test(test_each_thread_stalls_after_a_minute),
         cmocka_unit_test(test_a_busy_writer_does_not_stall),
         cmocka_unit_test(test_one_slow_write_is_no_fault),
         cmocka_unit_test(test_slow_writes_that_cost_the_role_and_last),

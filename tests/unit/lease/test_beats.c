@@ -514,7 +514,7 @@ static void what_a_beat_tells(void **state)
     world.announces = true;
     NOW(&pair->follower.config)->disk = DISK_LOW;
     NOW(&pair->follower.config)->lacks_inodes = true;
-    lease_set_disk_fault(&pair->follower, DISK_FAULT_MISSING);
+    lease_set_disk_fault(&pair->follower, DISK_FAULT_MISSING, false);
     (void)answer(pair);
     assert_int_equal(lease_disk_fault(&pair->leader, FOLLOWER), DISK_FAULT_MISSING);
     assert_true(disks_find(disks, FOLLOWER, world.now_ms)->lacks_inodes);
@@ -525,6 +525,35 @@ static void what_a_beat_tells(void **state)
     (void)answer(pair);
     assert_true(world.is_behind && world.is_full);
     assert_int_equal(disks_find(disks, FOLLOWER, world.now_ms)->state, DISK_CRITICAL);
+}
+
+static void a_follower_learns_whether_another_node_is_healthy(void **state)
+{
+    struct pair *pair = *state;
+    NOW(&pair->follower.config)->disk = DISK_CRITICAL;
+    uint32_t back = answer(pair);
+    assert_true(told(pair, LEADER, world.frames[back].data, world.frames[back].size));
+    assert_int_equal(lease_evacuation(&pair->follower), EVACUATION_ADVISED);
+
+    NOW(&pair->leader.config)->disk = DISK_CRITICAL;
+    back = answer(pair);
+    assert_true(told(pair, LEADER, world.frames[back].data, world.frames[back].size));
+    assert_int_equal(lease_evacuation(&pair->follower), EVACUATION_NONE);
+}
+
+static void all_nodes_learn_the_newest_stall(void **state)
+{
+    struct pair *pair = *state;
+    lease_note_stall(&pair->follower, (struct past_stall){1000, 2000});
+    (void)answer(pair);
+    assert_int_equal(lease_past_stall(&pair->leader, FOLLOWER).from_ms, 1000);
+    assert_int_equal(lease_past_stall(&pair->leader, LEADER).to_ms, 0);
+
+    lease_note_stall(&pair->leader, (struct past_stall){1500, 3000});
+    const uint32_t back = answer(pair);
+    assert_true(told(pair, LEADER, world.frames[back].data, world.frames[back].size));
+    assert_int_equal(lease_past_stall(&pair->follower, LEADER).to_ms, 3000);
+    assert_int_equal(lease_past_stall(&pair->follower, FOLLOWER).to_ms, 2000);
 }
 
 /* Several beats may be on their way when the session ends; the next session is not affected. */
@@ -568,6 +597,8 @@ int main(void)
         TEST(cut_short),
         TEST(flags_of_no_meaning),
         TEST(not_confirmed),
+        TEST(a_follower_learns_whether_another_node_is_healthy),
+        TEST(all_nodes_learn_the_newest_stall),
         TEST(a_state_that_lags),
         TEST(answers_that_do_not_count),
         TEST(what_a_beat_tells),

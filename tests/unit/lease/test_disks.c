@@ -139,6 +139,40 @@ static void test_who_is_no_successor(void **state)
     assert_int_equal(look(lease), 0); /* its report is old */
 }
 
+static void follow_progress(struct lease *lease, int looks)
+{
+    for (int i = 0; i < looks; i++)
+        disks_follow_progress(lease);
+}
+
+static void test_a_node_that_applies_nothing(void **state)
+{
+    struct lease *lease = *state;
+    NOW(&lease->config)->disk = DISK_OK;
+    hear(lease, 2, DISK_OK, false);
+    follow_progress(lease, 10 * STUCK_LOOKS);
+    assert_int_equal(lease_evacuation(lease), EVACUATION_NONE); /* nothing waits */
+
+    lease->beats.target = 9;
+    follow_progress(lease, STUCK_LOOKS - 1);
+    assert_int_equal(lease_evacuation(lease), EVACUATION_NONE);
+    assert_int_equal(look(lease), 0);
+    follow_progress(lease, 1);
+    assert_int_equal(lease_evacuation(lease), EVACUATION_REQUIRED);
+    assert_int_equal(look(lease), 2);
+
+    hear(lease, 2, DISK_OK, true);
+    assert_int_equal(lease_evacuation(lease), EVACUATION_NONE); /* no other node does better */
+    assert_int_equal(look(lease), 0);
+
+    hear(lease, 2, DISK_OK, false);
+    NOW(&lease->config)->applied_index = 1;
+    follow_progress(lease, 1);
+    assert_int_equal(lease_evacuation(lease), EVACUATION_NONE); /* it lags, but makes progress */
+    lease_set_disk_fault(lease, DISK_FAULT_NONE, true);
+    assert_int_equal(lease_evacuation(lease), EVACUATION_ADVISED);
+}
+
 static void test_members_that_left_make_room(void **state)
 {
     struct lease *lease = *state;
@@ -174,6 +208,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_the_one_with_the_most_room, setup),
         cmocka_unit_test_setup(test_who_is_no_successor, setup),
+        cmocka_unit_test_setup(test_a_node_that_applies_nothing, setup),
         cmocka_unit_test_setup(test_members_that_left_make_room, setup),
         cmocka_unit_test_setup(test_what_is_told_is_steady, setup),
     };

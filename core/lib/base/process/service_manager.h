@@ -1,5 +1,6 @@
 /* The protocol of sd_notify(3): datagrams with lines "NAME=value" to the Unix socket $NOTIFY_SOCKET. Implemented here
- * because libsystemd would be a large dependency for four lines of text. One socket for the process; one thread. */
+ * because libsystemd would be a large dependency for four lines of text. One socket for the process.
+ * One thread opens and closes it, and any thread may send in between. */
 #ifndef CHRONOS_LIB_BASE_PROCESS_SERVICE_MANAGER_H
 #define CHRONOS_LIB_BASE_PROCESS_SERVICE_MANAGER_H
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/time_order.h"
 #include "node/api/request/context.h"
 #include "replication/cluster/disk_faults.h"
 #include "replication/cluster/machines.h"
@@ -11,6 +12,7 @@
 
 /* A certificate with a very short life is a problem only in its last hours, so the status names it before. */
 enum { EXPIRES_SOON_S = 24 * 3600 };
+enum { STALL_SHOWN_MS = 24 * 3600 * 1000 };
 
 static void warn_of_twin(const struct cluster *cluster, const struct cluster_status *status, struct warnings *w)
 {
@@ -86,7 +88,8 @@ static void warn_of_disk_fault(const struct cluster *cluster, const char *node, 
     const enum disk_fault fault = cluster_disk_fault(cluster, node);
     if (fault == DISK_FAULT_STALLED)
         warnings_add_about(w, "node_disk_stalled", "", SUBJECT("node", node),
-                           "the disk of node %s does not respond: a write has waited for more than a minute", node);
+                           "the disk of node %s does not respond: the node has waited for it for more than a minute",
+                           node);
     else if (fault == DISK_FAULT_MISSING)
         warnings_add_about(w, "node_data_missing", "", SUBJECT("node", node),
                            "the data directory of node %s has vanished, so the node loses its data when it stops; save "
@@ -96,6 +99,22 @@ static void warn_of_disk_fault(const struct cluster *cluster, const char *node, 
         warnings_add_about(
             w, "node_disk_slow", "", SUBJECT("node", node),
             "node %s cannot lead, because writes to its disk take longer than cluster.raft.election_timeout", node);
+}
+
+/* The alert has closed by then, so only this warning explains why runs were late or missed. */
+static void warn_of_past_stall(const struct api *api, const char *node, struct warnings *w)
+{
+    const struct past_stall stall = cluster_past_stall(api->config.cluster, node);
+    if (stall.to_ms == 0 || clock_read_wall_ms(api->config.clock) - stall.to_ms > STALL_SHOWN_MS)
+        return;
+
+    char from[TIME_TEXT_SIZE], length[DURATION_TEXT_SIZE];
+    time_format(stall.from_ms, from);
+    duration_format(later(stall.to_ms - stall.from_ms, 0) / 1000 * 1000, length);
+    warnings_add_about(w, "node_disk_was_stalled", "", SUBJECT("node", node),
+                       "the disk of node %s did not respond for about %s from %.10s %.5s UTC, and runs on that node "
+                       "waited for it; see the kernel's log (dmesg) there",
+                       node, length, from, from + strlen("2000-01-01T"));
 }
 
 static void warn_of_certificate(const char *what, int64_t expires_s, int64_t now_ms, struct warnings *w)
@@ -144,6 +163,7 @@ void cluster_warnings_write(const struct api *api, const struct cluster_status *
     for (uint32_t i = 0; i < status->member_count; i++) {
         warn_of_disk(&status->members[i], w);
         warn_of_disk_fault(api->config.cluster, status->members[i].name, w);
+        warn_of_past_stall(api, status->members[i].name, w);
     }
     warn_of_full_disks(status, w);
     warn_of_certificates(api, w);

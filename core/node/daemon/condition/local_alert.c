@@ -1,32 +1,60 @@
-/* Each message is a trial of the notifier's config: a run that needs neither a log entry nor a lease. */
+/* Each message is a run of the notifier's config that needs neither a log entry nor a lease. */
 #include "node/daemon/condition/local_alert.h"
 
 #include "lib/base/cleanup.h"
-#include "lib/base/logging.h"
+#include "node/daemon/condition/checks.h"
+#include "node/daemon/condition/log_aside.h"
 #include "state/command.h"
-#include "state/tables.h"
 
 enum { CONTEXT_BYTES_MAX = 16 * 1024, DOUBLINGS_MAX = 9 /* of the pause after a failure: about 40 minutes */ };
 
-static void note_failure(struct local_delivery *delivery)
+static void note_failure(struct local_delivery *delivery, const char *reason)
 {
+    log_aside(LOG_LEVEL_WARN, "a notification about the cluster was not delivered; this node will try again", reason);
     delivery->failures += delivery->failures < DOUBLINGS_MAX;
     delivery->pause_looks = 1U << delivery->failures;
 }
 
-static void on_ended(void *arg, const struct run_report *report)
+/* --- results --- */
+
+static void take_result(struct local_delivery *delivery)
 {
-    struct local_delivery *delivery = arg;
-    delivery->is_sending = false;
-    if (report->kind == REPORT_FINISHED && report->outcome == RUN_SUCCESS) {
-        delivery->is_open = !delivery->is_open;
-        delivery->failures = 0;
+    struct error err;
+    const enum status status = standby_poll(delivery->sending, &err);
+    if (status == STATUS_BUSY && delivery->looks_left-- > 0)
+        return;
+
+    standby_release(delivery->sending);
+    delivery->sending = NULL;
+    if (status != STATUS_OK) {
+        note_failure(delivery, status == STATUS_BUSY ? "it has timed out" : err.message);
         return;
     }
-
-    LOG_WARN("a notification about the cluster was not delivered; this node will try again");
-    note_failure(delivery);
+    delivery->is_open = !delivery->is_open;
+    delivery->failures = 0;
 }
+
+void local_alert_look(struct local_alert *alert)
+{
+    for (size_t i = 0; i < NOTIFIERS_MAX; i++) {
+        struct local_delivery *delivery = &alert->deliveries[i];
+        if (delivery->sending != NULL)
+            take_result(delivery);
+        if (delivery->pause_looks > 0)
+            delivery->pause_looks--;
+    }
+}
+
+void local_alert_cancel(struct local_alert *alert)
+{
+    for (size_t i = 0; i < NOTIFIERS_MAX; i++) {
+        if (alert->deliveries[i].sending != NULL)
+            standby_release(alert->deliveries[i].sending);
+        alert->deliveries[i].sending = NULL;
+    }
+}
+
+/* --- messages --- */
 
 /* As state/health/apply/message.c writes it for a system problem. */
 static void write_context(const struct local_alert *alert, int64_t now_ms, struct buffer *out)
@@ -55,63 +83,55 @@ static void write_context(const struct local_alert *alert, int64_t now_ms, struc
     json_object_end(&w);
 }
 
-static bool wants(const struct job_spec *notifier, enum job_event event)
+/* NULL: the notifier is deleted, or does not want the next message. */
+static const struct notifier_copy *find_receiver(const struct notifier_copies *notifiers,
+                                                 const struct local_delivery *delivery)
 {
-    const bool reports_it = (notifier_events_for(&notifier->rules, SYSTEM_SERIAL_FIRST) >> event & 1) != 0;
-    return notifier->enabled && notifier->rules.tells_of.size == 0 && reports_it;
+    for (uint32_t i = 0; i < notifiers->count; i++) {
+        const struct notifier_copy *notifier = &notifiers->items[i];
+        const bool wants_message = delivery->is_open ? notifier->wants_recovered : notifier->wants_held;
+        if (notifier->serial == delivery->notifier && wants_message)
+            return notifier;
+    }
+    return NULL;
 }
 
-/* NOT_FOUND: the notifier is deleted, or does not want this message. */
 static enum status send_message(const struct local_alert *alert, struct local_delivery *delivery,
-                                const struct condition_facts *facts, struct runner *runner, struct error *err)
+                                const struct notifier_copy *notifier, struct local_sender *sender, struct error *err)
 {
-    struct job_spec spec;
-    TRY(state_get_spec(facts->view, delivery->notifier, &spec, err));
-    if (!wants(&spec, delivery->is_open ? EVENT_RECOVERED : EVENT_HELD))
-        return STATUS_NOT_FOUND;
-
+    const int64_t now_ms = clock_read_wall_ms(sender->clock);
     auto_buffer struct buffer context = {.limit = CONTEXT_BYTES_MAX};
-    write_context(alert, facts->now_ms, &context);
+    write_context(alert, now_ms, &context);
     if (context.failed != STATUS_OK)
         return error_no_memory(err);
 
-    struct job_row job;
-    TRY(state_get_job(facts->view, &spec.id, &job, err));
-    const struct trial trial = {.id = scheduler_new_id(facts->scheduler, facts->now_ms),
-                                .name = spec.name,
-                                .document = job.document,
-                                .context = buffer_bytes(&context),
-                                .timeout_ms = spec.timeout_ms,
-                                .must_leave_sandbox = spec.rules.has_left_sandbox != 0,
-                                .ended = on_ended,
-                                .arg = delivery};
-    return runner_try(runner, &trial, err);
+    const struct id id = id_next(&sender->ids, now_ms);
+    delivery->looks_left = notifier->timeout_ms > 0 ? notifier->timeout_ms / CONDITION_LOOK_MS + 1 : LOOKS_PER_HOUR;
+    return standby_start(notifier->standby, &id, buffer_bytes(&context), &delivery->sending, err);
 }
 
 static void follow_delivery(const struct local_alert *alert, struct local_delivery *delivery,
-                            const struct condition_facts *facts, struct runner *runner)
+                            struct local_sender *sender)
 {
-    if (delivery->notifier == 0 || delivery->is_sending)
+    if (delivery->notifier == 0 || delivery->sending != NULL)
         return;
     if (delivery->is_open == (alert->cause[0] != '\0')) {
         if (!delivery->is_open)
             *delivery = (struct local_delivery){.notifier = 0};
         return;
     }
-    if (delivery->pause_looks > 0) {
-        delivery->pause_looks--;
+    if (delivery->pause_looks > 0)
+        return;
+
+    const struct notifier_copy *notifier = find_receiver(sender->notifiers, delivery);
+    if (notifier == NULL) {
+        *delivery = (struct local_delivery){.notifier = 0};
         return;
     }
 
     struct error err;
-    const enum status status = send_message(alert, delivery, facts, runner, &err);
-    delivery->is_sending = status == STATUS_OK;
-    if (status == STATUS_NOT_FOUND) {
-        *delivery = (struct local_delivery){.notifier = 0};
-    } else if (status != STATUS_OK) {
-        LOG_WARN("a notification about the cluster cannot be sent; this node will try again", LOG_ERROR_FIELD(&err));
-        note_failure(delivery);
-    }
+    if (send_message(alert, delivery, notifier, sender, &err) != STATUS_OK)
+        note_failure(delivery, err.message);
 }
 
 static void add_delivery(struct local_alert *alert, uint64_t notifier)
@@ -127,28 +147,13 @@ static void add_delivery(struct local_alert *alert, uint64_t notifier)
         vacant->notifier = notifier;
 }
 
-static enum status add_deliveries(struct local_alert *alert, struct state_view *view, struct error *err)
+void local_alert_send(struct local_alert *alert, struct local_sender *sender)
 {
-    struct rows rows = rows_of(view, KEY(&names_table, NOTIFIER_PREFIX), err);
-    struct id id;
-    while (rows_next(&rows, &id)) {
-        struct job_row job;
-        const enum status status = state_get_job(view, &id, &job, err);
-        if (status != STATUS_OK)
-            return rows_end(&rows, status);
-        add_delivery(alert, job.serial);
-    }
-    return rows_end(&rows, STATUS_OK);
-}
+    if (sender->notifiers == NULL)
+        return;
 
-void local_alert_follow(struct local_alert *alert, const struct condition_facts *facts, struct runner *runner)
-{
-    if (alert->cause[0] != '\0') {
-        struct error err;
-        if (add_deliveries(alert, facts->view, &err) != STATUS_OK)
-            LOG_WARN("the notifiers cannot be read", LOG_ERROR_FIELD(&err));
-    }
-
+    for (uint32_t i = 0; i < sender->notifiers->count && alert->cause[0] != '\0'; i++)
+        add_delivery(alert, sender->notifiers->items[i].serial);
     for (size_t i = 0; i < NOTIFIERS_MAX; i++)
-        follow_delivery(alert, &alert->deliveries[i], facts, runner);
+        follow_delivery(alert, &alert->deliveries[i], sender);
 }

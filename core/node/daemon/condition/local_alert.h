@@ -1,26 +1,35 @@
 /* An alert that this node sends by itself, because the log cannot carry it. It goes to the same notifiers as a system
- * problem, as this node's state has them. Only memory knows what was delivered, so a restart can repeat the message
- * or lose its end. Loop thread. */
+ * problem. Only memory knows what was delivered, so a restart can repeat the message or lose its end. The functions run
+ * on the alert thread, and wait for nothing. */
 #ifndef CHRONOS_NODE_DAEMON_CONDITION_LOCAL_ALERT_H
 #define CHRONOS_NODE_DAEMON_CONDITION_LOCAL_ALERT_H
 
-#include "node/daemon/condition/checks.h"
-#include "node/runner/runner.h"
+#include "node/daemon/condition/notifier_copies.h"
 
-/* Start with zeros. It must live until the runner has drained. */
+/* Start with zeros. */
 struct local_alert {
     const char *kind;
     char title[JOB_NAME_TEXT_SIZE];
     char cause[ERROR_TEXT_SIZE]; /* "": all is well */
     struct local_delivery {
-        uint64_t notifier; /* its serial; 0: this element is free */
-        bool is_open;      /* the receiver has the alert */
-        bool is_sending;
+        uint64_t notifier;       /* its serial; 0: this element is free */
+        bool is_open;            /* the receiver has the alert */
+        struct attempt *sending; /* NULL: no message is on its way */
+        int64_t looks_left;      /* until that message times out */
         uint32_t failures, pause_looks;
     } deliveries[NOTIFIERS_MAX];
 };
 
-/* Call it at each look, after setting the first three members. It starts the messages that are owed. */
-void local_alert_follow(struct local_alert *alert, const struct condition_facts *facts, struct runner *runner);
+struct local_sender {
+    const struct clock *clock;
+    struct id_source ids;
+    struct notifier_copies *notifiers; /* NULL: none yet */
+};
+
+/* Call it at each look. It takes the results of the messages, and counts their timeouts and pauses. */
+void local_alert_look(struct local_alert *alert);
+/* Starts the messages that are owed. Call it after each look, and after a change of `cause`. */
+void local_alert_send(struct local_alert *alert, struct local_sender *sender);
+void local_alert_cancel(struct local_alert *alert); /* the messages that are on their way */
 
 #endif

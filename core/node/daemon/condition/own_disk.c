@@ -4,26 +4,11 @@
 #include "node/daemon/condition/checks.h"
 
 enum {
-    NUMBERS_PER_WRITE = 2,
     SLOW_GAP_LOOKS = LOOKS_PER_MINUTE + 3, /* a job that runs each minute keeps a slow period going */
     SHOWN_PRECISION_MS = 100,
 };
 
 /* --- looking --- */
-
-static bool is_stalled(const struct watched_writer *writer)
-{
-    return writer->looks >= LOOKS_PER_MINUTE;
-}
-
-static void look_at_writer(struct watched_writer *writer, uint64_t write)
-{
-    /* A disk that completes one write and hangs in the next has not recovered. */
-    const uint64_t allowed_progress = is_stalled(writer) ? NUMBERS_PER_WRITE : 0;
-    const bool still_waits = write != 0 && writer->write != 0 && write - writer->write <= allowed_progress;
-    writer->looks = still_waits ? writer->looks + 1 : 0;
-    writer->write = write;
-}
 
 static void look_at_slow_writes(struct slow_period *period, const struct slow_writes *before,
                                 const struct slow_writes *now)
@@ -40,37 +25,27 @@ static void look_at_slow_writes(struct slow_period *period, const struct slow_wr
         *period = (struct slow_period){.looks = 0};
 }
 
-void own_disk_look(struct own_disk *disk, const struct disk_activity *activity, uint64_t output_write)
+void own_disk_look(struct own_disk *disk, const struct disk_activity *activity, uint64_t log_write)
 {
-    const bool was_log_stalled = is_stalled(&disk->writers[WRITER_OF_LOG]);
-    look_at_writer(&disk->writers[WRITER_OF_LOG], activity->log_write);
-    look_at_writer(&disk->writers[WRITER_OF_STATE], activity->state_write);
-    look_at_writer(&disk->writers[WRITER_OF_OUTPUT], output_write);
+    if (activity->slow.lost_roles != disk->activity.slow.lost_roles)
+        disk->deposing_write = log_write;
     look_at_slow_writes(&disk->slow, &disk->activity.slow, &activity->slow);
     disk->looks_missing = activity->missing_directory != NULL ? disk->looks_missing + 1 : 0;
     disk->activity = *activity;
 
     /* The alert of a stall covers its write, so the end of that write must not open a second alert. */
-    const bool is_log_stalled = is_stalled(&disk->writers[WRITER_OF_LOG]);
-    disk->has_stall_cost_role = is_log_stalled && (disk->has_stall_cost_role || disk->slow.has_lost_role);
-    if (is_log_stalled || was_log_stalled)
+    const bool is_log_stalled = disk_waits_is_stalled(&disk->waits, DISK_USER_LOG);
+    if (is_log_stalled || disk->was_log_stalled)
         disk->slow = (struct slow_period){.looks = 0};
+    disk->was_log_stalled = is_log_stalled;
 }
 
 /* --- the verdict --- */
 
-/* Returns the directory on whose disk a write hangs, or NULL. */
-static const char *find_stalled_directory(const struct own_disk *disk)
-{
-    if (is_stalled(&disk->writers[WRITER_OF_STATE]) || is_stalled(&disk->writers[WRITER_OF_OUTPUT]))
-        return disk->activity.data_directory;
-    return is_stalled(&disk->writers[WRITER_OF_LOG]) ? disk->activity.log_directory : NULL;
-}
-
 bool own_disk_has_fault(const struct own_disk *disk, enum disk_fault fault)
 {
     if (fault == DISK_FAULT_STALLED)
-        return find_stalled_directory(disk) != NULL;
+        return disk_waits_have_stall(&disk->waits);
     if (fault == DISK_FAULT_MISSING)
         return disk->looks_missing > LOOKS_BRIEFLY;
 
@@ -97,11 +72,20 @@ bool own_disk_prevents_election(const struct own_disk *disk)
 
 static void describe_stall(const struct own_disk *disk, struct buffer *out)
 {
+    const struct disk_waits *waits = &disk->waits;
+    const bool is_log_stalled = disk_waits_is_stalled(waits, DISK_USER_LOG);
+    const bool is_data_stalled =
+        disk_waits_is_stalled(waits, DISK_USER_STATE) || disk_waits_is_stalled(waits, DISK_USER_OUTPUT);
+    if (is_data_stalled || is_log_stalled)
+        buffer_appendf(out, "a write to the disk of %.200s has waited for more than a minute",
+                       is_data_stalled ? disk->activity.data_directory : disk->activity.log_directory);
+    else /* The kernel does not say which file the loop reads. */
+        buffer_appendf(out, "the node has waited for more than a minute, probably for the disk of %.200s",
+                       disk->activity.data_directory);
+
     char timeout[DURATION_TEXT_SIZE];
     duration_format(disk->activity.election_timeout_ms, timeout);
-    buffer_appendf(out, "a write to the disk of %.200s has waited for more than a minute",
-                   find_stalled_directory(disk));
-    if (disk->has_stall_cost_role)
+    if (is_log_stalled && waits->users[DISK_USER_LOG].access == disk->deposing_write)
         buffer_appendf(out, "; the node gave up its leadership after cluster.raft.election_timeout (%s)", timeout);
     buffer_append_string(out, "; check that disk and the kernel's log (dmesg), because runs on this node wait for it");
 }

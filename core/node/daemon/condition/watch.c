@@ -7,12 +7,12 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "node/daemon/condition/alert_thread.h"
 #include "node/daemon/condition/broken_plugins.h"
 #include "node/daemon/condition/settings.h"
 #include "node/daemon/condition/tokens.h"
 #include "node/daemon/node_internal.h"
 #include "node/runner/consent/job_user.h"
-#include "node/runner/running_write.h"
 #include "replication/cluster/members.h"
 #include "replication/cluster/pinning.h"
 
@@ -105,37 +105,55 @@ static enum status follow_problems(struct look *look, struct error *err)
 
 /* --- what the log cannot carry --- */
 
-static const struct {
-    const char *kind, *title;  /* the title follows the node's name */
-    const char *begun, *ended; /* for the log */
-} disk_alerts[DISK_FAULT_COUNT] = {
-    [DISK_FAULT_SLOW] = {"node_disk_slow", "has a slow disk", "the disk stays too slow for a leader",
-                         "the disk is fast enough again"},
-    [DISK_FAULT_MISSING] = {"node_data_missing", "has lost its data directory", "the data directory has vanished",
-                            "the data directory is back"},
-    [DISK_FAULT_STALLED] = {"node_disk_stalled", "has a disk that does not respond", "the disk does not respond",
-                            "the disk responds again"},
-};
-
-static void set_cause(struct local_alert *alert, const struct buffer *cause)
+static void copy_notifiers(struct condition_watch *watch)
 {
-    (void)snprintf(alert->cause, sizeof alert->cause, "%s", cause->size > 0 ? cause->data : "");
+    struct notifier_copies *copies = NULL;
+    struct error err;
+    const enum status status =
+        notifier_copies_new(cluster_state(watch->node->cluster), watch->node->runner, &copies, &err);
+    watch->must_copy_notifiers = status != STATUS_OK;
+    if (status == STATUS_OK)
+        alert_thread_set_notifiers(watch->alerts, copies);
+    else
+        LOG_WARN("the notifiers cannot be read", LOG_ERROR_FIELD(&err));
 }
 
-static void follow_disk_fault(struct condition_watch *watch, const struct condition_facts *facts, enum disk_fault fault)
+void condition_watch_follow(struct condition_watch *watch, const struct state_changes *changes)
 {
-    struct local_alert *alert = &watch->disk_faults[fault];
-    const bool was_open = alert->cause[0] != '\0', is_open = own_disk_has_fault(&watch->disk, fault);
-    auto_buffer struct buffer cause = {.limit = ERROR_TEXT_SIZE};
-    if (is_open)
-        own_disk_describe(&watch->disk, fault, &cause);
-    set_cause(alert, &cause);
+    if (watch->alerts != NULL && (changes == NULL || notifier_copies_are_outdated_by(changes)))
+        copy_notifiers(watch);
+}
 
-    if (is_open && !was_open)
-        LOG_ERROR(disk_alerts[fault].begun, LOG_STRING("reason", alert->cause));
-    else if (was_open && !is_open)
-        LOG_INFO(disk_alerts[fault].ended);
-    local_alert_follow(alert, facts, watch->node->runner);
+static void set_cause(struct condition_watch *watch, enum local_kind kind, const struct buffer *cause)
+{
+    /* While the cluster cannot write, no entry shows that the executors or allowed users of this node have changed. */
+    watch->must_copy_notifiers |= cause->size > 0;
+    alert_thread_set_cause(watch->alerts, kind, cause->size > 0 ? cause->data : "");
+}
+
+static void follow_disk_fault(struct condition_watch *watch, enum disk_fault fault, enum local_kind kind)
+{
+    auto_buffer struct buffer cause = {.limit = ERROR_TEXT_SIZE};
+    if (own_disk_has_fault(&watch->disk, fault))
+        own_disk_describe(&watch->disk, fault, &cause);
+    set_cause(watch, kind, &cause);
+}
+
+/* Takes what the alert thread has found, and passes the verdict on to the API and the other nodes. */
+static void publish_disk(struct condition_watch *watch)
+{
+    struct past_stall stall;
+    watch->disk.waits = alert_thread_waits(watch->alerts, &stall);
+    const bool is_blocked = disk_waits_longest(&watch->disk.waits) >= LOOKS_BRIEFLY;
+    cluster_set_disk_fault(watch->node->cluster, own_disk_worst_fault(&watch->disk), is_blocked);
+    cluster_note_stall(watch->node->cluster, stall);
+}
+
+static void on_disk_changed(uv_async_t *async)
+{
+    struct condition_watch *watch = async->data;
+    if (watch->alerts != NULL)
+        publish_disk(watch);
 }
 
 /* A problem would need a write to the disk that it is about. */
@@ -144,11 +162,12 @@ static void follow_own_disk(struct condition_watch *watch, const struct conditio
     struct disk_activity activity = cluster_disk_activity(watch->node->cluster);
     if (facts->cluster->is_removed)
         activity.missing_directory = NULL; /* its operator is cleaning up */
-    own_disk_look(&watch->disk, &activity, runner_running_write(watch->node->runner));
-    cluster_set_disk_fault(watch->node->cluster, own_disk_worst_fault(&watch->disk));
+    own_disk_look(&watch->disk, &activity, cluster_running_log_write(watch->node->cluster));
+    alert_thread_set_disk(watch->alerts, &watch->disk);
+    publish_disk(watch);
 
-    for (int fault = DISK_FAULT_NONE + 1; fault < DISK_FAULT_COUNT; fault++)
-        follow_disk_fault(watch, facts, (enum disk_fault)fault);
+    follow_disk_fault(watch, DISK_FAULT_SLOW, LOCAL_SLOW_DISK);
+    follow_disk_fault(watch, DISK_FAULT_MISSING, LOCAL_DATA_MISSING);
 }
 
 /* This node cannot tell dead members from a partition, so the words fit both. */
@@ -189,23 +208,20 @@ static void follow_quorum(struct condition_watch *watch, const struct condition_
     auto_buffer struct buffer cause = {.limit = ERROR_TEXT_SIZE};
     if (watch->looks_without_leader > LOOKS_PER_MINUTE)
         explain_lost_quorum(watch, cluster, &cause);
-    set_cause(&watch->quorum, &cause);
-    local_alert_follow(&watch->quorum, facts, watch->node->runner);
+    set_cause(watch, LOCAL_QUORUM, &cause);
 }
 
 /* Such a leader starts no run, and a notification is a run. */
 static void follow_full_disk(struct condition_watch *watch, const struct condition_facts *facts)
 {
-    struct local_alert *alert = &watch->full_disk;
     const bool is_full = facts->cluster->is_leader && facts->cluster->disk == DISK_CRITICAL;
     watch->looks_with_full_disk = is_full ? watch->looks_with_full_disk + 1 : 0;
 
-    alert->cause[0] = '\0';
+    auto_buffer struct buffer cause = {.limit = ERROR_TEXT_SIZE};
     if (watch->looks_with_full_disk > LOOKS_PER_MINUTE)
-        (void)snprintf(alert->cause, sizeof alert->cause,
-                       "it is the leader, so the cluster starts no runs; %s" FULL_DISK_ADVICE,
+        buffer_appendf(&cause, "it is the leader, so the cluster starts no runs; %s" FULL_DISK_ADVICE,
                        facts->cluster->lacks_inodes ? "its disk has few free inodes (df -i); " : "");
-    local_alert_follow(alert, facts, watch->node->runner);
+    set_cause(watch, LOCAL_FULL_DISK, &cause);
 }
 
 /* --- the look --- */
@@ -283,32 +299,48 @@ static void on_timer(uv_timer_t *timer)
     runner_follow_keys(watch->node->runner);
     if (watch->node->settings.is_unsettled)
         settings_watch_look(&watch->node->settings);
+    if (watch->must_copy_notifiers)
+        copy_notifiers(watch);
     struct error err;
     if (gather_and_look(watch, &err) != STATUS_OK)
         LOG_WARN("the condition of the cluster cannot be checked", LOG_ERROR_FIELD(&err));
 }
 
-void condition_watch_start(struct condition_watch *watch, struct node *node)
+static enum status start_alerts(struct condition_watch *watch, struct error *err)
 {
-    const char *name = cluster_node_id(node->cluster);
+    struct node *node = watch->node;
+    if (uv_async_init(&node->loop, &watch->disk_changed, on_disk_changed) != 0)
+        return error_set(err, STATUS_INTERNAL, "make the handle that watches the disk");
+    watch->disk_changed.data = watch;
+
+    const struct alert_thread_config config = {.node_id = cluster_node_id(node->cluster),
+                                               .clock = node->clock,
+                                               .cluster = node->cluster,
+                                               .runner = node->runner,
+                                               .changed = &watch->disk_changed};
+    watch->disk.activity = cluster_disk_activity(node->cluster);
+    TRY(alert_thread_start(&config, &watch->disk, &watch->alerts, err));
+    copy_notifiers(watch);
+    return STATUS_OK;
+}
+
+enum status condition_watch_start(struct condition_watch *watch, struct node *node, struct error *err)
+{
     watch->node = node;
     downtime_open(&node->leader.downtime, node->config->cluster.data_dir);
-    watch->quorum.kind = "quorum";
-    (void)snprintf(watch->quorum.title, sizeof watch->quorum.title, "node %.*s has no quorum", NODE_NAME_MAX, name);
-    watch->full_disk.kind = system_kind_name(SYSTEM_NODE_DISK);
-    (void)snprintf(watch->full_disk.title, sizeof watch->full_disk.title, "node %.*s has a full disk", NODE_NAME_MAX,
-                   name);
-    for (int fault = DISK_FAULT_NONE + 1; fault < DISK_FAULT_COUNT; fault++) {
-        struct local_alert *alert = &watch->disk_faults[fault];
-        alert->kind = disk_alerts[fault].kind;
-        (void)snprintf(alert->title, sizeof alert->title, "node %.*s %s", NODE_NAME_MAX, name,
-                       disk_alerts[fault].title);
-    }
+    TRY(start_alerts(watch, err));
 
     (void)uv_timer_init(&node->loop, &watch->timer); /* cannot fail */
     watch->timer.data = watch;
     const bool has_port_problem = blocks_consent(node) || bypasses_tokens(node);
     timer_start(&watch->timer, on_timer, has_port_problem ? EARLY_LOOK_MS : CONDITION_LOOK_MS, CONDITION_LOOK_MS);
+    return STATUS_OK;
+}
+
+void condition_watch_stop(struct condition_watch *watch)
+{
+    alert_thread_stop(watch->alerts);
+    watch->alerts = NULL;
 }
 
 void condition_watch_close(struct condition_watch *watch)
@@ -317,4 +349,6 @@ void condition_watch_close(struct condition_watch *watch)
         downtime_close(&watch->node->leader.downtime, clock_read_wall_ms(watch->node->clock));
     if (watch->timer.data != NULL && !uv_is_closing((uv_handle_t *)&watch->timer))
         uv_close((uv_handle_t *)&watch->timer, NULL);
+    if (watch->disk_changed.data != NULL && !uv_is_closing((uv_handle_t *)&watch->disk_changed))
+        uv_close((uv_handle_t *)&watch->disk_changed, NULL);
 }

@@ -6,9 +6,10 @@
 #include <uv.h>
 
 #include "node/daemon/condition/calendars.h"
-#include "node/daemon/condition/local_alert.h"
+#include "node/daemon/condition/checks.h"
 #include "node/daemon/condition/own_disk.h"
 
+struct alert_thread;
 struct node;
 
 /* Start with zeros. */
@@ -21,12 +22,18 @@ struct condition_watch {
     uint32_t in_flight; /* proposals */
     uint32_t looks_without_leader, looks_with_full_disk;
     struct own_disk disk;
-    struct local_alert quorum, full_disk;
     struct calendar_watch calendars;
-    struct local_alert disk_faults[DISK_FAULT_COUNT]; /* DISK_FAULT_NONE is not used */
+    struct alert_thread *alerts; /* NULL: it has not started, or has stopped */
+    uv_async_t disk_changed;
+    bool must_copy_notifiers; /* at the next look */
 };
 
-void condition_watch_start(struct condition_watch *watch, struct node *node);
-void condition_watch_close(struct condition_watch *watch); /* accepts one that was not started */
+must_use enum status condition_watch_start(struct condition_watch *watch, struct node *node, struct error *err);
+
+/* These three accept a watch that was not started. */
+/* Call it after each change of the state. `changes` NULL: a snapshot has replaced the state. */
+void condition_watch_follow(struct condition_watch *watch, const struct state_changes *changes);
+void condition_watch_stop(struct condition_watch *watch); /* before the runner drains */
+void condition_watch_close(struct condition_watch *watch);
 
 #endif
