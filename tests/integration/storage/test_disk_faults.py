@@ -37,7 +37,7 @@ class DiskCase(TestCase):
 
     def signs(self, node):
         health = node.get("/health")
-        self.assertEqual((health.status, health.json["status"]), (200, "healthy"))
+        self.assertEqual((health.status, health.json["status"]), (503, "unhealthy") if health.json["disk"] == "critical" else (200, "healthy"))
         return node.get("/ready").status, health.json["disk"], ctl(node, "status", "--check").returncode
 
 

@@ -12,6 +12,7 @@
 #include "node/daemon/condition/settings.h"
 #include "node/daemon/condition/tokens.h"
 #include "node/daemon/node_internal.h"
+#include "node/daemon/plugin_files.h"
 #include "node/runner/consent/job_user.h"
 #include "replication/cluster/members.h"
 #include "replication/cluster/pinning.h"
@@ -240,6 +241,7 @@ static enum status look_at(struct condition_watch *watch, const struct condition
     TRY(condition_check_settings(facts, watch->node->settings.statements, findings, err));
     condition_check_tokens(facts, api_issued_tokens(watch->node->api), findings);
     condition_check_plugins(facts, &watch->node->plugins, findings);
+    plugin_files_check(&watch->node->plugins, &watch->node->loop, facts, findings);
     count_looks(findings, &watch->findings[watch->newest]);
     watch->newest = 1 - watch->newest;
 
