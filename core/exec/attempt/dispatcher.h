@@ -58,7 +58,7 @@ bool dispatcher_detaches(const struct dispatcher *dispatcher);
 bool dispatcher_claims(const struct dispatcher *dispatcher); /* the executor has CHRONOS_CLAIM */
 const struct plugin_instance *dispatcher_instance(const struct dispatcher *dispatcher);
 
-/* Loop thread. */
+/* Loop thread. The owner of a direct attempt (attempts.h) may also start, take back and cancel that attempt. */
 bool dispatcher_start(struct dispatcher *dispatcher, struct attempt *attempt); /* false: the queue is full */
 /* As dispatcher_start, but the attempt waits until dispatcher_start_held. */
 bool dispatcher_hold(struct dispatcher *dispatcher, struct attempt *attempt);

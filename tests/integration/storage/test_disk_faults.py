@@ -97,12 +97,14 @@ class SingleNode(DiskCase):
 
 
 class HungLoop(DiskCase):
+    """Webhooks run in a process of their own here, and commands in the node."""
     TITLE = "node node-1 has a disk that does not respond"
 
     def setUp(self):
         self.clock, self.manager = self.enterContext(Clock()), Manager()
         self.addCleanup(self.manager.close)
-        self.node = Node(clock=self.clock, environment=self.manager.environment(watchdog_ms=60_000))
+        isolated = f"plugins: {{load: [{{path: {self.clock.programs}/lib/chronos/plugins/executor_http.so, isolation: process}}]}}\n"
+        self.node = Node(isolated + "executors: {shell: {}, http: {}}\n", clock=self.clock, environment=self.manager.environment(watchdog_ms=60_000))
         self.loop = Loop(self.node)
         self.enterContext(self.node)
 
