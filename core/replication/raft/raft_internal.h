@@ -25,7 +25,8 @@ struct unstable_batch {
         last_index; /* last_index: the last entry that this write makes durable; a later truncation lowers it */
     bool hard_changed, install;
     struct raft_hard_state hard;
-    uint64_t taken_at; /* in ticks */
+    uint64_t taken_at;       /* in ticks */
+    uint64_t outpaced_ticks; /* for which it was the oldest write, and another voter had its entries on disk */
 };
 
 struct pending_read {
