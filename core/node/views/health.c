@@ -249,9 +249,11 @@ void job_health_json(const struct job_health *health, struct json_writer *w)
 enum status job_health_append(const struct health_reader *reader, struct state_view *view, const struct job_spec *spec,
                               struct buffer *out, struct error *err)
 {
-    struct job_health health = {.state = HEALTH_OK};
+    struct job_health health; /* large, so it is written only once */
     uint64_t serial = 0;
-    if (view != NULL) {
+    if (view == NULL) {
+        health = (struct job_health){.state = HEALTH_OK};
+    } else {
         struct problem_owner owner;
         TRY(problem_owner_of_job(reader, view, spec, &owner, err));
         const enum status status = read_health(reader, view, &owner, &health, err);

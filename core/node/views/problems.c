@@ -48,15 +48,15 @@ static enum status read_switches(const struct health_reader *reader, struct stat
     return STATUS_OK;
 }
 
-static struct problem_owner owner_without_job(uint64_t serial)
+static void owner_init(uint64_t serial, struct problem_owner *ret)
 {
-    return (struct problem_owner){.serial = serial, .switched = {.state = HEALTH_OK, .count = 1}};
+    *ret = (struct problem_owner){.serial = serial, .switched = {.state = HEALTH_OK, .count = 1}};
 }
 
 enum status problem_owner_of_job(const struct health_reader *reader, struct state_view *view,
                                  const struct job_spec *spec, struct problem_owner *ret, struct error *err)
 {
-    *ret = owner_without_job(spec->serial);
+    owner_init(spec->serial, ret);
     ret->id = spec->id;
     ret->is_notifier = spec->rules.tells != 0;
     ret->is_enabled = spec->enabled;
@@ -74,7 +74,7 @@ enum status problem_owner_read(const struct health_reader *reader, struct state_
     if (status == STATUS_OK && problem_serial_is_job(serial))
         return problem_owner_of_job(reader, view, &spec, ret, err);
 
-    *ret = owner_without_job(serial);
+    owner_init(serial, ret);
     return status;
 }
 
