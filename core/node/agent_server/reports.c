@@ -6,6 +6,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/encoding.h"
 #include "node/agent_server/server_internal.h"
+#include "node/runner/host_output_id.h"
 #include "state/warnings/kinds.h"
 
 enum {
@@ -17,18 +18,6 @@ enum {
 };
 
 /* --- output --- */
-
-struct id host_output_id(const struct id *run, uint32_t host)
-{
-    enum { TIME_SIZE = 6 };
-    uint8_t both[sizeof *run + sizeof host], digest[PROTOCOL_DIGEST_SIZE];
-    struct id id = *run;
-    memcpy(both, run, sizeof *run);
-    store_le32(both + sizeof *run, host);
-    protocol_digest(both, sizeof both, digest);
-    memcpy(id.bytes + TIME_SIZE, digest, sizeof id - TIME_SIZE);
-    return id;
-}
 
 void reports_drop_output(struct agent_server *server, struct assigned *assigned)
 {

@@ -30,10 +30,6 @@ const char *agent_server_addresses(const struct agent_server *server);
 must_use enum status agent_server_token_new(const struct agent_server *server, char ret_text[PROTOCOL_TOKEN_TEXT_SIZE],
                                             uint8_t ret_digest[PROTOCOL_DIGEST_SIZE], struct error *err);
 
-/* The id under which a node has the output of this host in that run: for runner_output and cluster_ask_output. It is on
- * disk, and keeps the time of the run's id. Any thread. */
-struct id host_output_id(const struct id *run, uint32_t host);
-
 struct agent_server_stats {
     bool is_listening;
     uint32_t connections, connections_max;

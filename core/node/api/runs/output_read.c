@@ -10,6 +10,7 @@
 #include "node/api/request/context.h"
 #include "node/views/host_runs.h"
 #include "node/views/run_json.h"
+#include "node/runner/host_output_id.h"
 #include "state/tables.h"
 
 enum { RECORD_MAX = 1 << 20 };

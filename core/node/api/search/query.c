@@ -6,6 +6,7 @@
 #include "lib/base/clock.h"
 #include "node/agent_server/server.h"
 #include "node/api/search/search.h"
+#include "node/runner/host_output_id.h"
 #include "state/hosts/match.h"
 #include "lib/base/messages/cause.h"
 
