@@ -3,13 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/health/cluster_tag.h"
 #include "state/problems/system.h"
 #include "state/tables.h"
 
 static bool wants(const struct job_spec *notifier, enum job_event event)
 {
     const bool reports_it = (notifier_events_for(&notifier->rules, SYSTEM_SERIAL_FIRST) >> event & 1) != 0;
-    return notifier->enabled && notifier->rules.tells_of.size == 0 && reports_it;
+    return notifier->enabled && tags_select_cluster(notifier->rules.tells_of) && reports_it;
 }
 
 static enum status add_copy(struct notifier_copies *copies, struct state_view *view, const struct id *id,
