@@ -59,7 +59,7 @@ static const struct {
     {OF_HOSTS, "problem on hosts", "problems on hosts"},
     {"blocked", "job is blocked", "jobs are blocked"},
     {"missed", "job missed runs", "jobs missed runs"},
-    {"silent", "job had no success for too long", "jobs had no success for too long"},
+    {"silent", "job did no work for too long", "jobs did no work for too long"},
     {"running_too_long", "run takes too long", "runs take too long"},
     {INTERRUPTED, "run was interrupted", "runs were interrupted"},
     {MOVED, "job moved", "jobs moved"},
@@ -464,7 +464,7 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         buffer_append_string(out,
                              json_get_text(event, "reason")[0] != '\0' ? " is still waiting" : " is still running");
     } else if (strcmp(kind, "silent") == 0) {
-        buffer_append_string(out, " had no success since ");
+        buffer_append_string(out, " has done no work since ");
         append_time(out, json_get_text(event, "scheduled_time"));
     } else {
         buffer_appendf(out, ": %s", kind);
@@ -826,7 +826,7 @@ static void write_single(struct run_message *message, const cJSON *event)
         buffer_append_string(out, "\nChanged since the last success:\n");
     append_lines(out, json_get_text(event, "changes"), "  ");
     if (json_get_text(event, "output")[0] != '\0')
-        buffer_append_string(out, "\nLast lines of output:\n");
+        buffer_appendf(out, "\n%s:\n", json_has_true(event, "has_whole_output") ? "Output" : "Last lines of output");
     append_lines(out, json_get_text(event, "output"), "  ");
     if (json_get_text(event, "inputs")[0] != '\0')
         buffer_append_string(out, "\nIt will run with:\n");

@@ -8,9 +8,6 @@
 #include "state/rounds/correction.h"
 #include "state/sets/sets.h"
 
-/* Before it, a due time that a pause has skipped is no missed work, even if it misses its deadline. */
-#define RULE_DEADLINE_OWES_PAUSED_TIME ((enum rule)10)
-
 /* What the round says about the problem. */
 struct subject {
     struct problem_key key; /* of the problem for the state AT_RISK */

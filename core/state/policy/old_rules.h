@@ -240,6 +240,10 @@ enum rule {
 
     RULE_DIFFERENT_FAILURES = 10, /* a problem reports only its first failure, and no message has an error line */
     RULE_TRUE_COUNTS = 10,        /* no message counts failed items, and a step recovers although it lacks other work */
+    RULE_SILENCE_OF_WORK = 10,    /* the newest success ends a silence, even if it had nothing to do */
+    RULE_DEADLINE_OWES_PAUSED_TIME = 10, /* a due time that a pause has skipped is not missed, even past its deadline */
+    RULE_EXPIRY_NAMES_NODE = 10,         /* the error of an expired run does not say that its node was down */
+    RULE_SKIP_COVERS_NO_FAILURE = 10, /* a superseded step takes a newer skip, although it has failed on another node */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -29,7 +29,7 @@ static const struct event_type types[EVENT_COUNT] = {
         .position = 4, .label = "runs too long", .noun = "long runs"},
     [EVENT_SILENT] = {
         .name = "silent", .level = 2, .choice = SENT_BY_DEFAULT, .closed_by = EVENT_RECOVERED, .severity = "error",
-        .position = 5, .label = "has no success for too long", .noun = "silence"},
+        .position = 5, .label = "does no work for too long", .noun = "silence"},
     [EVENT_HELD] = {
         .name = "held", .level = 3, .choice = SENT_BY_DEFAULT, .closed_by = EVENT_RECOVERED, .severity = "error",
         .position = 6, .label = "cannot be scheduled or placed", .noun = "held jobs"},

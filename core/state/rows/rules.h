@@ -265,8 +265,8 @@ struct job_tally {
     int64_t collected;            /* parents that have ended as asked since the last start */
     int64_t round;                /* of collecting; rows of `links` with another one are not collected */
     int64_t reported_due_time_ms; /* a ping came before this due time, and its run exists already; 0: none */
-    int64_t since_ms;             /* stamp of the newest success, or since when one is waited for: event silent */
-    int64_t is_silent;            /* 1: `silent` was reported, and no run succeeded since */
+    int64_t since_ms;             /* stamp of the newest work, or since when work is waited for: event silent */
+    int64_t is_silent;            /* 1: `silent` was reported, and no run has done work since */
     int64_t last_ping_ms;         /* stamp of the newest ping that ended a run */
     int64_t last_ping;            /* and what it said: 1000 * enum ping_kind + 1 + exit code */
     /* Level 3: the scheduled time of the run that it ended, and hashes of rid and result of the newest pings that had a

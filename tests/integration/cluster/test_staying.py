@@ -148,6 +148,7 @@ class NeverTest(Steps, TestCase):
         self.assertEqual((ended["status"], ended["reason"]), ("skipped", "catchup_window"))
         wait_for(lambda: self.messages("missed", "evening"), "the message")
         wait_for(lambda: [one["kind"] for one in self.first.get("/api/v1/problems?job=evening").json["problems"]] == ["work"], "the end of the hold")
+        self.assertIn(f"node {HOME} was down", self.first.get("/api/v1/problems?job=evening").json["problems"][0]["cause"])
         self.assertEqual([one["text"] for one in self.messages("recovered", "evening") if "ok again" in one["text"]], [])
 
     def test_a_night_without_power_on_all_machines_starts_nothing_late(self):

@@ -106,7 +106,7 @@ static void test_sentences(void **state)
         {"\"event\":\"failed\",\"error\":\"db-1: boom\",\"nodes\":[\"db-1\"]", "a failed on db-1"},
         {"\"event\":\"missed\",\"count\":7,\"reason\":\"no_node\"", "a missed 7 runs"},
         {"\"event\":\"running_too_long\",\"status\":\"running\"", "a is still running"},
-        {"\"event\":\"silent\"", "a had no success since 2026-12-24 02:00:00 UTC"},
+        {"\"event\":\"silent\"", "a has done no work since 2026-12-24 02:00:00 UTC"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

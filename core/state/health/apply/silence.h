@@ -5,9 +5,6 @@
 
 #include "state/apply/apply_internal.h"
 
-/* Before it, the job's newest result ends a silence if it is a success, even if that run had nothing to do. */
-#define RULE_SILENCE_OF_WORK ((enum rule)10)
-
 /* Whether a run that has ended like this has done work. */
 bool step_end_is_work(const struct step_end *end);
 

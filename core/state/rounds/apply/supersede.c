@@ -1,7 +1,6 @@
 /* Under `forbid`, a newer waiting step supersedes an older one with equal values and outputs. The older round stays
  * open, and continues with the result of the newer step. That result counts once for the job. */
 #include "lib/base/codec.h"
-#include "state/level.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/values.h"
 #include "state/sets/items.h"
@@ -143,7 +142,7 @@ static bool keeps_own_result(const struct apply *a, const struct step_row *step,
 {
     const bool has_gone_wrong =
         run_status_is_failure((enum run_status)step->end.status) || step->end.status == RUN_CANCELLED;
-    return a->level >= LEVEL_OWED_WORK && has_gone_wrong && newest->end.status == RUN_SKIPPED;
+    return has_rule(a, RULE_SKIP_COVERS_NO_FAILURE) && has_gone_wrong && newest->end.status == RUN_SKIPPED;
 }
 
 static enum status settle_older(struct apply *a, const struct id *round, const struct step *newest,

@@ -1,4 +1,5 @@
 /* ASSIGN, CANCEL, CLOSE, NODE_UP: runs get a node, lose it, and end. */
+#include <stdio.h>
 #include <string.h>
 
 #include "lib/base/messages/released.h"
@@ -694,6 +695,15 @@ static enum status expire(struct apply *a, const struct open_run *run, struct jo
 {
     const struct run_result given_up = policy_give_up(run_last_outcome(run), REASON_CATCHUP_WINDOW);
     struct run_end end = plain_end(a, given_up.status, given_up.reason);
+
+    char error[ERROR_TEXT_SIZE];
+    struct node_pair absent = {.node = NULL};
+    const bool has_waited = run->history_count == 0 && node_pairs_next(run->extras.wait.node, &absent);
+    if (has_waited && strcmp(absent.text, ABSENT_DOWN) == 0 && has_rule(a, RULE_EXPIRY_NAMES_NODE)) {
+        (void)snprintf(error, sizeof error, "node %s was down until the job's catchup_window had ended", absent.node);
+        end.error = error;
+    }
+
     enum status result = finish_run(a, run, true, marks, &end);
     return result ? result : save_marks(a, run->serial, marks);
 }
