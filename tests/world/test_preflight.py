@@ -92,7 +92,7 @@ class Warnings(Hosts):
             damage(self.folder / way)
         self.node.clock.step(HOUR_S)
         self.assertEqual(self.warnings(), [name for name in names if "unforeseen" not in name])
-        self.assertEqual((self.problems(), self.told(), self.health(names[0])), ([], [], "ok"))
+        self.assertEqual((self.problems(), set(self.told()), self.health(names[0])), ([], {"early_warning at 03:00 UTC"}, "ok"))
         self.assertEqual({self.fleet.run(name)["status"] for name in names}, {"failed"})
 
     def test_an_input_that_arrives_at_night_is_not_announced(self):

@@ -114,7 +114,7 @@ class Messages(Case):
         self.notifier("successes", on=["success", "warning"], skip_empty=True)
         self.silent()
         self.prints(DENIED, times=2)
-        self.assertEqual([self.kinds(name) for name in ("default", "chat", "lines", "successes")], [[], ["output"], ["output"], ["success"] * 2])
+        self.assertEqual([self.kinds(name) for name in ("default", "chat", "lines", "successes")], [["output"], ["output"], ["output"], ["success"] * 2])
         self.assertEqual(self.messages()[0]["subject"], "backup succeeded with a warning")
         self.assertNotIn("Access denied", json.dumps(self.messages()))
         self.assertRegex(self.messages("lines")[0]["text"], "(?s)Kind of warning: output\n.*Last lines of output:\n  mysqldump: Got")

@@ -112,7 +112,7 @@ class Mail(InstalledCase):
         return is_whole and found
 
     def addresses_of(self, job):
-        named = re.compile(rf"(?m)^\W*{re.escape(job)} (succeeded|failed)")
+        named = re.compile(rf"(?m)^\W*{re.escape(job)} (succeeded|printed|failed)")
         return {one for addresses, message in list(self.mails["10.0.0.2"]) if named.search(message.get_content()) for one in addresses}
 
     def test_postfix_as_a_null_client(self):

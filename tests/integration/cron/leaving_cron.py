@@ -127,7 +127,7 @@ class LeavingCron(InstalledCase):
         cedar.shell("systemctl start chronos")
         cedar.await_ready()
         cedar.shell("chronosctl job trigger hostname --wait")
-        cedar.wait_until("grep 'hostname succeeded' /var/mail/ann")
+        cedar.wait_until("grep 'hostname printed' /var/mail/ann")
 
         cedar.shell("crontab -u ann -l | sed s/=ann/=bob/ | crontab -u ann -")
         alder.wait_until("chronosctl problem list | grep 'crontab of ann'")

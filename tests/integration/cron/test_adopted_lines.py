@@ -187,7 +187,7 @@ class Lines(TestCase):
         wait_for(lambda: all(self.copies(job)[0]["stage"] == "dropped" for job in jobs.values()), "the host to leave")
         self.assertEqual(self.run_at(jobs["a"], 0, 4), ("skipped", "no_line", []))
         message, = (json.loads(body) for *_, body in wait_for(lambda: hook.received, "the message"))
-        self.assertRegex(message["subject"], r"^2 crontab lines are gone: echo-\w+, echo-\w+$")
+        self.assertRegex(message["subject"], r"^h: 2 crontab lines are gone: echo-\w+, echo-\w+$")
         self.assertCountEqual([event["alert_key"] for event in message["events"]], jobs.values())
         self.assertRegex(message["events"][0]["summary"], "has lost its crontab line on h: the marked line is gone")
         self.problems()

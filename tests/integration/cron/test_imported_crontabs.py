@@ -96,7 +96,7 @@ class ImportedCrontabs(InstalledCase):
         call = "ann -FCronDaemon -i -B8BITMIME -oem "
         self.assertEqual(wait_for(lambda: self.mails("whoami"), "the owner's mail"), [(call + "ann", "root (Cron Daemon)", "ann")])
         self.assertEqual(wait_for(lambda: self.mails("uname"), "the mail for MAILTO"), [(call + "ops@example.org", "cron@example.org", "ops@example.org")])
-        self.assertEqual(self.mails("date succeeded"), [])
+        self.assertEqual(self.mails("date printed"), [])
 
         self.shell("crontab -u ann -r")
         self.check()
@@ -159,7 +159,7 @@ class ImportedCrontabs(InstalledCase):
 
         self.shell('sudo() { "$@" --yes; }\n' + edit("s/MAILTO=ann/MAILTO=bob/")["command"])
         self.shell("chronosctl notifier set mail-bob --group-wait 1s; chronosctl job trigger uname --wait")
-        self.assertEqual([to for *_, to in wait_for(lambda: self.mails("uname succeeded"), "the output")], ["bob"])
+        self.assertEqual([to for *_, to in wait_for(lambda: self.mails("uname printed"), "the output")], ["bob"])
         self.assertEqual(self.check(), {})
 
     def test_pam(self):

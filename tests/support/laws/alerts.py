@@ -23,7 +23,7 @@ def allowed_counts(notifier, job, problems):
 
 def check_alerts(world):
     for notifier in world.notifiers:
-        if world.get(f"/notifiers/{notifier}")["health"]["shown"]["state"] == "ok" and not world.inbox.events(notifier):
+        if world.get(f"/notifiers/{notifier}")["health"]["shown"]["state"] == "ok" and all(one.notifier != notifier for one in world.inbox.accepted):
             yield f"{notifier} is shown as ok, but has delivered nothing"
 
     for notice in world.inbox.repetitions():

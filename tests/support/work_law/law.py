@@ -88,6 +88,7 @@ def violations(story, problems):
         yield from was_told(story, problem, own)
     yield from alerts_match(story, problems)
     yield from (f"a second message for one run and problem: {notice.details['summary']}" for notice in story.inbox.repetitions())
+    yield from (f"too many messages within an hour: {notice.details['summary']}" for notice in story.inbox.floods())
     yield from calls.violations(story)
     yield from moves.violations(story)
     yield from quiet.violations(story)
