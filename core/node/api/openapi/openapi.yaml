@@ -7,6 +7,7 @@
 #   query       parameters of this route alone
 #   body        type of the body; `body?`: it may be absent
 #   "200", "201" type of the answer; empty: it has no body; text with a "/": a media type
+#   "503"       type that this status can have besides a problem
 #   sends       names from `headers`
 #   refuses     statuses besides those that status.c gives to every such route
 # Generated clients read the first of several media types.
@@ -78,8 +79,9 @@ routes:
   # --- the node ---
   GET /health:
     id: getHealth
-    summary: Whether the process works
+    summary: Whether this node and its cluster can run jobs
     "200": Health
+    "503": Health
   GET /live:
     id: getLive
     summary: Whether the process responds
@@ -1467,7 +1469,7 @@ types:
 
   # --- the node ---
   Health:
-    status: only healthy
+    status: healthy|unhealthy - `unhealthy` after ten seconds without a leader, with a critical disk, and on a removed node
     leader: boolean
     leader_address?: text or null - the address of the leader, if another node is the leader
     node_id: text
@@ -2723,6 +2725,7 @@ types:
     days?: list 0..CALENDAR_DAYS_MAX of text matching ^([0-9]{4}-)?[0-9]{2}-[0-9]{2}(/([0-9]{4}-)?[0-9]{2}-[0-9]{2})?$ - 2027-12-24, 12-25 (each year), or a range of either with "/"
     weekly?: list 0..CALENDAR_WEEKLY_MAX of Weekly
     periods?: list 0..CALENDAR_PERIODS_MAX of Period
+    dismissed_end?: text - a date such as 2027-12-24. The calendar gets no warning that it runs out on that date
     tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may use it. By default it keeps its tags, and a new resource gets the tags of the token
   Calendar:
     name: text
@@ -2730,6 +2733,8 @@ types:
     days: list of text
     weekly: list of Weekly
     periods: list of Period
+    dismissed_end?: text
+    last_date?: text - the date on which it runs out; absent if no entry has a year
     tags?: map of text - absent if it is shared
     version?: integer
     created_at?: time
@@ -2836,7 +2841,7 @@ types:
     mutes: list of Mute - with id, subject, until and comment
   NewNotifier:
     description?: text 0..JOB_DESCRIPTION_MAX
-    on?: list 1.. of NotifierEvent - the events to send; by default all except blocked, early_warning, warning, unusual, success and report. `recommended` is stored as the default events and, except for PagerDuty, early_warning and warning
+    on?: list 1.. of NotifierEvent - the events to send; by default all except blocked, unusual, success and report. For PagerDuty, the default also lacks approval, early_warning and warning. `recommended` is stored as the default events
     tags?: map 0..JOB_TAGS_MAX of text - report only the jobs with these tags; by default all jobs in the token's scope
     executor?: text - http, smtp, shell or another plugin
     config?: map of any - options of the executor
@@ -3114,7 +3119,7 @@ types:
     nodes: list of text - the nodes on which the job has not succeeded, under placement all
     params: map of any - the parameter values that distinguish this work from other runs of the job
     output: text - the last lines
-    last_error: text or null - if the run has the status `failed`, its error if it has a `cause` or is of an SQL job, and otherwise its last line of output
+    last_error: text or null - if the run has the status `failed`, its error if it has a `cause` or is of an SQL job, and otherwise the error line of its output, which is the exception of a traceback, or else the last line with an error word, or else the last line
     execution: RunId or null - the newest run
     changes?: text - what has changed since the last success, a line for each
     first_execution: RunId or null
@@ -3162,7 +3167,7 @@ types:
     since: time or null - the first failure in a row, the first missed time, or the start of a slow run
     count: integer - runs that failed in a row, or missed times
     execution: any - the Run that shows the trouble, without its output; or null
-    last_error: text or null - the run's error if the run has a `cause` or is of an SQL job, and otherwise its last line of output
+    last_error: text or null - the run's error if the run has a `cause` or is of an SQL job, and otherwise the error line of its output, which is the exception of a traceback, or else the last line with an error word, or else the last line
     running_again: RunId or null
     changed_before: JobVersion or null - a change within a day before the first failure
     detail?: no_node|no_leader - why a due time was missed; no_node means that its run was skipped, and that run has the exact reason
