@@ -22,7 +22,7 @@ def main(root: Path) -> int:
     source = "".join(path.read_text() for path in (root / "core").rglob("*.c"))
     of_runs = set(re.findall(rf"X\(\w+, +{CODE}\)", (root / "core/state/warnings/kinds.h").read_text()))
     given = of_runs.union(*(pattern.findall(source) for pattern in WARNINGS))
-    errors, warnings = (root / "docs/reference/codes.md").read_text().split("## Causes of errors")[1].split("\n## Warnings\n")
+    errors, warnings = (root / "docs/reference/codes.md").read_text().split("## Causes of errors")[1].split("\n## Advice and warnings\n")
 
     faults: list[str] = []
     listed: list[str] = []

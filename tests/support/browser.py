@@ -15,7 +15,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from support.harness import DEADLINE_S, wait_for
+from support.harness import DEADLINE_S
 from support.members import free_port
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the key of elements in WebDriver's JSON
@@ -62,7 +62,7 @@ class Browser:
             self.driver = subprocess.Popen([shutil.which("chromedriver"), f"--port={free_port('127.0.0.1')}"], stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.work)
         self.session = None
         try:
-            port = wait_for(self.port, "chromedriver")
+            port = self.port()
             self.root = f"http://127.0.0.1:{port}"
             arguments = [*ARGUMENTS, f"--user-data-dir={self.work / 'profile'}", f"--window-size={width},{height}"]
             if os.geteuid() == 0:
@@ -76,10 +76,12 @@ class Browser:
             raise
 
     def port(self):
-        log = self.log.read_text()
-        assert self.driver.poll() is None, log
-        found = re.search(r"started successfully on port (\d+)", log)
-        return found and found[1]
+        """Waits in real time, also in a test of the world."""
+        end = time.monotonic() + DEADLINE_S
+        while not (found := re.search(r"started successfully on port (\d+)", log := self.log.read_text())):
+            assert self.driver.poll() is None and time.monotonic() < end, log
+            time.sleep(0.01)
+        return found[1]
 
     def close(self):
         if self.session:

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 import {describe} from "../../core/node/web/page/audit-entries.js";
-import {furtherOutput, leadOf, subjectOf, withoutRepeats} from "../../core/node/web/page/causes.js";
+import {furtherOutput, leadOf, subjectOf} from "../../core/node/web/page/causes.js";
 import {readSets} from "../../core/node/web/page/declarations.js";
 import {brief, outcome} from "../../core/node/web/page/graph/steps.js";
 import {fanOuts, nightOfItems, nightsOfSets, rowsOf} from "../../core/node/web/page/nights.js";
@@ -80,15 +80,6 @@ test("a row of runs has the cause that they share, and has it once", () => {
   assert.equal(sharedError(runs("disk full", "disk full"), "2 runs failed"), "disk full");
   assert.equal(sharedError(runs("disk full", null), "2 runs failed"), "");
   assert.equal(sharedError(runs("no table"), "failed: no table"), "");
-});
-
-test("a job that has ended has one warning for that calendar", () => {
-  const ended = {job_name: "a", calendar: "x", ended: true};
-  const others = [
-    {job_name: "a", calendar: "y"},
-    {job_name: "b", calendar: "x"},
-  ];
-  assert.deepEqual(withoutRepeats([{job_name: "a", calendar: "x"}, ended, ...others]), [ended, ...others]);
 });
 
 test("the audit log names the job of a problem", () => {

@@ -73,10 +73,9 @@ class Alerts(CtlCase):
         self.status = 503
         self.notifier("ops")
         self.fail_job("backup", "true")
-        [failing] = wait_for(lambda: self.node.get("/api/v1/attention").json["notifiers"], "the message to be given up")
-        self.assertEqual((failing["name"], failing["health"]["state"]), ("ops", "failing"))
+        wait_for(lambda: self.node.get("/api/v1/notifiers/ops").json["health"]["state"] == "failing", "the message to be given up")
         self.assertRegex(self.out("status"), r"(?m)^notifier ops: .*503")
-        self.assertEqual([one["name"] for one in json.loads(self.out("status", "-o", "json"))["notifiers"]], ["ops"])
+        self.assertEqual([one["notifier"] for one in json.loads(self.out("status", "-o", "json"))["problems"] if "notifier" in one], ["ops"])
         self.assertRegex(self.out("notifier", "list"), r"(?m)^ops .* failing$")
         self.assertEqual(self.node.metric('chronos_notifier_failing{notifier="ops"}'), 1)
         self.status = 200

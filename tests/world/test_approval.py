@@ -6,6 +6,7 @@ import unittest
 from support.world import CtlCase, Fleet, Node, listens
 
 from support.ctl import NOT_FOUND, REFUSED
+from support.findings import of_kind
 from support.harness import Receiver, wait_for
 
 ROOT_TOKEN = f"chr_{1:064x}"
@@ -71,7 +72,7 @@ class Approval(CtlCase):
             self.problem(self.ask("tom", "POST", f"executions/{run}/{action}"), 404, "NOT_FOUND")
         self.assertEqual({who: [run["can_approve"] for run in self.ask(who, "GET", "approvals").json["approvals"]] for who in ("ann", "eve", "tom")},
                          {"ann": [False], "eve": [True], "tom": []})
-        self.assertNotIn("approvals", self.ask("tom", "GET", "attention").json)
+        self.assertEqual(of_kind(self.ask("tom", "GET", "attention").json, "approval"), [])
         self.post("eve", f"executions/{run}/approve", {"comment": "x" * APPROVAL_COMMENT_MAX})
         self.assertEqual(self.node.ended(run)["status"], "success")
 
@@ -215,7 +216,7 @@ class Approval(CtlCase):
         self.assertIn("no run of job", self.run_ctl("ann", "run", "approve", "load", code=NOT_FOUND))
         first, second = (self.post("bob", "jobs/load/trigger")["id"] for _ in range(2))
         self.assertRegex(self.run_ctl("ann", "run", "approvals"), rf"{first} +load .* bob +operator .* approve, refuse +-\n{second}")
-        self.assertRegex(self.run_ctl("ann", "status"), rf"Approval: load asked .*; chronosctl run approve {first}\n")
+        self.assertRegex(self.run_ctl("ann", "status"), rf"Warning: +load waits for approval .asked .*; chronosctl run approve {first}\n")
         self.assertIn("waiting for the role operator until", self.run_ctl("ann", "run", "get", first))
         self.assertIn("several runs", self.run_ctl("ann", "run", "approve", "load", code=REFUSED))
         self.assertIn("cancelled: the approval was refused", self.run_ctl("ann", "run", "refuse", first, "--comment", "wrong day"))

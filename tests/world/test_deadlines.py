@@ -6,12 +6,22 @@ from urllib.parse import urlsplit
 
 from support.world import Fleet, Node, StageCase, listens
 
+from support.findings import of_kind
 from support.harness import Receiver, TestCase, instant, rfc3339, wait_for
 from support.laws.clock import MINUTE_S, MONDAY, TUESDAY, at
 from support.laws.stage import Refused
 
 RISK, MISSED = "deadline_at_risk", "deadline_missed"
 ONCE = {"retry_policy": {"max_attempts": 1}}
+
+
+def deadlines_in(attention):
+    """Each job with the state of its newest deadline among the findings, the missed ones first."""
+    problems = [one["details"] for one in of_kind(attention, "problem") if one["details"]["kind"] == "deadline"]
+    states = {one["job_name"]: "missed" for one in of_kind(attention, "late_work")}
+    states |= {one["job_name"]: "at_risk" if one.get("at_risk") else "missed" for one in sorted(problems, key=lambda one: one["scheduled_time"])}
+    states |= {one["job_name"]: "at_risk" for one in of_kind(attention, "deadline_at_risk")}
+    return sorted(states.items(), key=lambda item: item[1] != "missed")
 
 
 class DeadlineCase(StageCase):
@@ -28,7 +38,7 @@ class DeadlineCase(StageCase):
         self.eventually(lambda: sorted(self.inbox.events("chat")), sorted(events))
 
     def overview(self):
-        return [(one["job_name"], one["state"]) for one in self.stage.get("/attention")["deadlines"]]
+        return deadlines_in(self.stage.get("/attention"))
 
     def error(self, job, event):
         return next(notice.details["error"] for notice in self.inbox.accepted if (notice.job, notice.event) == (job, event))
@@ -179,8 +189,7 @@ class OneNode(DeadlineCase):
             self.api("POST", "/jobs", {"name": f"many-{number}", "schedule": "0 4 * * *", "ping": {"grace": "5h"}, "deadline": "1m"})
         self.stage.clock.move_to(at(MONDAY, 4, 1))
         self.eventually(lambda: self.stage.node.metric('chronos_deadlines{state="missed"}'), 52)
-        listed = [name for name, _ in self.overview()]
-        self.assertEqual((len(listed), sorted(listed[:2])), (50, ["nas", "report"]))
+        self.assertEqual(sorted(name for name, _ in self.overview())[49:], ["many-9", "nas", "report"])
 
         for given, stored in (("0:05", "00:05"), ("23:59", "23:59"), ("90m", "1h30m"), ("365d", "365d")):
             self.assertEqual(self.edit("a", deadline=given)["deadline"], stored)
@@ -302,7 +311,7 @@ class Hosts(TestCase):
         wait_for(lambda: any(b"late missed its deadline" in body for *_, body in hook.received), "the message")
         for team, count in (("a", 1), ("b", 0)):
             token = node.post("/api/v1/tokens", {"name": team, "role": "viewer", "tags": {"team": team}}).json["token"]
-            self.assertEqual(len(node.get("/api/v1/attention", headers={"Authorization": f"Bearer {token}"}).json["deadlines"]), count)
+            self.assertEqual(len(deadlines_in(node.get("/api/v1/attention", headers={"Authorization": f"Bearer {token}"}).json)), count)
         fleet.release("late")
         self.assertEqual(node.ended(run)["deadline"]["state"], "missed")
         self.check_what_does_not_meet_it(node, fleet)
@@ -326,7 +335,7 @@ class Hosts(TestCase):
         node.trigger("top")
         token = node.post("/api/v1/tokens", {"name": "c", "role": "viewer", "tags": {"team": "c"}}).json["token"]
         for options, name in (({}, "secret"), ({"headers": {"Authorization": f"Bearer {token}"}}, "a step")):
-            wait_for(lambda: f"{name} waits for approval" in [one.get("cause") for one in node.get("/api/v1/attention", **options).json["deadlines"]], "the cause")
+            wait_for(lambda: f"{name} waits for approval" in " ".join(one["text"] for one in node.get("/api/v1/attention", **options).json["findings"]), "the cause")
 
     def check_a_late_report(self, node, fleet, hook):
         """The command succeeds while its agent is down."""

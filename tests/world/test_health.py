@@ -7,6 +7,7 @@ import unittest
 from support.world import CtlCase, Node
 
 from support.ctl import USAGE
+from support.findings import in_need, of_kind
 from support.harness import Receiver, TestCase, wait_for
 
 HOLDS_PER_ENTRY = 64  # HOLDS_PER_ENTRY_MAX
@@ -62,7 +63,7 @@ class OneNode(CtlCase):
         self.create("first", "exec sleep 600", warn_after="1s")
         run = self.node.trigger("first")["id"]
         self.assertEqual(becomes(self.node, "first", "slow")["execution"], run)
-        [item] = self.node.get("/api/v1/attention").json["attention"]
+        [item] = in_need(self.node)
         self.assertEqual((item["kind"], item["typical_ms"], item["execution"]["id"]), ("slow", None, run))
         self.assertRegex(self.out("status"), r"(?m)^first: .* warn_after$")
 
@@ -141,7 +142,7 @@ class Scope(CtlCase):
         self.assertEqual(becomes(self.node, "our-step", "blocked")["parent"], "their-job")
         self.assertEqual(names(self.node, "health=failing,blocked", headers=self.team), ["our-job", "our-step"])
         attention = self.seen("/attention")
-        self.assertEqual([item["job_name"] for item in attention["attention"]], ["our-job", "our-step"])
+        self.assertEqual([(one["job_name"], one["details"]["blocks"]) for one in of_kind(attention, "problem")], [("our-job", []), ("our-step", [])])
         for counts in (attention["counts"], self.seen("/jobs?overview=true")["counts"]):
             self.assertEqual({state: count for state, count in counts["health"].items() if count}, {"failing": 1, "blocked": 1})
         self.assertNotIn("their-job", json.dumps([attention, self.seen("/jobs/our-step")]))

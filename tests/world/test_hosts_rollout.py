@@ -6,6 +6,7 @@ import unittest
 from support.world import Agent, Fleet, Node, listens
 
 from support.agents import token
+from support.findings import of_kind
 from support.harness import ENDED, Receiver, TestCase, wait_for
 
 WEB = ["web-1", "web-2", "web-3", "web-4"]
@@ -232,7 +233,7 @@ class LossTest(TestCase):
             fleet.agents[host].stop()
             fleet.await_status(host, "away")
             wait_for(lambda: fleet.results(run)[host][0] == "unknown", "the loss of the host")
-            self.assertEqual((node.get("/api/v1/attention").json["lost_hosts"][0]["hosts"], fleet.started("lost")), ([host], [host]))
+            self.assertEqual((of_kind(node, "lost_hosts")[0]["text"], fleet.started("lost")), (f"1 host is lost: {host}", [host]))
             wait_for(lambda: node.get("/api/v1/jobs/after").json["health"]["state"] == "blocked", "the dependent job to be blocked")
             self.assertEqual((node.ended(unwanted)["status"], node.post(f"/api/v1/runs/{unwanted}/cancel").status), ("lost", 202))
             self.assertEqual(node.get("/api/v1/audit?job=unwanted&limit=1").json["entries"][0]["action"], "execution.cancel")

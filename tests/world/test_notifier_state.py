@@ -6,6 +6,7 @@ import unittest
 from support.world import Node
 
 from support.world_cases import on_call
+from support.findings import of_kind
 from support.harness import Receiver, wait_for
 from support.world_cases.problems import DAY_S
 
@@ -67,7 +68,7 @@ class State(Case):
         self.assertRegex(self.for_people("list"), r"ops .* failing")
         self.assertRegex(self.out("notifier", "list"), r"ops .* failing")
         self.assertRegex(self.out("notifier", "get", "ops"), r"health: +failing: .*503")
-        self.assertEqual(self.api("GET", "/attention")["notifiers"], [])
+        self.assertEqual(of_kind(self.node, "notifier_unfit"), [])
 
         self.restart()
         self.save(description="edited between two attempts")

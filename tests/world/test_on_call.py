@@ -242,7 +242,7 @@ class Messages(Case):
     def test_approvals_show_their_values(self):
         self.job("publish", approval=True, params=["who"])
         self.trigger("publish", who="chile")
-        self.assertIn("publish (who=chile) asked", self.out("status"))
+        self.assertIn("publish (who=chile) waits for approval", self.out("status"))
 
 
 class ManyAtOnce(Case):

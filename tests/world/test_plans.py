@@ -235,7 +235,7 @@ class Sources(PlanCase):
         self.node.stop()
         self.node.start()
         self.assertEqual(self.drift(), [("lock", "db", "ana"), ("job", "first", "ana")])
-        self.assertRegex(self.out("status"), r"Drift: 2 documents(?s:.*)job +first +git .* ana")
+        self.assertRegex(self.out("status"), r"^2 documents differ(?s:.*)first differs from its source: it was edited by ana .* apply of git ")
         self.assertRegex(self.out("job", "get", "first"), r"Managed by +git; edited by ana 2035")
         self.assertRegex(entry(self.apply(**ALL_KINDS, source="git"), "first")["warnings"][-1], "undoes an edit made by ana at 2035-01-01 00:3. UTC")
         self.assertEqual(self.drift(), [])

@@ -267,7 +267,7 @@ class Status(CtlCase):
             self.node.create(name="backup", schedule="0 3 * * *", command="/no/such", **ON_ALL)
             self.node.clock.step(70)
             line, = (line for line in self.out("status", "--check").splitlines() if "backup cannot start" in line)
-            self.assertRegex(line, r"on web-1: /no/such does not exist.* \(also on web-2, web-3\); alert: nobody will get one")
+            self.assertRegex(line, r"on web-1: /no/such does not exist.* \(on 3 machines\); also on web-2, web-3; alert: nobody will get one")
 
     def test_job_get_shows_the_warnings_of_its_job(self):
         for name, command in (("backup", "/no/such"), ("sound", "true")):

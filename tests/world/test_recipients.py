@@ -12,6 +12,7 @@ from pathlib import Path
 from support.world import CtlCase, Fleet, Node, listens
 
 from support.ctl import REFUSED
+from support.findings import of_kind
 from support.harness import Receiver, rfc3339
 
 FIRST_SEED, SEEDS = int(os.environ.get("CHRONOS_TEST_SEED", 1)), int(os.environ.get("CHRONOS_TEST_SEEDS", 12))
@@ -68,12 +69,12 @@ class Status(Case):
         self.put("digest", on=["success"])
         self.api("POST", "/mutes", {"job": "backup", "until": rfc3339(self.node.clock.now() + 3600), "comment": "known"})
         self.api("POST", "/pauses", {})
-        advice = re.search(r"Alerts: +1 job alerts nobody; see chronosctl (.*)", self.out("status", "--check"))[1]
+        advice = re.search(r"Note: +1 job alerts nobody; see chronosctl (.*)", self.out("status", "--check"))[1]
         self.assertEqual(self.out(*shlex.split(advice), "-o", "name"), "site\n")
         self.assertEqual(self.out("job", "list", "--alerts-nobody=false", "-o", "name"), "backup\noff\n")
 
         self.put("all")
-        self.assertNotIn("Alerts:", self.out("status"))
+        self.assertNotIn("nobody", self.out("status"))
 
     def test_the_count_follows_many_edits_and_a_restart(self):
         self.put("chat", tags=DATA)
@@ -216,7 +217,7 @@ class NewPluginVersion(Case):
             self.ctl("notifier", "set", "ops", "--config", repair)
             self.node.clock.step(2)
             self.assertEqual(self.api("GET", "/notifiers/ops")["config"], {option: "alerts"})
-            self.assertEqual((self.answer("backup"), self.api("GET", "/attention")["notifiers"]), ("ops", []))
+            self.assertEqual((self.answer("backup"), of_kind(self.node, "notifier_unfit")), ("ops", []))
 
 
 class Law(Case):

@@ -5,6 +5,7 @@ import unittest
 
 from support.world import StageCase
 
+from support.findings import of_kind
 from support.harness import ROOT, instant, rfc3339, wait_for
 from support.laws.clock import DAY_S, MINUTE_S, MONDAY, TUESDAY, WEDNESDAY, at
 from support.laws.health import series
@@ -417,7 +418,8 @@ class AlertTest(StageCase):
         self.eventually(self.failing_notifiers, ("ok", [], []))
 
     def failing_notifiers(self):
-        return (self.stage.get("/notifiers/pager")["health"]["state"], [one["name"] for one in self.stage.get("/attention")["notifiers"]],
+        return (self.stage.get("/notifiers/pager")["health"]["state"],
+                [one["details"]["notifier"] for one in of_kind(self.stage.node, "problem") if "notifier" in one["details"]],
                 [labels["notifier"] for labels, value in series(self.stage, "chronos_notifier_failing") if value])
 
     def test_what_a_pause_has_dropped_is_owed(self):

@@ -89,7 +89,7 @@ class Lists(CtlCase):
         self.node.create(name="load", depends_on=["extract"], command="false", retry_policy=ONCE)
         self.node.clock.step(120)
         self.assertEqual((self.shown("extract"), self.shown("load")), ("late", "failing"))
-        self.assertRegex(self.out("status"), r"Deadline: extract is at risk, due in \d+m: load ")
+        self.assertRegex(self.out("status"), r"Warning: +extract may miss its deadline: load .*\(due in \d+m\)")
 
     def test_a_deadline_is_at_risk_before_it_is_missed(self):
         self.server = self.node.address()

@@ -5,6 +5,7 @@ import unittest
 
 from support.world import CtlCase, Fleet, Node, listens
 
+from support.findings import in_need, of_kind
 from support.harness import Receiver, wait_for
 from support.manual import Page
 
@@ -38,7 +39,7 @@ class Unusual(CtlCase):
         broken.touch()
         self.node.ended(self.node.trigger("db-backup")["id"])
         self.node.clock.set(self.node.clock.now() + 7 * 3600 + 60)
-        shown = Page("guides/failures.md")["Unusual runs"]["Unusual:"]
+        shown = Page("guides/failures.md")["Unusual runs"]["Note:"]
         self.assertIn(shown, self.out("status", environment={"CHRONOS_TOKEN": ROOT_TOKEN}))
 
     def test_only_runs_with_the_same_values_are_compared(self):
@@ -74,14 +75,14 @@ class Unusual(CtlCase):
         self.assertEqual(self.node.get("/api/v1/jobs/dump/executions?unusual=true").json["executions"], runs[:1])
         self.assertEqual(self.node.get("/api/v1/executions?unusual=perhaps").status, 400)
 
-        overview = self.node.get("/api/v1/attention").json
-        self.assertEqual(([item["execution_id"] for item in overview["unusual"]], overview["attention"]), ([runs[1]["id"], runs[0]["id"]], []))
-        self.assertRegex("".join(self.ctl("status", environment={"CHRONOS_TOKEN": ROOT_TOKEN})), f"Unusual:  dump, ended .*: {NOTE}")
-        self.assertEqual(json.loads("".join(self.ctl("status", "-o", "json", environment={"CHRONOS_TOKEN": ROOT_TOKEN})))["unusual"], overview["unusual"])
+        found = of_kind(self.node, "unusual")
+        self.assertEqual(([item["execution_id"] for item in found], in_need(self.node)), ([runs[1]["id"], runs[0]["id"]], []))
+        self.assertRegex("".join(self.ctl("status", environment={"CHRONOS_TOKEN": ROOT_TOKEN})), f"Note: +dump had an unusual run: {NOTE} .ended ")
+        self.assertEqual(of_kind(json.loads("".join(self.ctl("status", "-o", "json", environment={"CHRONOS_TOKEN": ROOT_TOKEN}))), "unusual"), found)
         token = self.node.post("/api/v1/tokens", {"name": "tom", "role": "viewer", "tags": {"team": "copy"}}).json["token"]
-        for path, member in (("attention", "unusual"), ("executions?unusual=true", "executions")):
+        for path, member in (("attention", "findings"), ("executions?unusual=true", "executions")):
             answer = self.node.request("GET", f"/api/v1/{path}", headers={"Authorization": f"Bearer {token}"})
-            self.assertEqual([item["job_name"] for item in answer.json[member]], ["copy"])
+            self.assertEqual([item["job_name"] for item in answer.json[member] if "job_name" in item], ["copy"])
 
         own, foreign = (self.node.get(f"/api/v1/jobs/{name}/trends", headers={"Authorization": f"Bearer {token}"}) for name in ("copy", "dump"))
         self.assertEqual([sum(day[member] for day in own.json["days"]) for member in ("runs", "unusual")], [RUNS_MIN + 1, 1])

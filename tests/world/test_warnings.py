@@ -70,9 +70,9 @@ class Views(Case):
 
         health = self.api("GET", "/jobs/backup?overview=true")["health"]
         self.assertEqual((health["state"], health["shown"]["state"], health["shown"]["tone"], self.problems()), ("ok", "warning", "warning", []))
-        self.assertRegex(self.out("status", "--check"), r"Warning: +backup, succeeded .*: the shell did not find a command")
+        self.assertRegex(self.out("status", "--check"), r"Warning: +backup succeeded with a warning: the shell did not find a command")
         self.assertEqual(len(json.loads(self.out("status", "-o", "json"))["run_warnings"]), 1)
-        self.assertRegex(self.out("job", "get", "backup"), "Warning +backup, succeeded")
+        self.assertRegex(self.out("job", "get", "backup"), "Warning +backup succeeded")
         self.assertRegex(self.out("job", "list"), "backup .* warning")
 
         self.prints("all is well\n")

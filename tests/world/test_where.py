@@ -9,6 +9,7 @@ import unittest
 from support.world import CtlCase, Fleet, Node, listens
 
 from support.ctl import REFUSED
+from support.findings import of_kind
 from support.harness import Receiver, wait_for
 
 ON_HOST = {"placement": {"hosts": ["web-1"]}}
@@ -151,7 +152,7 @@ class Zones(Case):
 
 class Overlaps(Case):
     def noted(self, **more):
-        return sorted(one["job_name"] for one in self.node.get("/api/v1/attention", **more).json.get("overlaps", []))
+        return sorted(one["job_name"] for one in of_kind(self.node, "overlap", **more))
 
     def test_status_notes_a_skip_for_a_day(self):
         self.add_hosts("web-1", "web-2")
@@ -164,8 +165,8 @@ class Overlaps(Case):
         self.node.clock.step(6 * 60)
 
         self.assertEqual(self.noted(), sorted([*PLACES, "one-of-all"]))
-        self.assertRegex(self.out("status", "--check"), "Note: +node skipped a due time because an earlier run was still going, most recently 4m")
-        self.assertEqual(len(json.loads(self.out("status", "-o", "json"))["overlaps"]), 4)
+        self.assertRegex(self.out("status", "--check"), "Note: +node skipped a due time because an earlier run was still going .most recently 4m")
+        self.assertEqual(len(of_kind(json.loads(self.out("status", "-o", "json")), "overlap")), 4)
 
         self.out("job", "delete", "host")
         self.node.clock.set(self.node.clock.now() + 23 * 3600)
@@ -178,7 +179,7 @@ class Overlaps(Case):
     def test_a_job_has_one_note_for_its_newest_skip(self):
         self.node.create(name="slow", schedule="* * * * *", command="sleep 200")
         self.node.clock.step(3 * 60 + 30)
-        note, = self.node.get("/api/v1/attention").json["overlaps"]
+        note, = of_kind(self.node, "overlap")
         skipped = self.node.executions("slow", status="skipped")
         self.assertEqual((len(skipped), note["execution_id"]), (2, skipped[0]["id"]))
 

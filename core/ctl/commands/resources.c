@@ -85,7 +85,7 @@ static void cell_last_date(struct cell *cell)
 }
 
 /* "nightly, report", "tag team=backend", "all" */
-void pause_append_scope(struct buffer *out, const cJSON *pause)
+static void pause_append_scope(struct buffer *out, const cJSON *pause)
 {
     const cJSON *jobs = json_get(pause, "jobs");
     const cJSON *tags = json_get(pause, "tags");

@@ -39,7 +39,4 @@ int resource_put_scope(const struct arguments *arguments, cJSON *document);
 /* One line about a pause: `pause pause_... begins now: all jobs, until ...`. */
 int show_pause(struct invocation *invocation, const cJSON *pause, const char *what);
 
-/* Writes the jobs of a pause into an empty buffer: "backup,sync", "tag team=a" or "all". */
-void pause_append_scope(struct buffer *out, const cJSON *pause);
-
 #endif

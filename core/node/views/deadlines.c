@@ -61,28 +61,20 @@ static bool is_more_urgent(const struct shown_deadline *a, const struct shown_de
     return a->state != b->state ? ranks[a->state] > ranks[b->state] : a->at_ms < b->at_ms;
 }
 
-static void write_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
+const char *deadline_describe_cause(struct deadline_reader *r, const struct shown_deadline *shown,
+                                    char out[ERROR_TEXT_SIZE])
 {
-    char text[ID_TEXT_SIZE];
-    id_format(prefix, id, text);
-    json_member_string(w, key, text);
-}
-
-static void write_cause(struct deadline_reader *r, const struct shown_deadline *shown, struct json_writer *w)
-{
-    char text[ERROR_TEXT_SIZE];
     struct job_spec spec;
     struct error ignored; /* reads of the job itself report a damaged row */
     if (shown->cause == NULL)
-        return;
+        return NULL;
     const bool is_named = scope_has_job(r->outlook.view, shown->culprit, r->scope) &&
                           state_get_spec(r->outlook.view, shown->culprit, &spec, &ignored) == STATUS_OK;
-    (void)snprintf(text, sizeof text, "%s %s", is_named ? spec.name : "a step", shown->cause);
-    json_member_string(w, "cause", text);
+    (void)snprintf(out, ERROR_TEXT_SIZE, "%s %s", is_named ? spec.name : "a step", shown->cause);
+    return out;
 }
 
-static void write_object(struct deadline_reader *r, const struct shown_deadline *shown, bool is_listed,
-                         struct json_writer *w)
+static void write_object(struct deadline_reader *r, const struct shown_deadline *shown, struct json_writer *w)
 {
     static const char *const names[] = {"on_time", "at_risk", "missed", "met"};
     struct job_spec spec;
@@ -94,13 +86,6 @@ static void write_object(struct deadline_reader *r, const struct shown_deadline 
     json_member_time(w, "expected_at", shown->expected_ms);
     json_member_time(w, "completed_at", shown->done_ms);
     json_member_string(w, "job_name", is_there ? spec.name : NULL);
-    if (is_listed && is_there) {
-        write_id(w, "job_id", JOB_ID_PREFIX, &spec.id);
-        if (shown->has_round)
-            write_id(w, "round", EXECUTION_ID_PREFIX, &shown->key.round);
-        json_member_time(w, "scheduled_time", shown->due_ms);
-        write_cause(r, shown, w);
-    }
     json_object_end(w);
 }
 
@@ -112,7 +97,7 @@ static void write_members(struct deadline_reader *r, int64_t end_ms, const struc
     if (shown->state == DEADLINE_VOID)
         return;
     json_key(w, "deadline");
-    write_object(r, shown, false, w);
+    write_object(r, shown, w);
 }
 
 /* --- runs and rounds --- */
@@ -229,10 +214,12 @@ static void add_alarm(struct deadline_alarms *alarms, const struct shown_deadlin
         alarms->items[at] = *shown;
 }
 
-static enum status take_alarm(struct deadline_reader *r, const struct deadline_key *key, struct deadline_alarms *ret)
+static enum status take_alarm(struct deadline_reader *r, const struct deadline_key *key, bool is_problem,
+                              struct deadline_alarms *ret)
 {
     const struct shown_deadline *shown = &r->last;
     const enum status status = read_deadline(r, key);
+    r->last.is_problem = is_problem;
     const bool is_old = shown->done_ms != 0 && r->outlook.now_ms - shown->done_ms > SHOWN_AFTER_DONE_MS;
     if (!status && (shown->state == DEADLINE_AT_RISK || shown->state == DEADLINE_MISSED) && !is_old &&
         !is_switched_off(r, key->serial))
@@ -247,8 +234,15 @@ static enum status read_alarm_rows(struct deadline_reader *r, struct deadline_al
     enum status status = STATUS_OK;
     for (int i = 0; i < DEADLINE_ALARMS_READ_MAX && !status; i++)
         if (!(status = state_next_deadline(r->outlook.view, &deadline_alarms_table, &job, &alarm, r->outlook.err)))
-            status = take_alarm(r, &(struct deadline_key){alarm.round, job.serial}, ret);
+            status = take_alarm(r, &(struct deadline_key){alarm.round, job.serial}, false, ret);
     return or_absent(status);
+}
+
+static enum status take_problem(struct deadline_reader *r, const struct problem *problem, struct deadline_alarms *ret)
+{
+    const bool is_listed_with_cause =
+        problem_is_echo(problem) && scope_has_job(r->outlook.view, (uint64_t)problem->failed.culprit, r->scope);
+    return take_alarm(r, &(struct deadline_key){problem->first_round, problem->key.serial}, !is_listed_with_cause, ret);
 }
 
 /* Of the problems of a job with equal values, the one with the newest round counts. The keys put them side by side. */
@@ -263,14 +257,14 @@ static enum status read_problems(struct deadline_reader *r, struct deadline_alar
         count++;
         const bool is_same = problem.key.serial == newest.key.serial && problem.key.values == newest.key.values;
         if (!is_same && newest.key.serial != 0)
-            status = take_alarm(r, &(struct deadline_key){newest.first_round, newest.key.serial}, ret);
+            status = take_problem(r, &newest, ret);
         if (!is_same || problem.last_ms > newest.last_ms)
             newest = problem;
     }
     status = rows_end(&rows, status);
     if (status || newest.key.serial == 0)
         return status;
-    return take_alarm(r, &(struct deadline_key){newest.first_round, newest.key.serial}, ret);
+    return take_problem(r, &newest, ret);
 }
 
 enum status deadline_alarms_read(struct deadline_reader *r, struct deadline_alarms *ret)
@@ -278,20 +272,4 @@ enum status deadline_alarms_read(struct deadline_reader *r, struct deadline_alar
     ret->count = ret->at_risk = ret->missed = 0;
     const enum status status = r->has_any ? read_alarm_rows(r, ret) : STATUS_OK;
     return status || !r->has_any ? status : read_problems(r, ret);
-}
-
-enum status deadlines_append(struct state_view *view, const struct scope *scope, int64_t now_ms, struct buffer *out,
-                             struct error *err)
-{
-    struct deadline_reader reader;
-    struct deadline_alarms alarms;
-    deadline_reader_init(&reader, view, scope, now_ms, err);
-    const enum status status = deadline_alarms_read(&reader, &alarms);
-    buffer_append_string(out, ",\"deadlines\":");
-    struct json_writer w = json_writer_on(out);
-    json_array_begin(&w);
-    for (uint32_t i = 0; i < alarms.count; i++)
-        write_object(&reader, &alarms.items[i], true, &w);
-    json_array_end(&w);
-    return status;
 }

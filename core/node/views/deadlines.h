@@ -13,6 +13,7 @@ struct shown_deadline {
     bool has_round;                              /* false: the due time had no run */
     uint64_t culprit;                            /* see struct outlook */
     const char *cause;                           /* see outlook_cause */
+    bool is_problem;                             /* in deadline_alarms: the list of problems has it for this scope */
 };
 
 /* For one view. Its `outlook.err` gets the errors. */
@@ -42,8 +43,8 @@ struct deadline_alarms {
     struct shown_deadline items[DEADLINES_LISTED]; /* missed ones first, then the earliest */
 };
 must_use enum status deadline_alarms_read(struct deadline_reader *r, struct deadline_alarms *ret);
-/* Appends the member `deadlines` of the overview, after a comma. */
-must_use enum status deadlines_append(struct state_view *view, const struct scope *scope, int64_t now_ms,
-                                      struct buffer *out, struct error *err);
+/* Writes "load has failed", and returns `out`. It names only a job in the scope. NULL: the cause is unknown. */
+const char *deadline_describe_cause(struct deadline_reader *r, const struct shown_deadline *shown,
+                                    char out[ERROR_TEXT_SIZE]);
 
 #endif

@@ -21,8 +21,5 @@ must_use enum status notifier_health_write(struct state_view *view, const char *
 must_use enum status notifiers_walk_health(struct state_view *view,
                                            void (*take)(void *arg, const char *name, const struct job_health *health),
                                            void *arg, struct error *err);
-/* Appends a JSON array of those in the reader's scope that can't deliver. */
-must_use enum status notifiers_write_failing(const struct health_reader *reader, struct state_view *view,
-                                             struct buffer *out, struct error *err);
 
 #endif

@@ -245,8 +245,11 @@ class Owners(CtlCase):
             self.ask("a", "PUT", "notifiers/it", 201, {"webhook": receiver.url, "group_wait": "0s"})
             self.node.create(**job("of-a", A, command="false"))
             self.run_of("of-a")
-            wait_for(lambda: self.ask("viewer", "GET", "attention", 200)["notifiers"], "the notifier to fail")
-            self.assertEqual(self.ask("b", "GET", "attention", 200)["notifiers"], [])
+
+            def about_notifiers(who):
+                return [one for one in self.ask(who, "GET", "attention", 200)["findings"] if "notifier " in one["text"]]
+            wait_for(lambda: about_notifiers("viewer"), "the notifier to fail")
+            self.assertEqual(about_notifiers("b"), [])
 
     def test_a_job_keeps_a_notifier_whose_tags_it_lacks(self):
         document = {"command": 'echo "$CHRONOS_EVENT_JOB"', "tags": B, "group_wait": "0s"}

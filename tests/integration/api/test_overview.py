@@ -13,6 +13,7 @@ import time
 import unittest
 
 from support.clock import Clock
+from support.findings import in_need, of_kind
 from support.harness import BUILD, DEADLINE_S, Node, Receiver, TestCase, instant, rfc3339, wait_for
 from support.members import QuickCluster
 
@@ -49,8 +50,8 @@ class Overview(TestCase):
             health = {"ok": 1, "failing": 1, "disabled": 0, "paused": 0, "held": 0, "slow": 0, "blocked": 0, "missed": 0, "silent": 0}
             self.assertEqual(before["counts"], {"jobs": 2, "enabled": 2, "running": 0, "attention": 1, "health": health, "problems": 1,
                                                 "shown": {"attention": 1, "cannot_start": 0}, "alerts_nobody": 2})
-            self.assertEqual(before["worst"], node.get("/api/v1/problems").json)
-            [item] = before["attention"]
+            self.assertEqual([one["details"] for one in of_kind(before, "problem")], node.get("/api/v1/problems").json["problems"])
+            [item] = in_need(node)
             self.assertEqual((item["job_name"], item["kind"], item["count"]), ("backup", "failing", 2))
             self.assertEqual(item["last_error"], "FATAL: too many clients")
             self.assertEqual(item["execution"]["exit_code"], 3)
@@ -71,7 +72,7 @@ class Overview(TestCase):
             node.create(name="gpu", schedule="* * * * * *", command="true", placement={"tags": {"gpu": "yes"}})
 
             def item():
-                return next(iter(node.get("/api/v1/attention").json["attention"]), None)
+                return next(iter(in_need(node)), None)
             found = wait_for(item, "the job to need somebody")
             self.assertEqual((found["kind"], found["health"]["state"], found["placement"]), ("held", "held", {"tags": {"gpu": "yes"}}))
             self.assertEqual(found["health"]["reason"], 'no node has the executor "shell" and the tag gpu=yes')
@@ -143,8 +144,8 @@ class Overview(TestCase):
         done = subprocess.run([CTL, "--server", server, "status", "--check"], capture_output=True, text=True, timeout=DEADLINE_S)
         return done.returncode, done.stdout
 
-    def test_status_without_a_leader(self):
-        """--check fails even if nothing else is wrong."""
+    def test_status_of_an_older_node(self):
+        """A node of 0.9.0 gives no verdict. The exit codes stay, and nothing says that there are no problems."""
         answers = {"cluster/status": {"leader_id": "a", "nodes": []}, "attention": {"counts": {"jobs": 2}, "worst": {"problems": [], "total": 0}},
                    "executions": {}, "timeline": {}}
 
@@ -153,7 +154,12 @@ class Overview(TestCase):
             return 404 if found is None else 200, {}, json.dumps(found).encode()
         with Receiver(answer) as node:
             server = node.url
-            self.assertEqual(self.check(server)[0], 0)
+            code, text = self.check(server)
+            self.assertEqual((code, "No problems" in text, "warnings and notes are unknown" in text), (0, False, True))
+            answers["attention"]["worst"] = {"problems": [{"subject": "backup", "cause": "failed"}], "total": 1}
+            code, text = self.check(server)
+            self.assertEqual((code, "backup: failed" in text), (4, True))
+            answers["attention"]["worst"] = {"problems": [], "total": 0}
             answers["cluster/status"]["leader_id"] = None
             self.assertEqual(self.check(server)[0], 4)
             self.assertIn("no leader", self.check(server)[1])

@@ -3,6 +3,7 @@
 import signal
 import unittest
 
+from support.findings import of_kind
 from support.harness import Receiver, TestCase, rfc3339, wait_for
 from support.joining import JoinCase, Machine
 from support.members import QuickCluster
@@ -185,7 +186,7 @@ class HomeTest(TestCase):
 
     def test_a_job_for_all_nodes_names_those_that_it_leaves_out(self):
         def notes():
-            return [one["placement_note"] for one in self.leader.get("/api/v1/attention").json.get("left_out", [])]
+            return [one["text"].removeprefix("each ") for one in of_kind(self.leader, "left_out")]
         create(self.leader, "each", placement="all")
         self.drain(self.third)
         self.assertEqual([run(self.leader, "each")["placement_note"], *notes()], ["left out chronos-3, which was drained"] * 2)

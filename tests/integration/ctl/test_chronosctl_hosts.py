@@ -233,7 +233,7 @@ class HostsTest(CtlCase):
             self.assertEqual((follower.stdout.read(), follower.wait(DEADLINE_S)), (b"done\n", 0))
         self.assertIn("3 hosts: 1 success, 2 pending; paused", self.out("run", "list", "--job", "steps"))
         self.assertIn(f"chronosctl run resume {run}", self.out("run", "get", run))
-        self.assertIn(f"rollout of steps, 2 hosts wait; chronosctl run resume {run}\n", self.out("status"))
+        self.assertIn(f"steps has a paused rollout, and 2 hosts wait; chronosctl run resume {run}\n", self.out("status"))
         self.out(*from_guide("run resume", RUN=run))
         wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name"), "the second host")
         self.out(*from_guide("run cancel", RUN=run))
@@ -276,7 +276,7 @@ class HostsTest(CtlCase):
         self.addCleanup(wait_for, lambda: self.node.get("/api/v1/hosts").json["counts"]["up"] == 3, "the host to resume")
         self.addCleanup(self.agents[1].call, "resume")
         wait_for(lambda: self.out("host", "list", "--status", "paused", "-o", "name"), "the pause")
-        self.assertRegex(self.out("status"), r"2 up, 1 paused\nPaused: +web-07; on the host: sudo chronos agent resume\n")
+        self.assertRegex(self.out("status"), r"2 up, 1 paused\n(.*\n)*Note: +1 host is paused: web-07; on the host: sudo chronos agent resume\n")
 
     def test_edit_and_drain(self):
         self.assertEqual(self.out(*from_guide("host update")), "3 hosts (web-[06-08]) updated\n")

@@ -49,11 +49,11 @@ class People(CtlCase):
         self.assertRegex(self.seen("job", "list"), r"\nbackup +ok +0 4 29 2 \* \(Europe/Berlin\) +succeeded ")
         self.assertRegex(self.seen("run", "list", "backup"), rf"TIME \(Europe/Berlin\).*\nbackup +succeeded +{DAY} \d\d:\d\d")
         self.assertEqual(self.seen("status"), "No problems (1 job, none running, 1 node)\n"
-                                              "Alerts:   1 job alerts nobody; see chronosctl job list --alerts-nobody\n")
+                                              "Note:     1 job alerts nobody; see chronosctl job list --alerts-nobody\n")
 
         self.seen("job", "pause", "backup")
-        self.assertRegex(self.seen("status"), "Paused: +backup, ")
-        paused, alerts = self.seen("status").split("Alerts:")
+        self.assertRegex(self.seen("status"), "Note: +backup is paused until somebody resumes")
+        paused, alerts = self.seen("status").split("alerts nobody")
         self.assertIn("backup", self.follow(alerts))
         self.follow(paused)
         self.assertIn(" Europe/Berlin, in 2h", self.seen("job", "pause", "backup", "--for", "2h"))
@@ -249,7 +249,7 @@ class People(CtlCase):
         self.assertRegex(self.seen("job", "delete", "a"), r"cancels its unfinished run \w{8}\n")
 
     def test_due_times_in_one_minute_differ(self):
-        self.assertIn("warning: no node is named", self.seen("job", "create", "a", "--schedule", "@every 1s", "--node", "db", "--command", "true"))
+        self.assertIn("advice: no node is named", self.seen("job", "create", "a", "--schedule", "@every 1s", "--node", "db", "--command", "true"))
         wait_for(lambda: "Previous " in self.seen("job", "explain", "a"), "two due times")
         self.assertGreaterEqual(len(set(re.findall(r"[\d:]+ UTC", self.seen("job", "explain", "a")))), 3)
 
@@ -294,7 +294,7 @@ class People(CtlCase):
 
         with Terminal([CTL, "job", "update", "a", "--schedule", "@yearly", "--max-concurrent", "2"], env=self.variables(), stderr=subprocess.PIPE) as terminal:
             self.assertRegex(terminal.end().stdout, "^Updated a")
-            self.assertRegex(terminal.process.communicate()[1], b"^chronosctl: warning: hook: removed \"in_order\"")
+            self.assertRegex(terminal.process.communicate()[1], b"^chronosctl: advice: hook: removed \"in_order\"")
 
     def test_help_and_hints(self):
         for verb in "create", "update":

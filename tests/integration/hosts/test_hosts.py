@@ -6,6 +6,7 @@ import shutil
 import unittest
 
 from support.agents import LISTENS, USER, Agent
+from support.findings import of_kind
 from support.fleet import Fleet
 from support.harness import DEADLINE_S, Node, TestCase, wait_for
 from support.members import free_port
@@ -70,7 +71,7 @@ class HostsTest(TestCase):
             self.addCleanup(Agent(name).join(made["token"]).close)
         listed = {one["name"]: one for one in self.ask("GET", "host-tokens")["host_tokens"]}["new"]
         self.assertEqual((listed["state"], listed["uses_left"], listed["hosts"], listed), ("used", 0, 2, self.ask("GET", "host-tokens/new")))
-        self.assertEqual([(entry["count"], sorted(entry["hosts"])) for entry in self.ask("GET", "attention")["lost_hosts"]], [(2, ["new-1", "new-2"])])
+        self.assertEqual([one["text"] for one in of_kind(self.ask("GET", "attention"), "lost_hosts")], ["2 hosts are lost: new-1, new-2"])
         self.ask("PATCH", "hosts/new-2", {"draining": True})
         self.assertEqual([self.node.metric(f'chronos_hosts{{status="{status}"}}') for status in ("up", "lost", "draining")], [3, 2, 0])
 
@@ -78,10 +79,10 @@ class HostsTest(TestCase):
         run = self.node.trigger("lost")["id"]
         wait_for(lambda: self.fleet.results(run) == {"new-1": ("pending", "host_absent")}, "the run to wait for its host")
         self.ask("POST", f"runs/{run}/pause")
-        self.assertEqual([self.ask("GET", "attention", caller=caller).get("paused_rollouts") for caller in ("operator", "web")],
-                         [[{"execution": run, "job_name": "lost", "pending": 1}], None])
+        self.assertEqual([[(one["execution_id"], one["text"]) for one in of_kind(self.ask("GET", "attention", caller=caller), "paused_rollout")]
+                          for caller in ("operator", "web")], [[(run, "lost has a paused rollout, and 1 host waits")], []])
         self.ask("POST", f"runs/{run}/resume")
-        self.assertNotIn("paused_rollouts", self.ask("GET", "attention"))
+        self.assertEqual(of_kind(self.ask("GET", "attention"), "paused_rollout"), [])
         self.ask("POST", f"runs/{run}/hosts/new-1/give-up")
         self.assertNotEqual(self.node.ended(run)["status"], "success")
 

@@ -233,7 +233,7 @@ class AutonomousTest(CtlCase):
             self.settle(name, count)
         self.restore(snapshot)
         wait_for(lambda: sorted(self.stages().values()) == 2 * ["newer"] + 3 * ["unknown"], "the hosts to list their jobs")
-        self.assertRegex(self.out("status"), "Copies: +3 unknown, 2 newer; see .* continue to run unknown jobs")
+        self.assertRegex(self.out("status"), "(?s)Copies: +3 unknown, 2 newer.*5 copies .* unknown to the cluster.* keep running")
         wait_for(lambda: "host drop" in self.job("reverted")["health"]["reason"], "the job to be held")
         self.assertIn("host drop lost", str(self.ask("POST", "jobs?dry_run=true", document)["warnings"]))
         self.assertIn("newer version", str(self.ask("PATCH", "jobs/edited?dry_run=true", {"description": "x"})["warnings"]))

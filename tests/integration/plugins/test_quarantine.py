@@ -6,6 +6,7 @@ import subprocess
 import time
 import unittest
 
+from support.findings import in_need
 from support.harness import BUILD, Node, TestCase, wait_for
 from support.members import QuickCluster, write
 
@@ -194,9 +195,8 @@ class NodeTest(TestCase):
         self.quarantine("one")
         explained = self.node.get("/api/v1/jobs/one/explain?at=2030-01-01T00:00").json
         self.assertIn("crashed", str(explained))
-        item = self.node.get("/api/v1/attention").json["attention"][0]
+        item = in_need(self.node)[0]
         self.assertEqual((item["job_name"], item["kind"], item["quarantined"]["nodes"]), ("one", "quarantined", ["node-1"] * 2))
-        self.assertEqual(self.node.get("/api/v1/jobs?overview=true&state=attention").json["jobs"][0]["attention"]["kind"], "quarantined")
         self.assertGreater(self.node.metric('chronos_plugin_strikes_total{plugin="crash"}'), 0)
         self.problem(self.node.post("/api/v1/jobs/one/trigger"), 409, "CONFLICT", "quarantined")
         self.told('one is quarantined: its executor "crash" 1.2 crashed in start() on node-1 twice')

@@ -7,6 +7,7 @@ import unittest
 from datetime import datetime, timedelta, timezone
 
 from support.clock import Clock
+from support.findings import in_need
 from support.harness import Node, TestCase, wait_for
 
 
@@ -81,7 +82,7 @@ class TimezonesTest(TestCase):
         self.node.start()
         self.assertEqual(self.node.post("/api/v1/jobs/often/enable").status, 200)
         self.assertIn("Test/City", self.node.get("/api/v1/jobs/often").json["held"])
-        wait_for(lambda: [item["kind"] for item in self.node.get("/api/v1/attention").json["attention"]] == ["held"],
+        wait_for(lambda: [item["kind"] for item in in_need(self.node)] == ["held"],
                  "the job to need attention")
         self.assertRegex(self.node.log(), "job is held.*job=often.*Test/City")
         self.node.process.send_signal(signal.SIGHUP)

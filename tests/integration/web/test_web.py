@@ -83,7 +83,7 @@ class Page(PageCase):
             page.sees("corrects region=uss to region=us;")
             page.until("return !document.querySelector('dialog [type=submit]').disabled")
             page.press("Run this plan")
-            page.sees("Everything runs as planned")
+            page.sees("No problems")
 
     def test_overview(self):
         with Node() as node:
@@ -91,7 +91,7 @@ class Page(PageCase):
             page.sees("No jobs yet")
             node.create(name="backup", schedule="@manually", command=f"echo 'FATAL: {MARKUP}'; exit 3")
             node.create(name="calm", schedule="0 0 * * *", command="true")
-            page.sees("Everything runs as planned")  # without a reload
+            page.sees("No problems")  # without a reload
             node.ended(node.trigger("backup")["id"])
             page.sees("1 problem needs attention")
             page.sees(re.escape(f"FATAL: {MARKUP}"))
@@ -111,7 +111,7 @@ class Page(PageCase):
             page.press("Dismiss it")
             page.sees("This problem is not open")
             page.press("See the open problems")
-            page.sees("Everything runs as planned")
+            page.sees("No problems")
             # The timeline has a request of its own, and a new hour may have begun since the runs.
             bar = page.until("""return document.querySelector('.places:has([tabindex="0"]) [title*=failed]')""")
             page.script("arguments[0].focus()", bar)
@@ -558,7 +558,7 @@ class Page(PageCase):
             page.sees("1 node online")
             page.sees("oidc:ana.ops, editor")
             page.open(f"http://127.0.0.1:{node.port}/?again#/sign-in/{'0' * 32}")  # a code that this page did not ask for
-            page.sees("Everything runs as planned|No jobs yet")
+            page.sees("No problems|No jobs yet")
 
     def test_reading_without_a_token(self):
         with Guarded("  anonymous: read\n") as node:
@@ -617,7 +617,7 @@ class Page(PageCase):
         with Node() as node:
             node.create(name="a", schedule="@manually", command="true")
             page = self.show(node)
-            page.sees("Everything runs as planned")
+            page.sees("No problems")
             self.assertEqual(node.stop(), 0)
             page.sees("No answer from the server")
             node.environment["CHRONOS_SERVER_HTTP_ADDRESS"] = f"127.0.0.1:{node.port}"
@@ -697,7 +697,7 @@ class Page(PageCase):
             page.sees("Nothing can be changed here until")
             self.assertTrue(page.script("return [...document.querySelectorAll('main button.button')].every((one) => one.disabled)"))
             page.press("Overview")
-            page.sees("has lost the other nodes")
+            page.sees("This node has no leader")
             page.script("location.hash = '#/new/variable'")
             page.sees("New variable")
             self.assertTrue(page.script("return document.querySelector('main [type=submit]').disabled"))

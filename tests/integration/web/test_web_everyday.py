@@ -80,7 +80,7 @@ class Everyday(PageCase):
             node.create(name="load", depends_on=["extract"], command="false", retry_policy={"max_attempts": 1})
             node.post("/api/v1/jobs/asks/trigger")
             node.patch("/api/v1/jobs/extract", {"schedule": "@every 1s", "max_runs": 1})
-            self.show(node).sees("The deadline of extract, .* is at risk: load")
+            self.show(node).sees("extract may miss its deadline: load")
             self.show(node, "jobs").sees(r"(?s)Running\s+0.*asks\s+waiting\s+for approval")
 
     def test_a_backup_with_a_password(self):

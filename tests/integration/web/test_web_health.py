@@ -58,7 +58,7 @@ class Health(PageCase):
             node.create(name="a", schedule="0 9 * * *", command="true", only=["paydays"])
             node.put("/api/v1/calendars/paydays", {"days": ["2020-01-01"]})
             clock.step_until(lambda: node.get("/api/v1/attention").json.get("early_warnings", [{}])[0].get("ended"), "the warning", 15)
-            self.show(node).sees(r"(?s)1 job has no due time left.*\na\s+has ended: the calendar paydays")
+            self.show(node).sees(r"(?s)1 job has ended.*\na has ended: the calendar paydays")
             self.assertNotRegex(self.browser.text(), r"\blate\b|cannot start")
             self.browser.press("Open paydays")
             self.browser.sees(r"Calendars\s+paydays")

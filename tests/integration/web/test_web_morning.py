@@ -67,7 +67,7 @@ class Morning(Case):
             company.create_others()
             company.night()
             page = self.show(node)
-            page.sees("(?s)Everything runs as planned.*Succeeded")
+            page.sees("(?s)No problems.*Succeeded")
             self.assertEqual(page.script(IN_VIEW, ".timeline"), 1)
 
             page.open("about:blank")
@@ -85,11 +85,11 @@ class Morning(Case):
             page.sees(r'depends_on\s+\["etl-extract"\]')
 
     def check_overview(self, page):
-        page.sees("(?s)7 problems need attention.*Started by the hook of deploy-staging.*is at risk.*send-invoices differs from its source.*Runs per hour")
+        page.sees("(?s)7 problems need attention.*Started by the hook of deploy-staging.*may miss its deadline.*send-invoices differs from its source.*Runs per hour")
         lines = page.script(TEXTS, ".first-line")
         self.assertIn("etl-transform customer=globex ValueError: could not convert string to float: ''", lines)
         self.assertEqual(len([line for line in lines if line.startswith("crm-sync timed out after 20s")]), 1, lines)
-        self.assertEqual([page.text().count(text) for text in ("ValueError", "fetching page", "is at risk", "job_0")], [1, 0, 1, 0], page.text())
+        self.assertEqual([page.text().count(text) for text in ("ValueError", "fetching page", "may miss its deadline", "job_0")], [1, 0, 1, 0], page.text())
         self.assertGreaterEqual(page.script(IN_VIEW, ".trouble"), 5)
         tops = [page.script(TOP, part) for part in (".troubles", ".heads-up", ".timeline")]
         self.assertEqual(tops, sorted(tops))
@@ -148,7 +148,7 @@ class Morning(Case):
             clock.step_until(lambda: node.get("/api/v1/attention").json.get("early_warnings"), "the warning", 15)
 
             page = self.show(node)
-            page.sees("its calendar holidays runs out.*Open holidays")
+            page.sees("Calendar holidays of report runs out")
             self.assertNotIn("`", page.text())
             self.go("settings/audit", "began a backfill of report")
             self.go("jobs/mail", r"To\s+b@example.com\nc@example.com")

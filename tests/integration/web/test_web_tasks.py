@@ -2,6 +2,7 @@
 """Everyday tasks on the web page: order and group jobs, clone one, give it a notifier, and use a second tab."""
 import unittest
 
+from support.findings import of_kind
 from support.harness import Node, Receiver, wait_for
 from support.web_page import Guarded, PageCase
 
@@ -81,7 +82,7 @@ class Tasks(PageCase):
         with Node() as node:
             node.create(name="load", schedule="@manually", command="exec sleep 600", deadline="1s")
             node.trigger("load")
-            wait_for(lambda: node.get("/api/v1/attention").json.get("deadlines"), "the deadline to pass")
+            wait_for(lambda: any("missed" in one["text"] for one in of_kind(node, "problem")), "the deadline to pass")
             page = self.show(node)
             page.sees(r"(?s)1 problem needs attention.*load missed its deadline")
             page.press("See the job of " + node.get("/api/v1/problems").json["problems"][0]["subject"])
@@ -96,15 +97,15 @@ class Tasks(PageCase):
             empty.touch()
             node.ended(node.trigger("dump")["id"])
             page = self.show(node)
-            page.sees(r"(?s)No job needs attention\s+A run of dump was unusual.*Unusual runs.*dump\s+printed nothing, usually 39 kB")
+            page.sees(r"(?s)No problems.*Notes.*dump had an unusual run: printed nothing, usually 39 kB")
             self.show(node, "jobs/dump").sees(r"(?s)Its newest run printed nothing.*printed nothing, usually 39 kB.*15 runs succeeded")
             self.show(node, "jobs").sees(r"unusual\s+printed nothing")
 
     def test_a_success_with_a_warning(self):
         with Node() as node:
-            node.create(name="deploy", schedule="@manually", command="npm-of-nvm run build; echo deployed")
+            node.create(name="deploy", schedule="@manually", command="npm-of-nvm run build || true")
             node.ended(node.trigger("deploy")["id"])
-            self.show(node).sees(r"(?s)1 job has a warning.*Succeeded with a warning\s+deploy\s+the shell did not find a command")
+            self.show(node).sees(r"(?s)1 job has a warning.*deploy succeeded with a warning: the shell did not find a command")
             self.show(node, "jobs").sees(r"warning\s+the shell did not find a command")
             self.show(node, "jobs/deploy").press("Accept as harmless")
             wait_for(lambda: "run_warnings" not in node.get("/api/v1/attention").json, "the acceptance")

@@ -6,6 +6,7 @@ import itertools
 import json
 import re
 
+from support.findings import in_need
 from support.laws.hosts import hosts_with
 from support.laws.world import key_of
 
@@ -130,7 +131,7 @@ def in_filters(stage, _):
 
 
 def in_attention(stage, _):
-    return {item["job_name"]: " and ".join({item["kind"], item["health"]["state"]}) for item in stage.get("/attention")["attention"]}
+    return {item["job_name"]: " and ".join({item["kind"], item["health"]["state"]}) for item in in_need(stage.node)}
 
 
 def series(stage, name):
@@ -167,7 +168,7 @@ VIEWS = {  # name: (function, whether it shows only jobs with a problem)
     "the list with overview": (lambda stage, _: by_name(stage.get("/jobs?overview=true")["jobs"]), False),
     "the list with fields": (lambda stage, _: by_name(stage.get("/jobs?fields=name,health")["jobs"]), False),
     "the filter health": (in_filters, False),
-    "GET /attention": (in_attention, True),
+    "the jobs that need attention": (in_attention, True),
     "chronos_job_health": (in_metrics, False),
     "chronosctl job list": (in_ctl_list, False),
     "chronosctl problem list": (in_ctl_problems, True),

@@ -24,5 +24,5 @@ function(api_world_test module path declaration)
     -Wl,--wrap=cluster_propose -Wl,--wrap=cluster_read_index -Wl,--wrap=http_respond -Wl,--wrap=runner_validates_quickly
     -Wl,--wrap=runner_validate -Wl,--wrap=cluster_wall_ms -Wl,--wrap=cluster_awaits_admission
     -Wl,--wrap=clock_monotonic_ns -Wl,--wrap=cluster_twin -Wl,--wrap=cluster_tls_expires_s
-    -Wl,--wrap=cluster_feature_level)
+    -Wl,--wrap=cluster_feature_level -Wl,--wrap=cluster_warnings_write)
 endfunction()

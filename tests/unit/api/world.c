@@ -28,6 +28,7 @@ bool __wrap_cluster_awaits_admission(const struct cluster *cluster);
 bool __wrap_cluster_twin(const struct cluster *cluster, void *ret);
 int64_t __wrap_cluster_tls_expires_s(const struct cluster *cluster);
 uint32_t __wrap_cluster_feature_level(const struct cluster *cluster);
+void __wrap_cluster_warnings_write(const struct api *api, const struct cluster_status *status, void *warnings);
 void __wrap_cluster_status_get(const struct cluster *cluster, struct cluster_status *ret);
 enum status __wrap_cluster_propose(struct cluster *cluster, enum proposal_class class, struct bytes command,
                                    struct waiter waiter, struct error *err);
@@ -99,10 +100,17 @@ uint32_t __wrap_cluster_feature_level(const struct cluster *cluster)
     return FEATURE_LEVEL;
 }
 
+void __wrap_cluster_warnings_write(const struct api *api, const struct cluster_status *status, void *warnings)
+{
+    (void)api;
+    (void)status;
+    (void)warnings;
+}
+
 void __wrap_cluster_status_get(const struct cluster *cluster, struct cluster_status *ret)
 {
     (void)cluster;
-    *ret = (struct cluster_status){.is_ready = true};
+    *ret = (struct cluster_status){.is_ready = true, .leader_node = "node-1"};
 }
 
 static struct buffer copy_of(struct bytes bytes)

@@ -45,15 +45,6 @@ void copies_append_handover(const cJSON *handover, struct buffer *out)
         out, " to answer or to end a run; job update --force ends the wait, and a due time may then run twice");
 }
 
-bool copies_need_attention(const cJSON *counts)
-{
-    static const char *const stages[] = {"failed", "unknown", "newer"};
-    for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
-        if (json_get_int(json_get(counts, "stages"), stages[i], 0) > 0)
-            return true;
-    return json_get_int(counts, "handovers", 0) > 0;
-}
-
 static void warn_of_hosts(const cJSON *copies, const char *job)
 {
     cJSON *names = cJSON_CreateArray();

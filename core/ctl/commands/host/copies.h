@@ -9,8 +9,6 @@
 void copies_append_counts(const cJSON *counts, struct buffer *out);
 /* `handover` of a job. */
 void copies_append_handover(const cJSON *handover, struct buffer *out);
-/* Whether a person should look at copies with these counts. */
-bool copies_need_attention(const cJSON *counts);
 
 /* Warns that the deletion of an adopted job starts its line under cron. Accepts any job, and NULL. */
 void copies_warn_of_lines(const cJSON *job, bool is_deleted);

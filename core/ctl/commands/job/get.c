@@ -172,10 +172,10 @@ static void append_wording(struct invocation *invocation, char *name, const cJSO
         append_member_line(invocation, name, true, text->valuestring);
 }
 
-static void append_run_warning(struct invocation *invocation, const cJSON *warning)
+static void append_finding(struct invocation *invocation, const cJSON *finding)
 {
     auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
-    overview_describe_warning(warning, &text);
+    overview_describe_finding(invocation, finding, &text);
     if (text.size > 0)
         append_member_line(invocation, (char[]){"warning"}, true, text.data);
 }
@@ -299,10 +299,8 @@ static int describe_job(struct invocation *invocation, cJSON *job, const char *r
     if (!has_placement_map && json_get(overview, "home") != NULL)
         append_wording(invocation, (char[]){"runs_on"}, json_get(overview, "placement_description"));
     append_skips(invocation, json_get(overview, "recent_skips"));
-    cJSON_ArrayForEach(member, json_get(attention, "early_warnings"))
-        append_wording(invocation, (char[]){"warning"}, json_get(member, "summary"));
-    cJSON_ArrayForEach(member, json_get(attention, "run_warnings"))
-        append_run_warning(invocation, member);
+    cJSON_ArrayForEach(member, json_get(attention, "findings"))
+        append_finding(invocation, member);
 
     card_end(invocation);
     return EXIT_CODE_OK;

@@ -102,24 +102,10 @@ static void add_target(struct board *board, int line, const char *name)
     (void)snprintf(board->targets[board->count++].name, BOARD_NAME_SIZE, "%s", name);
 }
 
-/* Each line with this label names the job of one of the next items of the overview's list; `key` names its run. */
-static void add_note_targets(struct board *board, const cJSON *items, const char *label, const char *key,
-                             const struct buffer *text)
+/* The next line of `text` is a finding, which opens its run. */
+static void add_finding_target(void *board, const char *run, const struct buffer *text)
 {
-    const cJSON *item = cJSON_GetArrayItem(items, 0);
-    int line = 0;
-    for (const char *at = text->data, *end; item != NULL && at != NULL && (end = strchr(at, '\n')) != NULL;
-         at = end + 1, line++) {
-        if (strncmp(at, label, strlen(label)) != 0)
-            continue;
-        for (; item != NULL; item = item->next) { /* "and more" names none */
-            const char *name = json_get_text(item, "job_name");
-            if (memmem(at, (size_t)(end - at), name, strlen(name)) != NULL)
-                break;
-        }
-        add_target(board, line, json_get_string(item, key));
-        item = item != NULL ? item->next : NULL;
-    }
+    add_target(board, pager_count_lines(text), run);
 }
 
 /* Each problem follows an empty line. It opens the run that shows the problem, or else its job. */
@@ -189,10 +175,6 @@ static void append_tables(struct board *board, struct invocation *invocation, st
 
 void board_read(struct board *board, struct invocation *invocation, struct buffer *text)
 {
-    static const char *const notes[][3] = {/* in the order of their lines */
-                                           {"approvals", "Approval:", "execution"},
-                                           {"deadlines", "Deadline:", "round"},
-                                           {"unusual", "Unusual:", "execution_id"}};
     const int problems = pager_height() / (3 * PROBLEM_LINES) + 1;
     char message[OVERVIEW_MESSAGE_SIZE] = "";
     struct overview overview;
@@ -205,9 +187,9 @@ void board_read(struct board *board, struct invocation *invocation, struct buffe
     }
     if (board->starts_per_second >= 0)
         overview.starts_per_second = board->starts_per_second;
+    overview.on_run = add_finding_target;
+    overview.on_run_arg = board;
     overview_append(invocation, &overview, text);
-    for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
-        add_note_targets(board, json_get(overview.attention, notes[i][0]), notes[i][1], notes[i][2], text);
     add_problem_targets(board, json_get(overview.problems, "problems"), text);
     overview_deinit(&overview);
     complain_into(text);

@@ -53,7 +53,7 @@ void mutes_append(struct invocation *invocation, const char *job)
 {
     enum { SHOWN_MAX = 10 };
     auto_buffer struct buffer path = {.limit = 0};
-    api_path(&path, job != NULL ? "jobs" : "mutes", job, job != NULL ? "/mutes" : "?limit=1000");
+    api_path(&path, "jobs", job, "/mutes");
 
     struct response response;
     struct error ignored;
@@ -64,12 +64,9 @@ void mutes_append(struct invocation *invocation, const char *job)
 
     const cJSON *mutes = drop_ended(answer), *mute;
     int count = 0;
-    cJSON_ArrayForEach(mute, mutes) {
-        if (count == 0 && job == NULL)
-            buffer_append_char(&invocation->out, '\n');
+    cJSON_ArrayForEach(mute, mutes)
         if (count++ < SHOWN_MAX)
-            append_mute(invocation, job != NULL ? "muted:             " : "Muted: ", mute);
-    }
+            append_mute(invocation, "muted:             ", mute);
     if (count > SHOWN_MAX)
         buffer_appendf(&invocation->out, "and %d more; see chronosctl mute list\n", count - SHOWN_MAX);
 }

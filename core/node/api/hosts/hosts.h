@@ -7,14 +7,6 @@
 
 /* Appends `,"hosts":{...}` with the counts; nothing if the scope sees no host. */
 void hosts_append_counts(const struct api *api, const struct scope *scope, struct buffer *out);
-/* Appends `,"lost_hosts":[...]` likewise. Hosts that were lost together are one entry. */
-void hosts_append_lost(const struct api *api, const struct scope *scope, struct buffer *out);
-/* Appends `,"paused_hosts":[...]` with at most 10 names, if there are any. */
-void hosts_append_paused_agents(const struct api *api, const struct scope *scope, struct buffer *out);
-/* Appends `,"paused_rollouts":[...]` with the oldest 20 among the oldest SCAN_ROWS_MAX open runs; nothing if the scope
- * sees none. Any thread. */
-must_use enum status hosts_append_paused(struct state_view *view, const struct scope *scope, struct buffer *out,
-                                         struct error *err);
 /* Warns if no host can run the job, or one of its names matches none. The caller, who has `scope`, may use its
  * placement. `team` may be NULL. */
 void hosts_warn(const struct api *api, const struct scope *scope, const struct job_document *job,

@@ -18,12 +18,6 @@
 #include "state/rows/members.h"
 #include "exec/attempt/assignment.h"
 
-enum {
-    LOST_TOGETHER_MS = 60000, /* between one loss and the next */
-    LOST_ENTRIES_MAX = 20,
-    NAMES_MAX = 10,
-};
-
 void hosts_append_counts(const struct api *api, const struct scope *scope, struct buffer *out)
 {
     struct json_writer w = json_writer_on(out);
@@ -35,75 +29,6 @@ void hosts_append_counts(const struct api *api, const struct scope *scope, struc
     json_object_begin(&w);
     host_counts_write(&counts, &w);
     json_object_end(&w);
-}
-
-/* --- lost and paused hosts --- */
-
-static int by_loss(const void *a, const void *b)
-{
-    const struct host_entry *x = *(const struct host_entry *const *)a, *y = *(const struct host_entry *const *)b;
-    return x->since_ms != y->since_ms ? (x->since_ms < y->since_ms ? 1 : -1) : strcmp(x->name, y->name);
-}
-
-static void write_lost(const struct host_entry *const *hosts, uint32_t count, struct json_writer *w)
-{
-    json_object_begin(w);
-    json_key(w, "since");
-    json_time(w, hosts[count - 1]->since_ms);
-    json_member_int(w, "count", count);
-    json_key(w, "hosts");
-    json_array_begin(w);
-    for (uint32_t i = 0; i < count && i < NAMES_MAX; i++)
-        json_string(w, hosts[i]->name);
-    json_array_end(w);
-    json_object_end(w);
-}
-
-static void write_losses(const struct host_entry **lost, uint32_t count, struct buffer *out)
-{
-    struct json_writer w = json_writer_on(out);
-    qsort(lost, count, sizeof *lost, by_loss);
-    buffer_append_string(out, ",\"lost_hosts\":");
-    json_array_begin(&w);
-    for (uint32_t first = 0, end = 1, entries = 0; first < count && entries < LOST_ENTRIES_MAX; end++) {
-        if (end < count && lost[end - 1]->since_ms - lost[end]->since_ms <= LOST_TOGETHER_MS)
-            continue;
-        write_lost(lost + first, end - first, &w);
-        first = end;
-        entries++;
-    }
-    json_array_end(&w);
-}
-
-void hosts_append_lost(const struct api *api, const struct scope *scope, struct buffer *out)
-{
-    const struct map *entries = &api->indexes.hosts.entries;
-    const struct host_entry *host, **lost = malloc((entries->count + 1) * sizeof *lost);
-    uint32_t count = 0, seen = 0;
-    if (lost == NULL) {
-        out->failed = STATUS_NO_MEMORY;
-        return;
-    }
-    for (uint32_t cursor = 0; (host = map_next(entries, &cursor)) != NULL;) {
-        if (!scope_sees_host(scope, host->scopes))
-            continue;
-        seen++;
-        if (host->state == HOST_STATE_LOST && !host->is_draining)
-            lost[count++] = host;
-    }
-    if (seen > 0)
-        write_losses(lost, count, out);
-    free(lost);
-}
-
-void hosts_append_paused_agents(const struct api *api, const struct scope *scope, struct buffer *out)
-{
-    const struct host_entry *host;
-    uint32_t count = 0;
-    for (uint32_t cursor = 0; count < NAMES_MAX && (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
-        if (host->state == HOST_STATE_PAUSED && scope_sees_host(scope, host->scopes)) /* names need no escapes */
-            buffer_appendf(out, "%s\"%s\"", count++ == 0 ? ",\"paused_hosts\":[" : ",", host->name);
-    buffer_append_string(out, count > 0 ? "]" : "");
 }
 
 /* --- warnings of a job. A search that outlasts its slice of the loop gives no warning --- */

@@ -1,45 +1,32 @@
-/* GET /attention: the jobs that need attention. */
+/* GET /attention: the findings, their verdict, and the numbers of jobs, runs and hosts. */
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/hosts/hosts.h"
 #include "node/api/jobs/jobs.h"
-#include "node/api/monitoring/left_out.h"
-#include "node/api/monitoring/notices.h"
-#include "node/api/monitoring/run_warnings.h"
+#include "node/api/monitoring/cluster_findings.h"
 #include "node/api/monitoring/unalerted.h"
-#include "node/api/monitoring/unusual.h"
-#include "node/api/preflight/preflight.h"
-#include "node/api/problems/problems.h"
+#include "node/api/plans/drift.h"
 #include "node/api/request/answer.h"
+#include "node/api/request/pagination.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
-#include "node/api/runs/approvals.h"
 #include "node/index/attention_scan.h"
-#include "node/views/deadlines.h"
-#include "node/views/notifier_health.h"
 #include "node/views/run_history.h"
 
-enum { LIMIT_DEFAULT = 100, PROBLEMS_MAX = 10 };
-
-struct item {
-    uint64_t serial;
-    struct attention attention;
-    size_t begin, end; /* in the text */
-};
-
 struct overview {
-    uint32_t finished_count; /* of `items` */
     struct attention_scan scan;
     uint32_t counted; /* of the scan's entries, for `runs` */
     struct run_counts runs;
     struct recipient_lookup recipients;
     uint32_t unalerted; /* jobs */
-    uint32_t limit, count;
-    struct item *items;
-    size_t notifiers_begin; /* in the text, behind the items */
+    const struct resource_type *resource_types[PLAN_JOB];
+    uint32_t limit; /* of each kind */
+    struct finding_list findings;
+    uint64_t advice_work;
 };
 
 static void discard(void *data)
@@ -47,86 +34,60 @@ static void discard(void *data)
     struct overview *overview = data;
     attention_scan_deinit(&overview->scan);
     recipient_lookup_end(&overview->recipients);
-    free(overview->items);
+    finding_list_deinit(&overview->findings);
     free(overview);
 }
 
-/* --- reading --- */
+/* --- on the thread pool --- */
 
-/* Those that fail most often first, then those that need attention for longest. */
-static int by_urgency(const void *a, const void *b)
+/* Adds the worst problems of those that the scan has found. */
+static enum status add_problems(struct overview *overview)
 {
-    const struct item *x = a, *y = b;
-    if (x->attention.urgency != y->attention.urgency)
-        return x->attention.urgency < y->attention.urgency ? 1 : -1;
-    return (x->attention.since_ms > y->attention.since_ms) - (x->attention.since_ms < y->attention.since_ms);
+    struct finding_list *findings = &overview->findings;
+    struct problem_list *problems = &overview->scan.problems;
+    problem_list_sort(problems);
+
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < problems->count && i < overview->limit && bytes < API_PAGE_BYTES; i++) {
+        const struct id id = problem_place_id(&problems->places[i]);
+        struct problem_owner owner;
+        struct problem problem;
+        TRY(problem_find(findings->reader, findings->view, &id, &owner, &problem, findings->err));
+        TRY(finding_add_problem(findings, FINDING_PROBLEM, &problem));
+        bytes += findings->items[findings->count - 1].details.size;
+    }
+
+    finding_list_set_total(findings, FINDING_PROBLEM, problems->count);
+    return STATUS_OK;
 }
 
-/* The scan has found them anyway, so `chronosctl status` needs no second one. */
-static enum status append_problems(struct overview *overview, struct state_view *view, struct buffer *out,
-                                   struct error *err)
-{
-    const struct page first = {.limit = overview->limit < PROBLEMS_MAX ? overview->limit : PROBLEMS_MAX};
-    buffer_append_string(out, ",\"worst\":");
-    return problems_write_page(&overview->scan, &first, view, out, err);
-}
-
+/* Writes the response up to its counts. */
 static enum status read_attention(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct overview *overview = data;
-    const struct attention_scan *scan = &overview->scan;
-    enum status status = attention_scan_read(&overview->scan, view, err);
-    overview->items = calloc(overview->limit, sizeof *overview->items);
-    if (overview->items == NULL)
-        return error_no_memory(err);
-    for (uint32_t i = 0; i < scan->count && i < overview->limit && status == STATUS_OK; i++) {
-        struct item *item = &overview->items[overview->count++];
-        item->serial = scan->candidates[i].serial;
-        item->begin = out->size;
-        status = attention_write(&scan->reader, view, item->serial, &item->attention, out, err);
-        item->end = out->size;
-    }
-    if (status == STATUS_OK)
-        qsort(overview->items, overview->count, sizeof overview->items[0], by_urgency);
-    overview->notifiers_begin = out->size;
-    if (status == STATUS_OK)
-        status = notifiers_write_failing(&scan->reader.health, view, out, err);
-    if (status == STATUS_OK)
-        status = approvals_append(view, &scan->caller.scope, out, err);
-    if (status == STATUS_OK)
-        status = unusual_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
-    if (status == STATUS_OK)
-        status = early_warnings_append(view, &scan->reader.health, 0, out, err);
-    if (status == STATUS_OK)
-        status = run_warnings_append(view, &scan->caller.scope, out, err);
-    if (status == STATUS_OK)
-        status = left_out_append(view, &scan->caller.scope, out, err);
-    if (status == STATUS_OK)
-        status = notices_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
-    if (status == STATUS_OK)
-        status = overlaps_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
-    if (status == STATUS_OK)
-        status = deadlines_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
-    if (status == STATUS_OK)
-        status = unalerted_count(scan, &overview->recipients, view, &overview->unalerted, err);
-    if (status == STATUS_OK)
-        status = append_problems(overview, view, out, err);
-    return status == STATUS_OK ? hosts_append_paused(view, &scan->caller.scope, out, err) : status;
+    struct finding_list *findings = &overview->findings;
+    findings->view = view;
+    findings->err = err;
+
+    TRY(attention_scan_read(&overview->scan, view, err));
+    overview->scan.reader.health.advice_work = &overview->advice_work;
+    TRY(add_problems(overview));
+    TRY(pauses_find(findings));
+    TRY(drift_find(overview->resource_types, findings));
+
+    TRY(unalerted_count(&overview->scan, &overview->recipients, view, &overview->unalerted, err));
+    if (overview->unalerted > 0)
+        (void)finding_add(findings, &(struct finding){.kind = FINDING_ALERTS_NOBODY, .count = overview->unalerted});
+    TRY(findings_find(findings));
+
+    struct json_writer w = json_writer_on(out);
+    json_object_begin(&w);
+    findings_write_verdict(findings, &w);
+    findings_write(findings, overview->limit, &w);
+    return out->failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
-/* --- writing --- */
-
-static void append_next_run(const struct api *api, uint64_t serial, struct buffer *out)
-{
-    char text[TIME_TEXT_SIZE];
-    int64_t next_ms;
-    if (scheduler_job_next(api->config.scheduler, serial, &next_ms)) {
-        time_format(next_ms, text);
-        buffer_appendf(out, ",\"next_run\":\"%s\"}", text);
-    } else {
-        buffer_append_string(out, ",\"next_run\":null}");
-    }
-}
+/* --- on the loop --- */
 
 /* The runs of a token for some jobs. False: the slice is over. */
 static bool count_runs_of_scope(const struct api *api, struct overview *overview, struct turn_slice slice)
@@ -145,27 +106,13 @@ static bool count_runs_of_scope(const struct api *api, struct overview *overview
 static bool finish_attention(struct api *api, void *data, struct bytes read, struct buffer *out,
                              struct turn_slice slice)
 {
-    static const char head[] = "{\"attention\":[";
     struct overview *overview = data;
     if (!count_runs_of_scope(api, overview, slice))
         return false;
-    if (overview->finished_count == 0)
-        buffer_append_string(out, head);
-    while (overview->finished_count < overview->count) {
-        const struct item *item = &overview->items[overview->finished_count++];
-        if (!item->attention.is_needed)
-            continue;
-        if (out->size > sizeof head)
-            buffer_append_char(out, ',');
-        buffer_append(out, (const char *)read.data + item->begin, item->end - item->begin);
-        append_next_run(api, item->serial, out);
-        if (turn_slice_is_over(slice))
-            return false;
-    }
-    buffer_append_string(out, "],\"notifiers\":");
-    buffer_append(out, (const char *)read.data + overview->notifiers_begin, read.size - overview->notifiers_begin);
-    hosts_append_lost(api, &overview->scan.caller.scope, out);
-    hosts_append_paused_agents(api, &overview->scan.caller.scope, out);
+
+    buffer_append(out, read.data, read.size);
+    /* Without this number, chronosctl 0.9.0 would say "No problems" during an upgrade. */
+    buffer_appendf(out, ",\"worst\":{\"total\":%u}", overview->scan.problems.count);
     buffer_appendf(out, ",\"counts\":{\"jobs\":%u,\"enabled\":%u,\"running\":%llu,\"attention\":%u",
                    overview->scan.counts.jobs, overview->scan.counts.enabled,
                    (unsigned long long)overview->scan.counts.running, overview->scan.counts.attention);
@@ -182,32 +129,83 @@ static bool finish_attention(struct api *api, void *data, struct bytes read, str
     return true;
 }
 
+static enum status begin_overview(struct api *api, struct overview *overview, struct error *err)
+{
+    if (!attention_scan_begin(&overview->scan, &api->indexes, &api->caller, false))
+        return error_no_memory(err);
+    recipient_lookup_begin(&overview->recipients, &api->indexes.recipients);
+    plan_find_types(api, overview->resource_types);
+
+    /* The verdict and the views do not depend on the limit. */
+    overview->findings = (struct finding_list){
+        .reader = &overview->scan.reader.health,
+        .err = err,
+        .capacity_of_kind = overview->limit > FINDINGS_OF_KIND ? overview->limit : FINDINGS_OF_KIND};
+    return cluster_find(api, &overview->findings);
+}
+
 static void handle_attention(void *arg, const struct http_request *request, const struct route_match *match)
 {
     static const char *const known[] = {"limit", NULL};
     struct api *api = arg;
     struct error err;
-    int64_t limit = LIMIT_DEFAULT;
+    int64_t limit = FINDINGS_OF_KIND;
     (void)match;
     enum status status = query_check(request, known, &err);
     if (status == STATUS_OK)
         (void)query_int(request, "limit", 1, PAGE_MAX, &limit, &status, &err);
+
     struct overview *overview = status == STATUS_OK ? calloc(1, sizeof *overview) : NULL;
-    if (status == STATUS_OK &&
-        (overview == NULL || !attention_scan_begin(&overview->scan, &api->indexes, &api->caller, false)))
-        status = error_no_memory(&err);
-    if (status == STATUS_OK) {
-        overview->limit = (uint32_t)limit;
-        recipient_lookup_begin(&overview->recipients, &api->indexes.recipients);
+    if (overview == NULL) {
+        if (status == STATUS_OK)
+            (void)error_no_memory(&err);
+        answer_error(api, request->token, request->request_id, &err);
+        return;
+    }
+
+    overview->limit = (uint32_t)limit;
+    if (begin_overview(api, overview, &err) == STATUS_OK) {
         scan_start_slices(api, request, read_attention, finish_attention, overview, discard);
         return;
     }
-    if (overview != NULL)
-        discard(overview);
+    discard(overview);
     answer_error(api, request->token, request->request_id, &err);
 }
 
 /* --- GET /jobs/{job}/attention --- */
+
+static void append_next_run(const struct api *api, uint64_t serial, struct buffer *out)
+{
+    char text[TIME_TEXT_SIZE];
+    int64_t next_ms;
+    if (scheduler_job_next(api->config.scheduler, serial, &next_ms)) {
+        time_format(next_ms, text);
+        buffer_appendf(out, ",\"next_run\":\"%s\"}", text);
+    } else {
+        buffer_append_string(out, ",\"next_run\":null}");
+    }
+}
+
+/* Appends the field `findings` and its views, after a comma. */
+static enum status append_findings(struct state_view *view, const struct health_reader *reader, uint64_t serial,
+                                   struct buffer *out, struct error *err)
+{
+    struct finding_list findings = {
+        .view = view, .reader = reader, .err = err, .capacity_of_kind = FINDINGS_OF_KIND, .only_job = serial};
+    const enum status status = findings_find_of_job(&findings);
+    if (status == STATUS_OK) {
+        auto_buffer struct buffer object = {.limit = API_ANSWER_MAX};
+        struct json_writer w = json_writer_on(&object);
+        json_object_begin(&w);
+        findings_write(&findings, FINDINGS_OF_KIND, &w);
+        if (object.failed == STATUS_OK)
+            buffer_appendf(out, ",%s", object.data + strlen("{"));
+        else
+            out->failed = object.failed;
+    }
+    finding_list_deinit(&findings);
+    return status;
+}
 
 static enum status read_one(const struct api *api, const struct attention_reader *reader, struct bytes job,
                             struct buffer *out, struct error *err)
@@ -233,9 +231,7 @@ static enum status read_one(const struct api *api, const struct attention_reader
     if (status == STATUS_OK)
         status = typical_append(&view, serial, reader->health.now_ms, out, err);
     if (status == STATUS_OK)
-        status = early_warnings_append(&view, &reader->health, serial, out, err);
-    if (status == STATUS_OK)
-        status = run_warnings_append_of_job(&view, reader->health.scope, serial, out, err);
+        status = append_findings(&view, &reader->health, serial, out, err);
     buffer_append_char(out, '}');
     state_view_end(&view);
     return status;

@@ -1406,8 +1406,9 @@ routes:
   # --- overview ---
   GET /api/v1/attention:
     id: listAttention
-    summary: List the jobs that need attention, with the reason for each job
-    takes: limit
+    summary: List all problems, warnings and notes, and get one verdict about them
+    query:
+      limit: integer 1..PAGE_MAX - the most findings of each kind; default 100
     "200": AttentionList
   GET /api/v1/timeline:
     id: getTimeline
@@ -2116,12 +2117,6 @@ types:
   ApprovalPage:
     approvals: list of WaitingRun
     next_cursor: text or null
-  AskedApproval:
-    execution: RunId
-    job_name: text
-    values?: text - its parameters, such as "region=us"
-    since: time
-    expires_at: time or null
   RunPage:
     executions: list of Run
     next_cursor: text or null
@@ -2193,12 +2188,6 @@ types:
     expected_at: time or null
     completed_at: time or null - when the job and all steps that depend on it had succeeded
     job_name: text or null
-  LateDeadline:
-    like: Deadline
-    job_id: JobId
-    round?: RunId - left out if the due time had no run
-    scheduled_time: time
-    cause?: text - the step that causes the delay, and why; its name is left out if it is outside the token's scope
   StepCounts: map of integer - steps, by StepStatus
   ItemCounts:
     total: integer - the number of items; retention may have deleted some
@@ -2438,14 +2427,6 @@ types:
     job: JobId
     host: text
     keep_cron_line?: boolean
-  LostHosts:
-    since: time
-    count: integer
-    hosts: list of text - at most 10
-  PausedRollout:
-    execution: text
-    job_name: text
-    pending: integer - hosts that wait
   NewHostToken:
     name: text 1..TOKEN_NAME_MAX
     names?: text - pattern for the names of hosts; default *
@@ -2578,15 +2559,6 @@ types:
     execution_id: RunId
     time: time
     text: text - such as "ran on chronos-2, because chronos-1 was down"
-  Overlap:
-    job_name: text
-    execution_id: RunId - the newest run that was skipped, or that one of its hosts has skipped
-    time: time
-  LeftOut:
-    job_name: text
-    time: time
-    absent_nodes: list of AbsentNode
-    placement_note: text
   Failover:
     obstacles: list of FailoverObstacle - the first 100, and all those of notifiers
     total: integer
@@ -3226,12 +3198,6 @@ types:
     notifier?: text - its name, if the token may see it
     until?: time - the end of the wait or the mute
     failures?: integer - so many failures in a row end the wait
-  UnusualRun:
-    job_id: JobId
-    job_name: text
-    execution_id: RunId
-    completed_at: time
-    unusual: text
   RunWarning:
     job_id: JobId
     job_name: text
@@ -3245,21 +3211,36 @@ types:
     warning_kind: text - such as output or traceback; later versions may add kinds
     warning_id: text - a value for `accepted_warnings` of the job
     others?: integer - further warnings of the job, on other machines or for other sets
+  Verdict:
+    severity: problem|warning|note|ok - that of the worst finding; `chronosctl status --check` fails for problem
+    headline: text - text for people to read
+  Finding:
+    kind: text - such as problem, approval or cannot_start; later versions may add kinds
+    severity: problem|warning|note
+    text: text - a sentence for people to read
+    subject?: text - the first words of `text`, which say what it is about
+    time?: time
+    time_label?: text - what happens at `time`, such as asked or due
+    remark?: text - further facts for people to read
+    advice?: text - what to do in a terminal
+    link?: text - a view of the web page, such as #/jobs/backup
+    job_name?: text
+    execution_id?: RunId
+    details?: any - the item of GET /problems, GET /drift or a view of this list; a warning of GET /cluster/status; or the `id` of a pause
+    more?: MoreFindings - in the last finding of a kind, if the list leaves out others
+  MoreFindings:
+    text: text - such as "and 12 more"
+    advice?: text
+    link?: text
+  ProblemTotal:
+    total: integer
   AttentionList:
-    attention: list of Attention
-    notifiers: list of FailingNotifier - those that can't deliver
-    approvals?: list of AskedApproval - the oldest 10
-    early_warnings?: list 1..100 of EarlyWarning - jobs that cannot start or have ended, and calendars that run out
-    run_warnings?: list 1..100 of RunWarning - jobs whose newest success has a warning
-    left_out?: list 1..100 of LeftOut - jobs with placement all whose newest runs have left out a node
-    notices?: list 1..100 of Notice - each job's newest move, repeated start and late result in the last 36 hours, the newest first
-    overlaps?: list 1..100 of Overlap - the jobs that have skipped a due time in the last 24 hours because an earlier run was still going, the newest first
-    unusual?: list 0..20 of UnusualRun - the newest unusual run of each job in the last 36 hours
-    deadlines: list of LateDeadline - at risk or missed, one for each job; at most 50
-    worst: ProblemList - the first page of the problems, at most 10
-    paused_rollouts?: list of PausedRollout - the oldest 20
-    lost_hosts?: list of LostHosts - newest first
-    paused_hosts?: list of text - at most 10
+    verdict: Verdict
+    findings: list of Finding - by kind, the most serious first
+    early_warnings?: list of EarlyWarning - a view of the kinds cannot_start, ended and calendar_ends, with an item for each machine
+    run_warnings?: list of RunWarning - a view of the kind run_warning
+    notices?: list of Notice - a view of the kind notice, with each job's newest move, repeated start and late result in the last 36 hours, the newest first
+    worst: ProblemTotal - only for chronosctl 0.9.0; use counts.problems
     counts: AttentionCounts
   OpenRuns:
     running: integer - runs that a node runs or is about to start
@@ -3295,9 +3276,6 @@ types:
     activity?: running|waiting - while the job has open runs; waiting if all of them only wait
     problems?: integer - the number of problems of a job whose health is ok
   HealthCounts: map of integer - jobs, by HealthState
-  FailingNotifier:
-    name: text
-    health: JobHealth
   RecentSkips:
     skipped: integer
     runs: integer - how many were counted
@@ -3332,6 +3310,7 @@ types:
   JobAttention:
     attention: Attention or null
     typical_ms: integer or null
+    findings: list of Finding - its early warnings, and the warnings of its newest successes
     early_warnings?: list 1..10 of EarlyWarning - where the job cannot start
     run_warnings?: list 1..100 of RunWarning - the warnings of its newest successes
   Timeline:

@@ -1,9 +1,11 @@
 /* GET /drift: the documents with a source that somebody has edited or deleted by hand, or that another source has
  * taken. */
+#include "node/api/plans/drift.h"
+
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/api/plans/plan.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
@@ -15,7 +17,57 @@ struct listing {
     struct scope scope;
     const struct resource_type *types[PLAN_JOB];
     int64_t count;
+    struct finding_list *findings; /* NULL: the documents go to the response */
 };
+
+static void write_document(const char *noun, const char *name, const char *change, const struct managed *managed,
+                           struct json_writer *w)
+{
+    json_object_begin(w);
+    json_member_string(w, "kind", noun);
+    json_member_string(w, "name", name);
+    json_member_string(w, "change", change);
+    managed_write(w, managed);
+    json_object_end(w);
+}
+
+static void add_finding(struct finding_list *findings, const char *noun, const char *name, const char *change,
+                        const struct managed *managed)
+{
+    const bool is_job = strcmp(noun, plan_kinds[PLAN_JOB].noun) == 0;
+    const char *author = managed->drift.by;
+    char subject[2 * JOB_NAME_TEXT_SIZE], quote[sizeof managed->drift.by + 32];
+    (void)snprintf(subject, sizeof subject, "the %s %s", noun, name);
+    (void)snprintf(quote, sizeof quote, "it was %s%s%s", change, author[0] != '\0' ? " by " : "", author);
+
+    const struct finding finding = {.kind = FINDING_DRIFT,
+                                    .at_ms = managed->drift.at_ms,
+                                    .job_name = is_job ? name : NULL,
+                                    .subject = is_job ? NULL : subject,
+                                    .quote = quote};
+    struct listed_finding *listed = finding_add(findings, &finding);
+    if (listed == NULL)
+        return;
+
+    buffer_appendf(&listed->remark, "the next apply of %s undoes that", managed->source.source);
+    buffer_append_string(&listed->advice, "to keep the change, make it in the files");
+    if (strcmp(change, "deleted") == 0)
+        buffer_appendf(&listed->link, "#/%s%ss", is_job ? "" : "settings/", noun);
+    else if (!is_job)
+        buffer_appendf(&listed->link, "#/settings/%ss/%s", noun, name);
+
+    struct json_writer w = json_writer_on(&listed->details);
+    write_document(noun, name, change, managed, &w);
+}
+
+static void list_document(const struct listing *listing, const char *noun, const char *name, const char *change,
+                          const struct managed *managed, struct json_writer *w)
+{
+    if (listing->findings != NULL)
+        add_finding(listing->findings, noun, name, change, managed);
+    else
+        write_document(noun, name, change, managed, w);
+}
 
 /* NOT_FOUND: the caller does not see it. */
 static enum status find_visible(const struct listing *listing, struct state_view *view, enum plan_kind kind,
@@ -42,12 +94,7 @@ static enum status write_kind(struct listing *listing, struct state_view *view, 
             (status = find_visible(listing, view, kind, name, err)) || listing->count++ >= LISTED_MAX ||
             (status = managed_read(view, plan_kinds[kind].managed, name, &managed, err)))
             continue;
-        json_object_begin(w);
-        json_member_string(w, "kind", plan_kinds[kind].noun);
-        json_member_string(w, "name", name);
-        json_member_string(w, "change", "edited");
-        managed_write(w, &managed);
-        json_object_end(w);
+        list_document(listing, plan_kinds[kind].noun, name, "edited", &managed, w);
     }
     return rows_end(&rows, or_absent(status));
 }
@@ -71,12 +118,7 @@ static enum status write_absence(struct listing *listing, struct rows *rows, con
     memcpy(managed.source.source, absence->source, sizeof absence->source);
     memcpy(managed.source.revision, absence->revision, sizeof absence->revision);
     memcpy(managed.drift.by, absence->by, sizeof absence->by);
-    json_object_begin(w);
-    json_member_string(w, "kind", source_kind_noun(kind));
-    json_member_string(w, "name", name);
-    json_member_string(w, "change", is_taken ? "taken" : "deleted");
-    managed_write(w, &managed);
-    json_object_end(w);
+    list_document(listing, source_kind_noun(kind), name, is_taken ? "taken" : "deleted", &managed, w);
     return STATUS_OK;
 }
 
@@ -90,22 +132,34 @@ static enum status write_absences(struct listing *listing, struct state_view *vi
     return rows_end(&rows, status);
 }
 
+static enum status list_all(struct listing *listing, struct state_view *view, struct json_writer *w, struct error *err)
+{
+    for (enum plan_kind kind = 0; kind < PLAN_KIND_COUNT; kind++)
+        TRY(write_kind(listing, view, kind, w, err));
+    return write_absences(listing, view, w, err);
+}
+
+enum status drift_find(const struct resource_type *const types[PLAN_JOB], struct finding_list *findings)
+{
+    struct listing listing = {.scope = *findings->reader->scope, .findings = findings};
+    memcpy(listing.types, types, sizeof listing.types);
+    TRY(list_all(&listing, findings->view, NULL, findings->err));
+    finding_list_set_total(findings, FINDING_DRIFT, (uint32_t)listing.count);
+    return STATUS_OK;
+}
+
 static enum status write_drift(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct listing *listing = data;
     struct json_writer w = json_writer_on(out);
-    enum status status = STATUS_OK;
     json_object_begin(&w);
     json_key(&w, "drift");
     json_array_begin(&w);
-    for (enum plan_kind kind = 0; kind < PLAN_KIND_COUNT && status == STATUS_OK; kind++)
-        status = write_kind(listing, view, kind, &w, err);
-    if (status == STATUS_OK)
-        status = write_absences(listing, view, &w, err);
+    TRY(list_all(listing, view, &w, err));
     json_array_end(&w);
     json_member_int(&w, "count", listing->count);
     json_object_end(&w);
-    return status;
+    return STATUS_OK;
 }
 
 static void handle_drift(void *arg, const struct http_request *request, const struct route_match *match)

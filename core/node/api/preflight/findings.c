@@ -8,10 +8,9 @@
 #include "lib/base/logging.h"
 #include "lib/schedule/zone.h"
 #include "node/api/preflight/preflight.h"
-#include "node/views/delivery.h"
-#include "state/preflight/calendar_alerts.h"
+#include "state/preflight/preflight.h"
 
-enum { DAY_MS = 24 * 3600 * 1000, LISTED_MAX = 100, SUMMARY_BYTES_MAX = 2048 };
+enum { DAY_MS = 24 * 3600 * 1000 };
 
 static enum status propose(struct api *api, const struct buffer *command, struct error *err)
 {
@@ -185,66 +184,4 @@ enum status finding_note_script(struct api *api, struct state_view *view, uint64
     auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
     script_change_encode(job, &newest, &command);
     return propose(api, &command, err);
-}
-
-/* --- the list --- */
-
-struct listing {
-    struct state_view *view;
-    const struct health_reader *reader;
-    uint64_t job; /* 0: all */
-    struct buffer *out;
-    int count;
-    struct listed_calendars calendars;
-    enum status status;
-    struct error *err;
-};
-
-static bool list_warning(void *arg, const struct job_spec *job, const struct early_warning *warning)
-{
-    struct listing *listing = arg;
-    if (listing->job != 0 && listing->job != job->serial)
-        return true;
-    if (!scope_has_job(listing->view, job->serial, listing->reader->scope))
-        return true;
-    if (!listed_calendars_add(&listing->calendars, warning))
-        return true;
-
-    char id[ID_TEXT_SIZE];
-    auto_buffer struct buffer summary = {.limit = SUMMARY_BYTES_MAX};
-    id_format(JOB_ID_PREFIX, &job->id, id);
-    early_warning_describe(job->name, warning, &summary);
-
-    buffer_append_string(listing->out, listing->count == 0 ? ",\"early_warnings\":[" : ",");
-    struct json_writer w = json_writer_on(listing->out);
-    json_object_begin(&w);
-    json_member_string(&w, "job_id", id);
-    json_member_string(&w, "job_name", job->name);
-    if (warning->kind == EARLY_WARNING_CANNOT_START)
-        json_member_string(&w, warning->host != 0 ? "host" : "node_id", warning->place);
-    else
-        json_member_string(&w, "calendar", warning->place);
-    json_member_time(&w, "since", warning->since_ms);
-    json_member_time(&w, "scheduled_time", warning->due_ms);
-    json_member_string(&w, "cause", warning->cause);
-    json_member_string(&w, "summary", summary.failed ? warning->cause : summary.data);
-    if (warning->kind == EARLY_WARNING_ENDED)
-        json_member_bool(&w, "ended", true);
-    else
-        listing->status =
-            delivery_write_of_warning(listing->reader, listing->view, job->serial, warning, &w, listing->err);
-    json_object_end(&w);
-    listing->count++;
-    return listing->status == STATUS_OK && listing->count < LISTED_MAX;
-}
-
-enum status early_warnings_append(struct state_view *view, const struct health_reader *reader, uint64_t job,
-                                  struct buffer *out, struct error *err)
-{
-    struct listing listing = {.view = view, .reader = reader, .job = job, .out = out, .err = err};
-    TRY(state_walk_early_warnings(view, list_warning, &listing, err));
-    TRY(listing.status);
-    if (listing.count > 0)
-        buffer_append_char(out, ']');
-    return STATUS_OK;
 }

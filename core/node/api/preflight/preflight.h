@@ -29,8 +29,4 @@ void patrol_free(struct patrol *patrol);
 enum { INQUIRY_MARK = 240 }; /* the first byte of a check that another node passes to this one */
 void inquiry_serve(struct api *api, uint64_t node, uint64_t id, struct bytes message);
 
-/* Appends `,"early_warnings":[...]`; nothing if the scope sees none. `job`: a serial, or 0 for all. Any thread. */
-must_use enum status early_warnings_append(struct state_view *view, const struct health_reader *reader, uint64_t job,
-                                           struct buffer *out, struct error *err);
-
 #endif

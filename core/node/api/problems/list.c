@@ -55,8 +55,8 @@ static enum status find_of_job(struct listing *listing, struct state_view *view,
     return status;
 }
 
-enum status problems_write_page(struct attention_scan *scan, const struct page *page, struct state_view *view,
-                                struct buffer *out, struct error *err)
+static enum status write_page(struct attention_scan *scan, const struct page *page, struct state_view *view,
+                              struct buffer *out, struct error *err)
 {
     const struct problem_list *list = &scan->problems;
     uint64_t advice_work = 0;
@@ -98,7 +98,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     struct listing *listing = data;
     const enum status status = listing->operand[0] != '\0' ? find_of_job(listing, view, err)
                                                            : attention_scan_problems(&listing->scan, view, err);
-    return status == STATUS_OK ? problems_write_page(&listing->scan, &listing->page, view, out, err) : status;
+    return status == STATUS_OK ? write_page(&listing->scan, &listing->page, view, out, err) : status;
 }
 
 static enum status read_one(void *data, struct state_view *view, struct buffer *out, struct error *err)

@@ -10,8 +10,5 @@
 /* As problem_find, for the text of a path. NOT_FOUND with a message, also if it is no id. */
 must_use enum status problem_of_path(const struct health_reader *reader, struct state_view *view, struct bytes text,
                                      struct problem_owner *ret_owner, struct problem *ret, struct error *err);
-/* Sorts the problems that the scan has found, and appends one page of them as a ProblemList. Any thread. */
-must_use enum status problems_write_page(struct attention_scan *scan, const struct page *page, struct state_view *view,
-                                         struct buffer *out, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* GET /approvals, and the same for the overview. */
+/* GET /approvals. */
 #include "node/api/runs/approvals.h"
 
 #include <stdlib.h>
@@ -16,6 +16,7 @@
 #include "node/job/masks.h"
 #include "node/job/version.h"
 #include "model/references.h"
+#include "node/views/approval_decision.h"
 #include "node/views/private_params.h"
 #include "node/views/run_json.h"
 #include "state/jobs/selection.h"
@@ -23,10 +24,9 @@
 #include "state/runs/approval.h"
 #include "state/runs/ended.h"
 #include "state/runs/inputs.h"
-#include "state/problems/problems.h"
 #include "state/rounds/values.h"
 
-enum { OVERVIEW_SHOWN = 10, CURSOR_KIND = 'V' };
+enum { CURSOR_KIND = 'V' };
 
 enum status approval_check_caller(const struct run_approval *approval, const struct caller *caller, bool approves,
                                   struct error *err)
@@ -180,19 +180,6 @@ struct approval_walk {
     struct open_run run;
 };
 
-/* Reads the run. NOT_FOUND: the run before it, on another node, stands for their decision. */
-static enum status read_first_of_decision(struct state_view *view, struct approval_walk *walk, struct error *err)
-{
-    struct open_run previous;
-    enum status status = state_get_open(view, &walk->at, &walk->run, err);
-    if (status != STATUS_OK || !walk->run.pinned)
-        return status;
-    status = state_get_open(view, &walk->run.previous, &previous, err);
-    if (status == STATUS_OK && approval_is_shared(&walk->run, &previous))
-        return STATUS_NOT_FOUND;
-    return or_absent(status);
-}
-
 /* NOT_FOUND: there is no further one. TOO_MANY: the walk has read its limit. Neither sets `err`. */
 static enum status walk_next(struct state_view *view, struct approval_walk *walk, struct error *err)
 {
@@ -204,48 +191,10 @@ static enum status walk_next(struct state_view *view, struct approval_walk *walk
         if ((walk->job != 0 && serial != walk->job) || !scope_has_job(view, serial, walk->scope) ||
             (walk->tags != NULL && !query_tags_select(walk->tags, view, serial)))
             continue;
-        if ((status = read_first_of_decision(view, walk, err)) != STATUS_NOT_FOUND)
+        if ((status = approval_read_decision(view, &walk->at, &walk->run, err)) != STATUS_NOT_FOUND)
             return status;
     }
     return STATUS_TOO_MANY;
-}
-
-/* --- the overview --- */
-
-static enum status write_brief(struct state_view *view, const struct scope *scope, const struct open_run *run,
-                               struct buffer *out, struct error *err)
-{
-    struct json_writer w = json_writer_on(out);
-    struct job_spec spec;
-    char id[ID_TEXT_SIZE], values[PROBLEM_VALUES_SIZE];
-    values_describe(run->extras.params, false, values, sizeof values);
-    private_params_cut_list((struct param_reader){view, scope, run->serial}, values);
-    enum status status = state_get_spec(view, run->serial, &spec, err);
-    if (status != STATUS_OK)
-        return status;
-    id_format(EXECUTION_ID_PREFIX, &run->execution, id);
-    json_object_begin(&w);
-    json_member_string(&w, "execution", id);
-    json_member_string(&w, "job_name", spec.name);
-    if (values[0] != '\0')
-        json_member_string(&w, "values", values);
-    json_member_time(&w, "since", id_time_ms(&run->execution));
-    json_member_time(&w, "expires_at", run->extras.approval.expires_ms);
-    json_object_end(&w);
-    return STATUS_OK;
-}
-
-enum status approvals_append(struct state_view *view, const struct scope *scope, struct buffer *out, struct error *err)
-{
-    struct approval_walk walk = {.scope = scope};
-    enum status status = STATUS_OK;
-    uint32_t count = 0;
-    while (count < OVERVIEW_SHOWN && status == STATUS_OK && (status = walk_next(view, &walk, err)) == STATUS_OK) {
-        buffer_append_string(out, count++ > 0 ? "," : ",\"approvals\":[");
-        status = write_brief(view, scope, &walk.run, out, err);
-    }
-    buffer_append_string(out, count > 0 ? "]" : "");
-    return status == STATUS_NOT_FOUND || status == STATUS_TOO_MANY ? STATUS_OK : status;
 }
 
 /* --- GET /approvals --- */

@@ -5,9 +5,6 @@
 #include "lib/plugin/registry.h"
 #include "model/scope.h"
 
-/* Appends `,"approvals":[...]` with the oldest ones of the scope; nothing if there is none. Any thread. */
-must_use enum status approvals_append(struct state_view *view, const struct scope *scope, struct buffer *out,
-                                      struct error *err);
 /* Whether the caller may make this decision about a run that waits. FORBIDDEN says why not. */
 must_use enum status approval_check_caller(const struct run_approval *approval, const struct caller *caller,
                                            bool approves, struct error *err);

@@ -1,11 +1,9 @@
 // Entry of the second script: parts/later.js loads it when somebody opens one of these views or parts.
-export {RefusedNotifiers, Unalerted} from "./parts/alerts.js";
-export {Approvals} from "./parts/approval.js";
 export {Bulk} from "./parts/bulk.js";
 export {Decide, Paused} from "./parts/decide.js";
+export {Findings} from "./parts/findings.js";
 export {ManyProblems} from "./parts/many-problems.js";
 export {MuteDialog, Mutes} from "./parts/mutes.js";
-export {EarlyWarnings, LaggingCopies, LateWork, LeftOut, Notices, Overlaps, PausedRollouts, Risks, RunWarnings, Unusual} from "./parts/outlook.js";
 export {PauseDialog} from "./parts/pauses.js";
 export {Dismiss, Retry} from "./parts/problem-dialogs.js";
 export {Within} from "./parts/within.js";
@@ -18,7 +16,6 @@ export {Cluster} from "./views/cluster.js";
 export {RunCommand} from "./views/command.js";
 export {Copies} from "./views/copies.js";
 export {Cron, CronEntry} from "./views/cron.js";
-export {Drift} from "./parts/drift.js";
 export {Editor} from "./views/editor.js";
 export {FirstStart} from "./views/first.js";
 export {Forecast} from "./views/forecast.js";

@@ -268,7 +268,7 @@ export function told(sentence, around = null) {
     return zone() === "UTC" || Number.isNaN(t) ? all : stamp(t) + second;
   };
   return text
-    .replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d)(:\d\d)? UTC/g, ownStamp)
+    .replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d)(:\d\d)? UTC(?![+-]\d)/g, ownStamp)
     .replace(/(?<=due by )(\d\d:\d\d) ([\w/+-]+)/, (all, time, name) => (around && name !== zone() ? ownClock(time, name, Date.parse(around)) : all));
 }
 

@@ -13,6 +13,7 @@
 #define MINUTE_MS INT64_C(60000)
 #define HOUR_MS (60 * MINUTE_MS)
 #define ATTENTION "/api/v1/attention"
+#define IN_NEED "/api/v1/jobs?state=attention&overview=true"
 
 static void publish(void)
 {
@@ -46,49 +47,40 @@ static void run(const struct id *job, enum run_status status, const char *output
     publish();
 }
 
-/* Whether the text is in the answer, before the problems. */
-static bool jobs_have(const char *text)
-{
-    const char *found = strstr(world.answer.body, text);
-    return found != NULL && found < strstr(world.answer.body, "\"worst\":");
-}
-
 static void failing_jobs(void **state)
 {
     (void)state;
     struct id a = make_job("a"), b = make_job("b");
     ask(METHOD_GET, ATTENTION, NULL, NULL);
-    expect(
-        200,
-        "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"worst\":{\"problems\":[],\"total\":0,\"next_cursor\":null},\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":0,\"health\":{");
+    expect(200, "{\"verdict\":{\"severity\":\"note\",\"headline\":\"No problems\"},\"findings\":[");
+    expect(200, "\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":0,\"health\":{");
     run(&a, RUN_SUCCESS, "");
     run(&a, RUN_FAILED, "first\n");
     run(&b, RUN_FAILED, "");
     ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, "{\"description\":\"second\"}");
     run(&a, RUN_FAILED, "begin\nFATAL: \"no\" clients\n\n");
-    ask(METHOD_GET, ATTENTION, NULL, NULL);
-    expect(200, "{\"attention\":[{\"job_id\":\"job_");
+    ask(METHOD_GET, IN_NEED, NULL, NULL);
+    expect(200, "\"attention\":{\"job_id\":\"job_");
     expect(200, "\"job_name\":\"a\",\"executor\":\"shell\",\"typical_ms\":2000,\"kind\":\"failing\"");
     expect(200, "\"count\":2,\"health\":{\"state\":\"failing\",\"reason\":\"failed 2 times in a row\"");
     expect(200, "},\"execution\":{\"id\":\"exec_");
     expect(200, "\"last_error\":\"FATAL: \\\"no\\\" clients\",\"running_again\":null,\"changed_before\":null");
     expect(200, "\"job_name\":\"b\",\"executor\":\"shell\",\"typical_ms\":null");
-    expect(200, "\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":2,\"health\":{");
-    assert_false(jobs_have("\"output\""));
     ask(METHOD_GET, ATTENTION "?limit=1", NULL, NULL);
-    expect(200, "\"attention\":2,\"health\":{");
-    assert_false(jobs_have("\"job_name\":\"b\""));
+    expect(200, "{\"severity\":\"problem\",\"headline\":\"2 problems need attention\"}");
+    expect(200, "\"more\":{\"text\":\"and 1 more\"");
+    expect(200, "\"worst\":{\"total\":2},\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":2,");
     struct id again = start_run(&a);
     ask(METHOD_GET, "/api/v1/jobs/a/attention", NULL, NULL);
     expect(200, "\"running_again\":\"exec_");
-    expect(200, "\"next_run\":null},\"typical_ms\":2000}");
+    expect(200, "\"next_run\":null},\"typical_ms\":2000,\"findings\":[]}");
     (void)finish(world.f, &again, RUN_SUCCESS);
     publish();
     ask(METHOD_GET, "/api/v1/jobs/a/attention", NULL, NULL);
     expect(200, "{\"attention\":null,\"typical_ms\":");
     ask(METHOD_POST, "/api/v1/jobs/b/disable", NULL, NULL);
     ask(METHOD_GET, ATTENTION, NULL, NULL);
-    expect(200, "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"worst\":{\"problems\":[{");
+    expect(200, "\"headline\":\"1 problem needs attention\"");
     expect(200, "\"counts\":{\"jobs\":2,\"enabled\":1,\"running\":0,\"attention\":0,\"health\":{");
 }
 
@@ -104,13 +96,13 @@ static void since_the_first_failure(void **state)
         run(&a, RUN_FAILED, "");
         world.f->now_ms += HOUR_MS;
     }
-    ask(METHOD_GET, ATTENTION, NULL, NULL);
+    ask(METHOD_GET, "/api/v1/jobs/a/attention", NULL, NULL);
     expect(200, "\"changed_before\":{\"version\":2,\"updated_at\":\"");
     expect(200, "\"changes\":[{\"field\":\"/description\",\"from\":\"first\",\"to\":\"second\"}]}");
     (void)snprintf(before, sizeof before, "%s", world.answer.body);
     api_reloaded(world.api, state_applied(world.f->state));
     for (int i = 0; i < 2; i++) {
-        ask(METHOD_GET, ATTENTION, NULL, NULL);
+        ask(METHOD_GET, "/api/v1/jobs/a/attention", NULL, NULL);
         assert_string_equal(world.answer.body, before);
     }
 }
@@ -123,13 +115,14 @@ static void slow_runs(void **state)
     run(&a, RUN_FAILED, "");
     (void)start_run(&a);
     world.wall_ms = world.f->now_ms + 9000; /* more than three times 2 s, but not 10 s */
-    ask(METHOD_GET, ATTENTION, NULL, NULL);
+    ask(METHOD_GET, IN_NEED, NULL, NULL);
     expect(200, "\"kind\":\"failing\"");
     world.wall_ms = world.f->now_ms + 11000;
-    ask(METHOD_GET, ATTENTION, NULL, NULL);
+    ask(METHOD_GET, IN_NEED, NULL, NULL);
     expect(200, "\"kind\":\"slow\"");
     expect(200, "\"execution\":{\"id\":\"exec_");
     expect(200, "\"status\":\"running\"");
+    ask(METHOD_GET, ATTENTION, NULL, NULL);
     expect(200, "\"running\":1,\"attention\":1,\"health\":{");
     struct id b = make_job("b");
     run(&b, RUN_SUCCESS, "");
@@ -171,7 +164,7 @@ static void missed_times(void **state)
     int64_t first_ms = world.f->now_ms + HOUR_MS;
     drop(serial, first_ms, first_ms + 2 * HOUR_MS, 3, REASON_CATCHUP_WINDOW);
     for (int i = 0; i < 2; i++) { /* the same after a start */
-        ask(METHOD_GET, ATTENTION, NULL, NULL);
+        ask(METHOD_GET, IN_NEED, NULL, NULL);
         expect(200, "\"kind\":\"missed\"");
         expect(200, "\"count\":3,\"health\":{\"state\":\"missed\"");
         expect(200, "},\"execution\":null,\"last_error\":null");

@@ -1,7 +1,7 @@
-// The parts of the overview about alerts that would not arrive.
+// The jobs whose alerts would not arrive.
 import {h, useEffect, useState} from "../h.js";
 import {call} from "../api.js";
-import {explain, Mark} from "./parts.js";
+import {explain} from "./parts.js";
 
 const LISTED = 100;
 
@@ -20,14 +20,14 @@ async function readUnalerted() {
   return names;
 }
 
-/** The first jobs whose failure would alert nobody. `total`: the number of all of them. */
-export function Unalerted({total}) {
+/** The first jobs whose failure would alert nobody. It reads them again when `version` changes. */
+export function Unalerted({version}) {
   const [names, setNames] = useState([]);
   const [error, setError] = useState(null);
   useEffect(() => {
     setError(null);
     readUnalerted().then(setNames, setError);
-  }, [total]);
+  }, [version]);
   return h(
     "section",
     {className: "within"},
@@ -44,7 +44,6 @@ export function Unalerted({total}) {
       names.map((name) => h("li", {key: name}, h("a", {href: `#/jobs/${name}`}, name))),
     ),
     names.length === LISTED &&
-      total > LISTED &&
       h(
         "p",
         {className: "quiet"},
@@ -54,16 +53,3 @@ export function Unalerted({total}) {
       ),
   );
 }
-
-/** Notifiers that a check has found unable to send. No message has failed yet, so they have no problem. */
-export const RefusedNotifiers = ({notifiers}) =>
-  notifiers.map(({name, health}) =>
-    h(
-      "p",
-      {key: name, className: "notice"},
-      h(Mark, {of: "bad"}),
-      h("strong", null, `The notifier ${name} cannot send: `),
-      `${health.reason}. `,
-      h("a", {href: `#/settings/notifiers/${name}`}, "See the notifier"),
-    ),
-  );

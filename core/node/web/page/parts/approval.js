@@ -6,16 +6,14 @@ import {Later} from "./later.js";
 import {Action, Mark} from "./parts.js";
 import {Who} from "./who.js";
 
-const LISTED = 10; // in the overview
-
 /** Why the caller cannot decide; empty if the caller can. */
 function obstacle({role, others_only: isForOthers, requested_by: authors}) {
   if (!may(role)) return `It needs the role ${role}.`;
   return isForOthers && authors?.includes(server.caller?.name) ? "You started it or gave it a value, so another person must approve it." : "";
 }
 
-/** The request of a run, with the buttons for who may decide. `isNamed`: the view is not that of the run. `isMain`: "Approve" is its main action. */
-export function Approval({run, isNamed = false, isMain = true, now}) {
+/** The request of a run, with the buttons for who may decide. `isNamed`: the view is not that of the run. `isMain`: "Approve" is its main action. `head` replaces the first sentence. */
+export function Approval({run, head = null, isNamed = false, isMain = true, now}) {
   const [verb, setVerb] = useState("");
   const {approval, job_name: name} = run;
   if (approval?.state === "approved" && run.status === "pending" && run.attempts.length === 0) return h(Later, {part: "Paused", job: run.job_id, now});
@@ -24,10 +22,10 @@ export function Approval({run, isNamed = false, isMain = true, now}) {
   const button = (one, more) => h(Action, {needs: approval.role, "aria-label": `${capital(one)} ${name}`, onClick: () => setVerb(one), ...more}, capital(one));
   return h("div", {className: "notice title"},
     h("p", null,
-      h(Mark, {of: "slow"}),
-      h("strong", null, isNamed ? h("a", {href: `#/runs/${run.id}`}, name) : "This run", " waits for approval. "),
-      isNamed && values.length > 0 && `With ${values.join(", ")}. `,
-      approval.triggered_by ? h(Fragment, null, "Started by ", h(Who, {principal: approval.triggered_by}), ". ") : `Due ${when(Date.parse(run.scheduled_time), now)}. `,
+      h(Mark, {of: head ? "unusual" : "slow"}),
+      head ?? h("strong", null, isNamed ? h("a", {href: `#/runs/${run.id}`}, name) : "This run", " waits for approval. "),
+      isNamed && !head && values.length > 0 && `With ${values.join(", ")}. `,
+      approval.triggered_by ? h(Fragment, null, "Started by ", h(Who, {principal: approval.triggered_by}), ". ") : !head && `Due ${when(Date.parse(run.scheduled_time), now)}. `,
       approval.expires_at && `Without a decision it is refused ${distance(Date.parse(approval.expires_at), now)}. `,
       approval.inputs?.some((input) => input.kind === "config") && "Its trigger has replaced options of the job. ",
       obstacle(approval),
@@ -41,15 +39,6 @@ export function Approval({run, isNamed = false, isMain = true, now}) {
 export function ApprovalOf({id, isMain, now}) {
   const {data: run} = useApi(`executions/${id}`, {topics: ["run"], id});
   return run && h(Approval, {run, isNamed: true, isMain, now});
-}
-
-/** The runs that wait, for the overview. */
-export function Approvals({isMain, now}) {
-  const page = useApi(`approvals?limit=${LISTED}`, {topics: ["run"]}).data;
-  return page && h(Fragment, null,
-    page.approvals.map((run, i) => h(Approval, {key: run.id, run, isNamed: true, isMain: isMain && i === 0, now})),
-    page.next_cursor && h("p", {className: "further"}, h("a", {href: "#/runs?status=pending"}, "More runs wait")),
-  );
 }
 
 /** A decision as a fact of the run: its term and text. */

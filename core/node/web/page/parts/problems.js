@@ -13,17 +13,22 @@ const FIRST = 10; // rows before "Show more"
 const MOST = 1000; // of one request
 const BLOCKS = 8; // names in a list
 
-/** The first page of the list, and the button for a longer one. `job`: only its problems. */
-export function useProblems(job = "", first = FIRST) {
+/** How many problems a view reads, and `more(shown, total)`, which makes the button for more of them. */
+export function useLimit(first = FIRST) {
   const [limit, setLimit] = useState(first);
-  const {data, error} = useApi(`problems?limit=${limit}${job && `&job=${job}`}`, {topics: PROBLEM_TOPICS});
-  const hidden = data ? data.total - data.problems.length : 0;
-  const more = hidden > 0 && h("p", {className: "further"},
+  const more = (shown, total) => total > shown && h("p", {className: "further"},
     limit < MOST
-      ? h(Button, {onClick: () => setLimit(limit * 10)}, `Show more of the other ${number(hidden)}`)
-      : h(Fragment, null, `${number(hidden)} more are in `, h("code", null, "chronosctl problem list")),
+      ? h(Button, {onClick: () => setLimit(limit * 10)}, `Show more of the other ${number(total - shown)}`)
+      : h(Fragment, null, `${number(total - shown)} more are in `, h("code", null, "chronosctl problem list")),
   );
-  return {data, error, more};
+  return {limit, more};
+}
+
+/** The first page of the job's problems, and the button for a longer one. */
+export function useProblems(job) {
+  const {limit, more} = useLimit();
+  const {data, error} = useApi(`problems?limit=${limit}&job=${job}`, {topics: PROBLEM_TOPICS});
+  return {data, error, more: data && more(data.problems.length, data.total)};
 }
 
 export function problemMark({health, at_risk: isAtRisk = false}) {

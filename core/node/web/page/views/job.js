@@ -21,7 +21,7 @@ import {DeleteJob} from "../parts/deletion.js";
 import {ManagedBy} from "../parts/drift.js";
 import {JobMutes, MuteDialog} from "../parts/mutes.js";
 import {isShownAsProblem, NewestOutput} from "../parts/newest-output.js";
-import {EarlyWarnings, RunWarnings} from "../parts/outlook.js";
+import {Findings} from "../parts/findings.js";
 import {pipelineMark} from "../parts/pipeline.js";
 import {Pings} from "../parts/ping.js";
 import {CheckDialog} from "../parts/preflight.js";
@@ -412,8 +412,7 @@ export function Job({name: key, tab, query, now}) {
   const missed = useApi(`jobs/${key}/missed?limit=${LIMIT}`).data?.missed || [];
   const steps = useApi(`jobs/${key}/pipeline`, {topics: [], everyMs: 600000}).data?.steps || [];
   const list = useProblems(key);
-  const warnings = useApi("attention", {topics: ["job"]}).data?.early_warnings?.filter((one) => one.job_id === job?.id) || [];
-  const runWarnings = useApi(`jobs/${key}/attention`, {topics: ["job", "run"]}).data?.run_warnings;
+  const findings = useApi(`jobs/${key}/attention`, {topics: ["job", "run"]}).data?.findings || [];
   useTitle(job?.name);
   if (!job || !runs || !list.data) return h(Waiting, {what: `job ${key}`, error: error || list.error});
   const {name} = job;
@@ -429,8 +428,7 @@ export function Job({name: key, tab, query, now}) {
   return h(Fragment, null,
     head,
     h(JobMutes, {name, now}),
-    warnings.length > 0 && h(EarlyWarnings, {warnings, now}),
-    runWarnings && h(RunWarnings, {warnings: runWarnings, job, now}),
+    findings.length > 0 && h(Findings, {findings, job, now}),
     job.managed_by && h(ManagedBy, {of: job.managed_by, now}),
     h(Problems, {problems, main, hasRounds: isStep(job, steps), more: list.more, now}),
     isStep(job, steps) && h(PipelineProblems, {name, own: list.data.total}),

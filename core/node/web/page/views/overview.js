@@ -1,30 +1,22 @@
 // Is anything wrong, what, and what can I do about it?
 import {Fragment, h, useEffect, useState} from "../h.js";
-import {isLost, useApi, useServer} from "../api.js";
-import {about, clock, coming, count, day, isAway, isOfJob, number, openRuns, reserve, result, told} from "../words.js";
+import {useApi} from "../api.js";
+import {about, clock, coming, count, day, isAway, isOfJob, number, openRuns, result} from "../words.js";
 import {byCause} from "../causes.js";
 import {PROBLEMS} from "../job-list.js";
 import {Timeline} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
-import {Button, joined, Mark, Waiting} from "../parts/parts.js";
-import {isForAll, PauseNotices, usePauses} from "../parts/pauses.js";
-import {ManyActions, PROBLEM_TOPICS, ProblemGroup, ProblemRow, solvable, useProblems} from "../parts/problems.js";
+import {Button, joined, Waiting} from "../parts/parts.js";
+import {ManyActions, PROBLEM_TOPICS, ProblemGroup, ProblemRow, solvable, useLimit} from "../parts/problems.js";
 
 const DAY = 24 * 3600000;
 const FIRST = 10; // rows before "Show more"
 
 const GROUPED = 100; // problems that are read at first, so that an outage is one row
 
-const down = (nodes) => `${nodes.length === 1 ? nodes[0].node_id : `${nodes.length} nodes`} cannot be reached`;
+const HINTED = 20; // jobs with the most failures, whose problems get hints
 
 const are = (n, state) => `${number(n)} ${n === 1 ? "is" : "are"} ${state}`;
-
-/** Copies that need a person: stages, what they are, and what that means. */
-const STRAYS = [
-  ["unknown,newer", "unknown to the cluster, or newer than its job", "The hosts keep running them until you import or drop them."],
-  ["failed,stood_down", "failed or stood_down", "The agents do not run them."],
-];
-const straysOf = (copies) => STRAYS.map(([stages, what, more]) => ({stages, what, more, n: stages.split(",").reduce((sum, stage) => sum + (copies?.stages[stage] || 0), 0)})).filter(({n}) => n > 0);
 
 /** Jobs by health. Those that are ok and still need attention count as `cannotStart`, `ended`, `atRisk` or `behind`. */
 function countsOf({health, attention, shown = {attention, cannot_start: 0}}) {
@@ -33,22 +25,8 @@ function countsOf({health, attention, shown = {attention, cannot_start: 0}}) {
   return {...health, ok: Math.max(0, health.ok - warned), cannotStart, ended, atRisk, behind: warned - cannotStart - ended - atRisk};
 }
 
-/** `total`: of problems. `counts`: from countsOf. `hasNotes`: something is no problem, and still not as planned. */
-function headline(total, counts, gone, strays, {approvals = [], run_warnings: warned = []}, hasNotes) {
-  if (total > 0) return `${count(total, "problem needs", "problems need")} attention`;
-  if (gone.length > 0) return down(gone);
-  if (counts.cannotStart > 0) return `${count(counts.cannotStart, "job")} cannot start`;
-  if (counts.ended > 0) return `${count(counts.ended, "job has", "jobs have")} no due time left`;
-  if (counts.behind > 0) return `${count(counts.behind, "job is", "jobs are")} late`;
-  if (counts.atRisk > 0) return `${count(counts.atRisk, "job")} may miss a deadline`;
-  if (strays.length > 0) return "Copies on hosts need attention";
-  if (approvals.length > 0) return approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval";
-  if (warned.length > 0) return count(warned.length, "job has a warning", "jobs have warnings");
-  if (counts.ok) return hasNotes ? "No job needs attention" : "Everything runs as planned";
-  return `All jobs are ${["paused", "disabled"].filter((state) => counts[state]).join(" or ")}`;
-}
-
-function summary(total, counts, gone, lost, {unusual = [], run_warnings: warned = [], approvals = []}, isLate) {
+/** The numbers of jobs. `counts`: from countsOf. `isCalm`: there are no problems and no warnings. */
+function summary(counts, isCalm) {
   const unhealthy = [
     ...PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)),
     counts.cannotStart > 0 && `${number(counts.cannotStart)} cannot start`,
@@ -61,17 +39,13 @@ function summary(total, counts, gone, lost, {unusual = [], run_warnings: warned 
   const resting = ["paused", "disabled"].filter((state) => counts[state]);
   const sentences = [
     unhealthy && h(Fragment, null, h("a", {href: "#/jobs?state=attention"}, `${count(needy, "job needs", "jobs need")} attention`), `: ${unhealthy}`),
-    total > 0 && gone.length > 0 && down(gone),
-    total > 0 && approvals.length > 0 && (approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval"),
-    lost > 0 && h("a", {href: "#/hosts?status=lost"}, `${count(lost, "host is", "hosts are")} lost`),
-    unusual.length > 0 && (unusual.length === 1 ? `A run of ${unusual[0].job_name} was unusual` : "Some runs were unusual"),
-    ok > 0 && warned.length === 0 && `${count(ok, unhealthy ? "other job" : "job")} ${total > 0 || isLate ? `${ok === 1 ? "is" : "are"} healthy` : `${ok === 1 ? "runs" : "run"} as planned`}`,
+    ok > 0 && `${count(ok, unhealthy ? "other job" : "job")} ${isCalm ? `${ok === 1 ? "runs" : "run"} as planned` : `${ok === 1 ? "is" : "are"} healthy`}`,
     ...resting.map((state) => h("a", {href: `#/jobs?state=${state}`}, are(counts[state], state))),
   ];
   return sentences.some(Boolean) && h(Fragment, null, joined(sentences.filter(Boolean), ". "), ".");
 }
 
-/** What /attention knows about the worst problem of a job. */
+/** What the list of jobs knows about the worst problem of a job. */
 function Hints({item: {job_name: name, since, changed_before: change, running_again: again}}) {
   return h(Fragment, null,
     again && h("p", {className: "more"}, h("a", {href: `#/runs/${again}`}, "The job runs again now")),
@@ -83,24 +57,8 @@ function Hints({item: {job_name: name, since, changed_before: change, running_ag
   );
 }
 
-/** Nodes that are away: jobs can go on, and one more failure can end that. */
-const Gone = ({gone, nodes}) =>
-  h("li", {className: "trouble"},
-    h("div", null,
-      h("h3", null, h(Mark, {of: "bad"}), h("a", {href: "#/cluster"}, gone.map((node) => node.node_id).join(", "))),
-      h("p", null, "cannot be reached"),
-      h("p", {className: "more"}, reserve(nodes) > 0 ? `Jobs keep running without ${gone.length === 1 ? "it" : "them"}.` : "Jobs keep running. If one more node fails, no job is started until it is back."),
-    ),
-    h("div", {className: "actions"}, h("a", {className: "button", href: "#/cluster"}, "See the nodes")),
-  );
-
-const Strays = ({stages, what, more, n}) =>
-  h("li", {className: "trouble"},
-    h("div", null, h("h3", null, h(Mark, {of: "miss"}), `${count(n, "copy", "copies")} of autonomous jobs`), h("p", null, what), h("p", {className: "more"}, more)),
-    h("div", {className: "actions"}, h("a", {className: "button", href: `#/host-jobs?stage=${stages}`}, "See the copies")),
-  );
-
-function Troubles({problems, main, more, items, gone, nodes, strays, now}) {
+function Troubles({problems, main, more, now}) {
+  const jobs = useApi(`jobs?state=attention&overview=true&limit=${HINTED}`, {topics: PROBLEM_TOPICS}).data?.jobs || [];
   const [isWhole, setWhole] = useState(false);
   const groups = byCause(problems);
   const isCut = !isWhole && groups.length > FIRST;
@@ -108,7 +66,7 @@ function Troubles({problems, main, more, items, gone, nodes, strays, now}) {
   const row = (group) => {
     const [problem] = group;
     if (group.length > 1) return h(ProblemGroup, {key: problem.id, problems: group, isMain: group.includes(main), now});
-    const item = problem.execution && items.find(({health}) => health.execution === problem.execution);
+    const item = problem.execution && jobs.find(({attention}) => attention?.health.execution === problem.execution)?.attention;
     return h(ProblemRow, {key: problem.id, problem, isMain: problem === main, leftOut: problem.alert?.no_notifier_exists ? ["alert"] : [], now}, item && h(Hints, {item}));
   };
   return h("section", {className: "urgent"},
@@ -117,11 +75,7 @@ function Troubles({problems, main, more, items, gone, nodes, strays, now}) {
       lacksNotifier && h("p", {className: "quiet caption"}, "Nobody gets an alert, because there is no ", h("a", {href: "#/settings/notifiers"}, "notifier"), "."),
       groups.length > 1 && h(ManyActions, {problems, which: more ? `the first ${problems.length}` : "all"}),
     ),
-    h("ul", {className: "troubles"},
-      gone.length > problems.filter((one) => one.kind === "node_down").length && h(Gone, {gone, nodes}),
-      strays.map((one) => h(Strays, {key: one.stages, ...one})),
-      groups.slice(0, isCut ? FIRST : undefined).map(row),
-    ),
+    h("ul", {className: "troubles"}, groups.slice(0, isCut ? FIRST : undefined).map(row)),
     isCut ? h("p", {className: "further"}, h(Button, {onClick: () => setWhole(true)}, `Show ${groups.length - FIRST} more`)) : more,
   );
 }
@@ -174,69 +128,36 @@ function Next({now}) {
   );
 }
 
-function AlertsNobody({total}) {
-  const [isOpen, setOpen] = useState(false);
-  if (isOpen) return h(Later, {part: "Unalerted", total});
-  return h("p", {className: "further quiet"}, `${count(total, "job alerts", "jobs alert")} nobody. `, h(Button, {onClick: () => setOpen(true)}, "See which"));
-}
-
 export function Overview({now}) {
-  const {data, error} = useApi("attention", {topics: PROBLEM_TOPICS});
-  const list = useProblems("", GROUPED);
-  const {nodes = [], warning_details: warnings = []} = useApi("cluster/status", {topics: ["cluster"]}).data || {};
-  const pauses = usePauses();
-  const drift = useApi("drift", {topics: ["job"]}).data;
+  const {limit, more} = useLimit(GROUPED);
+  const {data, error} = useApi(`attention?limit=${limit}`, {topics: PROBLEM_TOPICS});
   const [chosen, setChosen] = useState(null);
-  const {node} = useServer();
-  const total = list.data?.total || 0;
+  const total = data?.counts.problems || 0;
   useEffect(() => {
     document.title = total > 0 ? `(${total}) Chronos` : "Chronos"; // for a tab in the background
     return () => (document.title = "Chronos");
   }, [total]);
-  if (!data || !list.data) return h(Waiting, {what: "the overview", error: error || list.error});
-  const {copies} = data.counts;
-  const strays = straysOf(copies);
-  const disks = warnings.filter(({code}) => /^node_(disk_|data_missing)/.test(code));
-  if (data.counts.jobs + strays.length + total + disks.length === 0) return h(Later, {part: "FirstStart"});
-  const {attention: items, paused_rollouts: rollouts = [], approvals = [], deadlines = [], unusual = []} = data;
-  const health = countsOf(data.counts);
-  const {problems} = list.data;
-  const lost = data.counts.hosts?.lost || 0; // also those that are no problem, such as one that has never connected
-  const late = deadlines.filter((deadline) => deadline.completed_at);
-  const refused = data.notifiers.filter(({health: one}) => one.state === "failing" && !one.execution);
-  const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
+  if (!data) return h(Waiting, {what: "the overview", error});
+
+  const {verdict, findings, counts} = data;
+  const problems = findings.filter(({kind}) => kind === "problem").map(({details}) => details);
+  const main = solvable(problems);
+  const box = (severity, title) => {
+    const own = findings.filter((one) => one.severity === severity && one.kind !== "problem");
+    return own.length > 0 && h(Later, {part: "Findings", findings: own, title, isMain: !main, now});
+  };
+  const isNew = counts.jobs === 0 && findings.every(({kind, severity}) => kind === "cluster" || severity === "note");
+  if (isNew) return h(Fragment, null, h(Later, {part: "FirstStart"}), box("warning", "Warnings"), box("note", "Notes"));
+
   return h(Fragment, null,
-    h("h1", null, isLost() ? `${node} has lost the other nodes` : disks.length > 0 ? "A disk needs attention" : headline(total, health, gone, strays, data, health.paused + (data.early_warnings?.length ?? 0) + (data.left_out?.length ?? 0) + unusual.length + late.length + refused.length + lost > 0)),
-    h("p", {className: "lead"},
-      isLost()
-        ? h(Fragment, null,
-            "If the others reach each other, they keep running: open this page on one of them. If not, no job starts until a majority is back. Due times until then are not lost. ",
-            h("a", {href: "#/cluster"}, "See the nodes"),
-          )
-        : summary(total, health, gone, lost, data, late.length > 0),
-    ),
-    disks.map(({message}) => h("p", {key: message, className: "notice"}, told(message))),
-    h(PauseNotices, {pauses: pauses.filter(isForAll), now}),
-    total + gone.length + strays.length > 0 && h(Troubles, {problems, main: solvable(problems), more: list.more, items, gone, nodes, strays, now}),
-    h("div", {className: "heads-up"},
-      approvals.length > 0 && h(Later, {part: "Approvals", isMain: !solvable(problems), now}),
-      deadlines.length > late.length && h(Later, {part: "Risks", deadlines, problems, now}),
-      refused.length > 0 && h(Later, {part: "RefusedNotifiers", notifiers: refused}),
-      rollouts.length > 0 && h(Later, {part: "PausedRollouts", rollouts}),
-      copies?.lagging > 0 && h(Later, {part: "LaggingCopies", copies}),
-      drift?.count > 0 && h(Later, {part: "Drift", ...drift, now}),
-      h(PauseNotices, {pauses: pauses.filter((pause) => !isForAll(pause)), now}),
-    ),
-    late.length > 0 && h(Later, {part: "LateWork", deadlines: late, now}),
-    data.early_warnings && h(Later, {part: "EarlyWarnings", warnings: data.early_warnings, now}),
-    data.run_warnings && h(Later, {part: "RunWarnings", warnings: data.run_warnings, now}),
-    data.left_out && h(Later, {part: "LeftOut", jobs: data.left_out, now}),
-    data.notices && h(Later, {part: "Notices", notices: data.notices, now}),
-    data.overlaps && h(Later, {part: "Overlaps", overlaps: data.overlaps, now}),
-    unusual.length > 0 && h(Later, {part: "Unusual", runs: unusual, now}),
+    h("h1", null, verdict.headline),
+    h("p", {className: "lead"}, summary(countsOf(counts), ["ok", "note"].includes(verdict.severity))),
+    box("problem", ""),
+    problems.length > 0 && h(Troubles, {problems, main, more: more(problems.length, total), now}),
+    box("warning", "Warnings"),
+    box("note", "Notes"),
     h(Timeline, {now, chosen: chosen?.start, onChoose: (start, step) => setChosen(start && {start, step})}),
     chosen && h(Later, {part: "Within", key: chosen.start, ...chosen, now}),
-    h("div", {className: "two"}, h(Running, {problems, open: data.counts.open_runs, now}), h(Next, {now})),
-    data.counts.alerts_nobody > 0 && h(AlertsNobody, {total: data.counts.alerts_nobody}),
+    h("div", {className: "two"}, h(Running, {problems, open: counts.open_runs, now}), h(Next, {now})),
   );
 }
