@@ -54,7 +54,7 @@ class Staying(Case):
         self.create("kept", tags={"app": "x"})
         self.create("spread", tags={"app": "x"}, placement="spread")
         update = ("job", "update", "--tag", "app=x", "--failover-after")
-        self.assertIn("spread: warning: failover_after: has no effect", self.ctl(*update, "never")[1])
+        self.assertIn("spread: advice: failover_after: has no effect", self.ctl(*update, "never")[1])
         self.assertIn('job "kept" was not updated', self.ctl(*update, "nevr", code=1)[1])
 
     def test_a_single_node_takes_the_jobs_of_an_export(self):

@@ -100,8 +100,8 @@ void locks_warn_of_typos(struct invocation *invocation, const cJSON *job)
         cJSON_ArrayForEach(other, locks) {
             if (!is_typo_of(name->valuestring, json_get_text(other, "name")) || !is_known(other, own))
                 continue;
-            warn_user(NULL, "no other job has the lock \"%s\"; did you mean \"%s\"?", name->valuestring,
-                      json_get_text(other, "name"));
+            complain(NULL, "advice: no other job has the lock \"%s\"; did you mean \"%s\"?", name->valuestring,
+                     json_get_text(other, "name"));
             break;
         }
     }

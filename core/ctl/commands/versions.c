@@ -244,7 +244,7 @@ static int run_job_rollback(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    show_warnings(NULL, json_get(answer, "warnings"));
+    show_advice(NULL, json_get(answer, "warnings"));
     code = show_job_done(invocation, answer, what);
     cJSON_Delete(answer);
     return code;

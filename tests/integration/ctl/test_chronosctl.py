@@ -226,7 +226,7 @@ class Jobs(CtlCase):
 
     def test_warnings(self):
         """Each command prints warnings once, on standard error, and does not send them back as a change."""
-        warning = "warning: runs every second of each matching minute"
+        warning = "advice: runs every second of each matching minute"
         flags = ["--name", "a", "--schedule", "* * * * * *", "--command", "true", "--disabled"]
         text = "{name: %s, schedule: '* * * * * *', command: echo %s, enabled: false}\n"
         for words, more in ((["job", "create", *flags, "--dry-run"], {}), (["job", "create", *flags], {}),

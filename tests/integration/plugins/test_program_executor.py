@@ -227,7 +227,7 @@ class Rules(ProgramCase):
     def test_the_flag_user_says_that_it_sets_an_option(self):
         self.start("{show: {}, redis-pop: {}, shell: {}}")
         create = ("job", "create", "--schedule", "@manually", "--name")
-        warning = 'warning: --user sets the option "user" of the executor show, and not the job\'s system user; .* --run-as'
+        warning = 'advice: --user sets the option "user" of the executor show, and not the job\'s system user; .* --run-as'
         self.assertRegex(self.ctl(*create, "own", "--executor", "show", "--user", "reader"), warning)
         self.assertRegex(self.ctl("job", "update", "own", "--user", "daemon"), warning)
         self.assertEqual(self.node.get("/api/v1/jobs/own").json["config"]["user"], "daemon")

@@ -37,7 +37,7 @@ class Warnings(CtlCase):
     def test_chronosctl_says_it(self):
         out, err = self.ctl("job", "create", "--name", "a", "--schedule", FIRST_SUNDAY, "--command", "true")
         self.assertIn("Created a: at 04:00, on days 1", out)
-        self.assertEqual(err, f"chronosctl: warning: {SAID}\n")
+        self.assertEqual(err, f"chronosctl: advice: {SAID}\n")
 
     def test_steps_that_do_not_divide(self):
         for schedule, words, period in (("*/45 * * * *", "at minute 0 and 45", "hour"), ("*/45 * * * * *", "at second 0 and 45", "minute"),

@@ -58,7 +58,7 @@ class Fields(PageCase):
             page.write("Schedule", "* 2 * * *")
             page.sees(r"(?s)the shell expands.*Apply the fix.*Environment")
             page.press_moving("Save")
-            page.sees(r"(?s)a is saved\. Note: (?=.*the shell expands)(?=.*0 2 \* \* \*)")
+            page.sees(r"(?s)a is saved\. Advice: (?=.*the shell expands)(?=.*0 2 \* \* \*)")
             job = node.get("/api/v1/jobs/a").json
             self.assertEqual((job["timeout"], job["config"]["strict"]), ("10m", True))
             page.sees("All settings have their defaults")
@@ -157,7 +157,7 @@ class Fields(PageCase):
             page.sees(r"(?s)If you save it.*YAML:3:.*As YAML")
             page.press_moving("Done")
             page.press_moving("Save")
-            page.sees(r"(?s)a is saved\. Note: YAML:3:.*0 2 \* \* \*")
+            page.sees(r"(?s)a is saved\. Advice: YAML:3:.*0 2 \* \* \*")
 
 
 if __name__ == "__main__":

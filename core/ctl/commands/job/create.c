@@ -68,7 +68,7 @@ int create_job(struct invocation *invocation, const char *prefix, const cJSON *j
 
     const bool is_from_file = prefix != NULL;
     if (is_from_file)
-        show_warnings(prefix, json_get(created, "warnings"));
+        show_advice(prefix, json_get(created, "warnings"));
     else
         show_warnings_as_flags(NULL, created);
     warn_of_user_flag(invocation, prefix, created);

@@ -237,7 +237,7 @@ static enum next take_answer(struct editing *editing, const cJSON *job, struct r
         *ret_code = EXIT_CODE_REFUSED;
         return NEXT_STOP;
     }
-    show_warnings(NULL, json_get(answer, "warnings"));
+    show_advice(NULL, json_get(answer, "warnings"));
     *ret_code = show_job_done(invocation, answer, moved ? "updated" : "unchanged");
     cJSON_Delete(answer);
     return NEXT_SAVED;

@@ -91,7 +91,7 @@ void show_warnings_as_flags(const char *prefix, const cJSON *response)
         append_as_flag(reader.text, reader.warning.is_advice ? reader.warning.fix : NULL, &text);
         (void)cJSON_AddItemToArray(sentences, cJSON_CreateString(text.size > 0 ? text.data : reader.text));
     }
-    show_warnings(prefix, sentences);
+    show_advice(prefix, sentences);
 }
 
 /* --- --user --- */
@@ -121,6 +121,6 @@ void warn_of_user_flag(struct invocation *invocation, const char *prefix, const 
         return;
 
     const bool is_program = has_run_as_option(invocation, executor);
-    complain(prefix, "warning: --user sets the option \"user\" of the executor %s, and not the job's system user%s",
+    complain(prefix, "advice: --user sets the option \"user\" of the executor %s, and not the job's system user%s",
              executor, is_program ? "; to choose the system user, use --run-as instead" : "");
 }

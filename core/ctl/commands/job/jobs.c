@@ -142,6 +142,14 @@ int show_job_done(struct invocation *invocation, const cJSON *job, const char *w
     return show_item_done(invocation, KIND_JOB, job, what);
 }
 
+void show_advice(const char *prefix, const cJSON *sentences)
+{
+    const cJSON *sentence;
+    cJSON_ArrayForEach(sentence, sentences)
+        if (cJSON_IsString(sentence))
+            complain(prefix, "advice: %s", sentence->valuestring);
+}
+
 void show_warnings(const char *prefix, const cJSON *warnings)
 {
     const cJSON *warning;

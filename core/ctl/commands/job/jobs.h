@@ -17,6 +17,8 @@ int show_item_done(struct invocation *invocation, enum kind kind, const cJSON *i
 /* Prints the "warnings" of an answer about a job (NULL: none), each on a line of standard error; `prefix` as in
  * ctl/terminal/problem.h. */
 void show_warnings(const char *prefix, const cJSON *warnings);
+/* The same for the field `warnings` of a job that was saved, which people know as advice. */
+void show_advice(const char *prefix, const cJSON *sentences);
 
 /* Reads the files of -f, as manifest_read does; returns an exit code. */
 int read_manifest(struct invocation *invocation, enum kind plain, bool names, struct manifest *ret);

@@ -107,7 +107,7 @@ export function Fold({values}) {
 const BRIEF_MS = 10000; // a confirmation leaves by itself; a refusal or a warning does not
 export const REFUSAL = {isRefusal: true, stays: true};
 let setSaid = (/** @type {any} */ _said) => {};
-/** @param {string} text @param {{text: string, href?: string, onClick?: () => void}} [link] @param {{isRefusal?: boolean, stays?: boolean, warnings?: string[]}} [more] */
+/** @param {string} text @param {{text: string, href?: string, onClick?: () => void}} [link] @param {{isRefusal?: boolean, stays?: boolean, warnings?: string[], label?: string}} [more] */
 export function say(text, link, more) {
   const said = {text, link, ...more, at: Date.now(), address: ""};
   queueMicrotask(() => (said.address = location.href)); // after the caller has changed the view
@@ -167,7 +167,7 @@ export function Said() {
   return h("div", {className: "said", role: "status"},
     said &&
       h(Fragment, null,
-        h("span", null, said.text, said.warnings?.map((warning, i) => `${i === 0 ? " " : "\n\n"}Note: ${warning}`)),
+        h("span", null, said.text, said.warnings?.map((warning, i) => `${i === 0 ? " " : "\n\n"}${said.label ?? "Note"}: ${warning}`)),
         said.link &&
           (said.link.href
             ? h("a", {href: said.link.href}, said.link.text)

@@ -334,7 +334,7 @@ function Preview({job, formatted, outcome, written, setJob, meaning, now}) {
         h(Fragment, null,
           h("p", {className: "sentence"}, `${capital(times.description)}, ${zoneName(times.timezone)}.`),
           times.isNarrowed ? h("p", {className: "quiet"}, "Its calendars, its first and last day or a pause leave out some of these times.") : h(NextTimes, {times: times.next, timezone: times.timezone, now}),
-          (job.autonomous ? warningsWithout(times, "reboot_needs_autonomous") : times.warnings).map((warning) => h("p", {key: warning, className: "quiet"}, `Note: ${warning}.`)),
+          (job.autonomous ? warningsWithout(times, "reboot_needs_autonomous") : times.warnings).map((warning) => h("p", {key: warning, className: "quiet"}, `Advice: ${warning}.`)),
         ),
       job.ping?.every && h("p", {className: "sentence"}, `A ping is due ${job.ping.every} after the last one.`),
       after(job) && h("p", {className: "sentence"}, hasSchedule(job) ? `Also ${after(job)}. For that alone, make the schedule @manually.` : `${capital(after(job))}.`),
@@ -445,7 +445,7 @@ function JobForm({name, query, described, now}) {
       const newest = withRoomForDelay(last ? fromFile(last.job, job) : ignoring(job, isLine ? errors : []), base);
       const saved = await store(name, from, from === base ? newest : {...newest, version: from.version});
       forgetDraft(place);
-      sayChanged(saved, `${saved.name} is saved.`, null, noted({warnings: [...(last?.warnings ?? fileWarnings), ...(saved.warnings ?? [])]}));
+      sayChanged(saved, `${saved.name} is saved.`, null, {...noted({warnings: [...(last?.warnings ?? fileWarnings), ...(saved.warnings ?? [])]}), label: "Advice"});
       location.hash = `#/jobs/${saved.name}`;
     } catch (error) {
       if (error.code === "VERSION_MISMATCH") setConflict({base, theirs: await call("GET", `jobs/${name}`)});
