@@ -1,10 +1,11 @@
-"""Compares midnight on one node, a burst of commands on three, a step of a chain, and requests, with another build.
+"""Compares midnight on one node, a burst of commands on three, a step of a chain, requests, and `chronosctl status`, with another build.
 
-    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [burst] [chain] [https] [read] [connect] [create] [--rounds 5] [--jobs 100000] [--steps 100]
+    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [burst] [chain] [https] [read] [connect] [create] [status] [--rounds 5] [--jobs 100000] [--steps 100]
 
 Prints one line of JSON for each figure. README.md explains the figures."""
 import argparse
 import json
+import subprocess
 import tempfile
 import time
 from collections.abc import Callable
@@ -27,6 +28,7 @@ READ_JOBS = 1000
 HTTPS_BURST = 5000  # below the limit from which connections are reused
 HTTPS_DEADLINE_S = 300
 BURST_COMMANDS, BURST_DEADLINE_S = 1000, 120
+FAILING_SHARE, FAILURES_DEADLINE_S, STATUS_CALLS = 50, 300, 21  # one of so many jobs fails
 
 Figures = dict[str, float]
 
@@ -106,8 +108,37 @@ def create_job(options: argparse.Namespace, program: Path) -> Figures:
         return requests(node, "create.lua", "bench")
 
 
+def status(options: argparse.Namespace, program: Path) -> Figures:
+    """The first call fills the node's caches, and does not count."""
+    failing = range(0, options.jobs, FAILING_SHARE)
+    with Chronos(options.work, options.backend, program=program) as node:
+        create(node, [{"name": f"job-{n}", "schedule": "0 0 29 2 *", "command": "echo broken; exit 3", "retry_policy": {"max_attempts": 1}}
+                      for n in range(options.jobs)])
+        connection = node.connection(FAILURES_DEADLINE_S)
+        for number in failing:
+            connection.request("POST", f"/api/v1/jobs/job-{number}/trigger")
+            connection.getresponse().read()
+        connection.close()
+
+        end = time.monotonic() + FAILURES_DEADLINE_S
+        while node.get_json("/api/v1/problems?limit=1")["total"] < len(failing):
+            if time.monotonic() > end:
+                raise BenchError("not each triggered job has failed")
+            time.sleep(0.2)
+
+        command = [str(program.with_name("chronosctl")), "--server", f"127.0.0.1:{node.ports[0]}", "status"]
+        times = []
+        for _ in range(1 + STATUS_CALLS):
+            begin = time.perf_counter()
+            said = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+            times.append(1000 * (time.perf_counter() - begin))
+        if not said.startswith(f"{len(failing)} problem"):
+            raise BenchError(f"status says: {said[:200]}")
+    return {"ms": median(times[1:]), "first_ms": times[0]}
+
+
 FIGURES: dict[str, Callable[[argparse.Namespace, Path], Figures]] = {
-    "midnight": midnight, "burst": burst, "chain": chain, "https": https, "read": read, "connect": connect, "create": create_job}
+    "midnight": midnight, "burst": burst, "chain": chain, "https": https, "read": read, "connect": connect, "create": create_job, "status": status}
 
 
 def compare(options: argparse.Namespace, name: str) -> dict[str, object]:
