@@ -14,7 +14,8 @@ enum {
 
 static uint64_t election_ticks(const struct consensus *consensus)
 {
-    return (uint64_t)consensus->config.election_timeout_ms / CORE_TICK_MS;
+    const uint64_t ticks = (uint64_t)consensus->config.election_timeout_ms / CORE_TICK_MS;
+    return ticks > 0 ? ticks : 1; /* a single node needs no timeout */
 }
 
 /* Returns the oldest write that is not durable, if it has waited for an election timeout, or else NULL. */

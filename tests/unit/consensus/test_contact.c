@@ -20,6 +20,7 @@ static struct {
 
 void __wrap_raft_status(const struct raft *r, struct raft_status *ret);
 enum raft_role __wrap_raft_role(const struct raft *r);
+struct raft_log_id __wrap_raft_last(const struct raft *r);
 bool __wrap_transport_is_up(const struct transport *transport, uint64_t peer, enum transport_channel channel);
 
 void __wrap_raft_status(const struct raft *r, struct raft_status *ret)
@@ -37,6 +38,12 @@ enum raft_role __wrap_raft_role(const struct raft *r)
 {
     (void)r;
     return world.role;
+}
+
+struct raft_log_id __wrap_raft_last(const struct raft *r)
+{
+    (void)r;
+    return (struct raft_log_id){.index = 1};
 }
 
 bool __wrap_transport_is_up(const struct transport *transport, uint64_t peer, enum transport_channel channel)
