@@ -448,6 +448,9 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         append_places(out, event);
     } else if (is_about_deadline(event)) {
         buffer_appendf(out, " %s its deadline", strcmp(kind, "deadline_missed") == 0 ? "missed" : "may miss");
+        const char *due = json_get_text(event, json_get(event, "local_time") != NULL ? "local_time" : "scheduled_time");
+        if (due[0] != '\0')
+            buffer_appendf(out, " for the run of %.10s", due);
     } else if (strcmp(kind, "warning") == 0) {
         buffer_append_string(out, is_crontab_line(event) ? " has a warning" : " succeeded with a warning");
         append_places(out, event);

@@ -6,16 +6,23 @@
 #include "lib/base/text/error_line.h"
 #include "node/job/json_slice.h"
 
+const char *error_without_progress(const char *error)
+{
+    const char *end = released_has_progress(error) ? strstr(error, "] ") : NULL;
+    return end != NULL ? end + strlen("] ") : error;
+}
+
 static bool is_string(struct bytes json)
 {
     return json.size > 0 && *(const char *)json.data == '"';
 }
 
-/* The JSON string that says best why a run failed. The answer to a request says less than its status. */
+/* The JSON string that says best why a run failed. The answer to a request says less than its status, and the dialogue
+ * with a mail server ends with its goodbye. */
 static struct bytes evidence_of(struct bytes run, const char *executor)
 {
     const struct bytes cause = json_member_text(run, "cause"), error = json_member_text(run, "error");
-    const bool error_says_more = is_string(cause) || strcmp(executor, "sql") == 0;
+    const bool error_says_more = is_string(cause) || strcmp(executor, "sql") == 0 || strcmp(executor, "smtp") == 0;
     if (error_says_more && is_string(error))
         return error;
     return json_member_text(run, "status_code").data == NULL ? json_member_text(run, "output")
@@ -29,7 +36,9 @@ static void find_before_note(char *text, char ret[ERROR_LINE_SIZE])
     char *note = released_find_strict_note(text);
     if (note != NULL && note > text + strspn(text, " \t\r\n"))
         *note = '\0';
-    error_line_find((struct bytes){text, strlen(text)}, ret);
+
+    const char *shown = error_without_progress(text);
+    error_line_find((struct bytes){shown, strlen(shown)}, ret);
 }
 
 static void write_value(struct json_writer *w, struct bytes run, const char *executor, char *other_output)

@@ -12,4 +12,7 @@ void last_error_write(struct json_writer *w, struct bytes run, const char *execu
 /* Adds that member to the JSON object that ends `json`. */
 void last_error_add(struct buffer *json, struct bytes run, const char *executor);
 
+/* Returns the text after "[progress: ...] ", which only the next attempt needs; or else `error`. */
+const char *error_without_progress(const char *error);
+
 #endif

@@ -7,6 +7,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/time_order.h"
 #include "model/scope.h"
+#include "node/views/last_error.h"
 #include "state/calls/calls.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/rows.h"
@@ -310,7 +311,7 @@ static void say_why(char text[HEALTH_REASON_SIZE], const struct problem_part *pa
 {
     const char *sentence = reason_sentence((enum reason)part->reason);
     if (part->error[0] != '\0')
-        say(text, ": %s", part->error);
+        say(text, ": %s", error_without_progress(part->error));
     else if (part->reason == REASON_PAUSED)
         say(text, ": the job was paused");
     else if (part->reason != REASON_NONE)
