@@ -62,7 +62,7 @@ class RunsOut(Case):
         self.assertEqual(self.warnings(), [("a", "holidays", False)])
         self.assertEqual(self.sent(), [("holidays", "calendar")])
         self.assertIn("Calendar holidays of a runs out", str(self.messages()))
-        self.assertIn("No problems", self.out("status", "--check"))
+        self.assertIn("1 calendar runs out", self.out("status", "--check"))
 
         self.out("job", "update", "a", "--run-timeout", "5m")
         self.restart()

@@ -7,6 +7,7 @@ import unittest
 
 from support.world import CtlCase, Node
 
+from support.findings import of_kind
 from support.harness import Receiver, wait_for
 
 MINUTE, HOUR = 60, 3600
@@ -49,7 +50,7 @@ class OnlyNodeIsDrained(Case):
         return [(run["status"], run.get("placement_note")) for run in self.node.executions(job) if run["started_at"]]
 
     def left_out(self):
-        return [note["job_name"] for note in self.node.get("/api/v1/attention").json.get("left_out", [])]
+        return [note["job_name"] for note in of_kind(self.node, "left_out")]
 
     def test_a_manual_run_does_not_say_that_it_left_out_its_own_node(self):
         self.node.create(name="each", schedule="@manually", command="true", placement="all")

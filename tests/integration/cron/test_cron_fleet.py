@@ -179,7 +179,7 @@ class Fleet(CtlCase):
         self.assertIn(f'on web-1: the crontab was edited; the job differs from the line in "schedule", and runs: 0 4 * * * {USER} /usr/local/bin/backup --all\n  Remedy: undo', out)
         self.assertIn("date + [input after %: F)]", out)
         self.assertRegex(out, r"on web-1: cron runs it beside the adopted \w+, so the command runs twice")
-        self.assertRegex(self.out("status"), "Cron: +1 marked line edited by hand.*\nCron: +1 marked line that neither cron nor a job runs")
+        wait_for(lambda: all(words in self.out("status") for words in ("edited", "neither cron nor a job runs a marked line")), "the problems")
         self.ctl("job", "update", name, "--schedule", "0 6 * * *")
         self.assertRegex(self.out("cron", "list", "--reason", "edited,job_edited"), r"\A.*\n\w+ +web-2 .* job_edited .*\n.*the job was edited; .* runs: 0 6 .*\n\Z")
         self.ctl("job", "update", name, "--schedule", "0 4 * * *")

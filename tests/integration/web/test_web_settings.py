@@ -8,6 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from support.findings import of_kind
 from support.harness import BUILD, Node, wait_for
 from support.laws.stage import await_feature_level
 from support.web_page import MARKUP, Guarded, PageCase
@@ -42,19 +43,19 @@ class Settings(PageCase):
             node.stop()
             (folder / "chat.yaml").write_text(description % "room")
             node.start()
-            wait_for(lambda: node.get("/api/v1/attention").json["notifiers"], "the check of the notifier")
+            wait_for(lambda: of_kind(node, "notifier_unfit"), "the check of the notifier")
 
             page = self.show(node)
             page.sees("1 job alerts nobody")
             page.press("See which")
             page.sees(r"Jobs that alert nobody\s+Notifiers\s+backup")
             page.sees("The notifier ops cannot send: the executor chat refuses")
-            page.press("See the notifier")
+            page.press("The notifier ops")
             page.press("Remove channel")
             page.write("Room", "alerts")
             page.press("Save")
             page.sees("ops is saved")
-            wait_for(lambda: not node.get("/api/v1/attention").json["notifiers"], "the repair")
+            wait_for(lambda: not of_kind(node, "notifier_unfit"), "the repair")
 
             page = self.show(node, "jobs/backup/edit")
             page.until("return document.body.textContent.includes('ops (for all jobs)')")
@@ -383,7 +384,7 @@ jobs:
             page.press("Save")
             page.sees("It differs from its source")
             page = self.show(node, "")
-            page.sees("report differs from its source. It was edited .* The next apply of infra undoes that")
+            page.sees("report differs from its source: it was edited.* The next apply of infra undoes that")
             node.create(name="yearly", schedule="@yearly", command="true")
             node.post("/api/v1/pauses", {"jobs": ["yearly"], "from": node.post("/api/v1/schedules/validate", {"schedule": "@yearly"}).json["next"][1]})
             self.show(node, "jobs/yearly/edit").sees("a pause leave out some of these times")

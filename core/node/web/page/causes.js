@@ -49,25 +49,6 @@ function causeOf({id, job_name: job, cause, output, last_error: lastError = null
   return `${cause.replace(/ \d+ times in a row| after \d+ ms/g, "")}\n${line}`;
 }
 
-/** Joins the early warnings that differ only in their node or host. `places` has these names. */
-export function joinPlaces(warnings) {
-  const groups = new Map();
-  for (const warning of warnings) {
-    const key = JSON.stringify([warning.job_name, warning.cause, warning.alert?.summary]);
-    if (!groups.has(key)) groups.set(key, {...warning, places: []});
-    const place = warning.host || warning.node_id;
-    if (place) groups.get(key).places.push(place);
-  }
-  return [...groups.values()];
-}
-
-/** A job that has ended needs no second warning that the same calendar runs out. */
-export function withoutRepeats(warnings) {
-  const keyOf = ({job_name: job, calendar}) => JSON.stringify([job, calendar]);
-  const ended = new Set(warnings.filter((one) => one.ended).map(keyOf));
-  return warnings.filter((one) => one.ended || !ended.has(keyOf(one)));
-}
-
 /** Lists of problems, in the order of their first ones. Two equal errors without output can be chance, so these need three. */
 export function byCause(problems) {
   const groups = new Map();
