@@ -21,7 +21,7 @@ must_use enum status cluster_invite(struct cluster *cluster, const char *name, c
                                     const struct requester *requester, struct waiter waiter, struct error *err);
 /* Removes a member. A leader that removes itself transfers leadership first. OK with result.status BUSY: the node
  * gets no new runs, and leaves once its runs have ended, or after lease_timeout_ms. cluster_invite cancels that.
- * NOT_FOUND: no such member. CONFLICT: it is the last voter. NO_QUORUM: the other nodes would have no quorum. */
+ * NOT_FOUND: no such member. CONFLICT: it is the last voter, or the other nodes would have no quorum. */
 must_use enum status cluster_remove(struct cluster *cluster, const char *name, const struct requester *requester,
                                     struct waiter waiter, struct error *err);
 /* Transfers leadership to member `name`; "": to the one that has caught up furthest. Answers when that node leads,

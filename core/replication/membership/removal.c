@@ -221,6 +221,12 @@ static enum status continue_probe(struct membership *membership, struct removal_
     const enum status status = probe_removal(membership, member, &request->probe, err);
     if (status == STATUS_BUSY)
         return STATUS_OK;
+
+    /* Clients repeat a request after NO_QUORUM, but this refusal needs a person. */
+    if (status == STATUS_NO_QUORUM) {
+        err->code = STATUS_CONFLICT;
+        return STATUS_CONFLICT;
+    }
     TRY(status);
 
     if (member->id == membership->self.node)

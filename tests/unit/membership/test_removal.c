@@ -415,7 +415,7 @@ static void a_refused_removal_changes_nothing(void **state)
 {
     struct membership *membership = *state;
     world.probed = STATUS_NO_QUORUM;
-    assert_int_equal(remove_node(membership, "n1"), STATUS_NO_QUORUM);
+    assert_int_equal(remove_node(membership, "n1"), STATUS_CONFLICT);
 
     world.probed = STATUS_BUSY;
     assert_int_equal(remove_node(membership, "n1"), STATUS_OK);
@@ -425,7 +425,7 @@ static void a_refused_removal_changes_nothing(void **state)
 
     world.probed = STATUS_NO_QUORUM;
     assert_false(removal_look(membership));
-    assert_true(world.told.count == 2 && world.told.status == STATUS_NO_QUORUM);
+    assert_true(world.told.count == 2 && world.told.status == STATUS_CONFLICT);
     assert_int_equal(world.transfers.count + world.proposals.count + world.changes.count + world.held, 0);
 }
 
@@ -454,7 +454,7 @@ static void a_replacement_needs_the_quorum(void **state)
     struct error err;
     world.busy = 1u << 2;
     world.probed = STATUS_NO_QUORUM;
-    assert_int_equal(removal_replace(membership, &world.conf.members[1], &ana, waiter, &err), STATUS_NO_QUORUM);
+    assert_int_equal(removal_replace(membership, &world.conf.members[1], &ana, waiter, &err), STATUS_CONFLICT);
 
     world.probed = STATUS_OK;
     assert_int_equal(removal_replace(membership, &world.conf.members[1], &ana, waiter, &err), STATUS_OK);

@@ -166,8 +166,20 @@ static bool has_staying_job(const cJSON *failover)
     return false;
 }
 
+/* Whether the list `nodes` at this path has the node. */
+static bool is_listed(struct invocation *invocation, const char *path, const char *node)
+{
+    auto_json cJSON *list = NULL;
+    (void)node_peek(invocation, path, &list); /* the removal reports an error */
+    return node_in_list(json_get(list, "nodes"), node) != NULL;
+}
+
 void failover_tell_before_removal(struct invocation *invocation, const char *node, bool is_replaced)
 {
+    /* After a restore, the cluster has only the key of a lost node. */
+    if (!is_listed(invocation, "/api/v1/cluster/status", node) && !is_listed(invocation, CLUSTER_KEYS_PATH, node))
+        return;
+
     auto_json cJSON *failover = read_failover(invocation, node);
     auto_buffer struct buffer text = {.limit = TEXT_MAX};
     append_lists(failover, REMOVAL, &text);
