@@ -13,8 +13,8 @@ CTL = BUILD / "bin" / "chronosctl"
 class Machine(Node):
     """As after an installation: each has the same name, and its own token `admin`. Its ports stay the same when it restarts."""
 
-    def __init__(self, config="", auth="", has_token=True):
-        super().__init__()
+    def __init__(self, config="", auth="", has_token=True, clock=None):
+        super().__init__(clock=clock)
         self.port, self.link = free_port("127.0.0.1"), f"127.0.0.1:{free_port('127.0.0.1')}"
         self.environment = {"CHRONOS_SERVER_HTTP_ADDRESS": self.address()}
         self.use_token(f"chr_{self.port:064x}")
@@ -77,9 +77,9 @@ class JoinCase(TestCase):
         for machine in machines:
             wait_for(lambda machine=machine: len(machine.voters()) == len(machines), "the nodes to be one cluster")
 
-    def grow(self, first, count=2):
+    def grow(self, first, count=2, **more):
         token = first.invite()
-        others = [self.machine().start() for _ in range(count)]
+        others = [self.machine(**more).start() for _ in range(count)]
         for other in others:
             other.join(token)
         self.settle(first, *others)

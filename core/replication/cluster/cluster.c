@@ -239,6 +239,7 @@ static void on_look(void *arg)
     if (campaign_if_alone(arg, &err) != STATUS_OK)
         LOG_DEBUG("cannot start an election immediately", LOG_ERROR_FIELD(&err)); /* its ticks have started one */
     look_at_members(arg);
+    presence_look(arg);
     if (links_have_notices(cluster) && !cluster->stopping)
         cluster->pinning.look(cluster->pinning.arg);
 }

@@ -65,6 +65,13 @@ void links_close(struct cluster *cluster, void (*closed)(void *arg), void *arg);
 /* --- machines.c --- */
 bool machines_greet_stranger(void *arg, const struct hello *remote, const char *host); /* see struct transport_ops */
 
+/* --- presence.c --- */
+void presence_heard(struct cluster *cluster, const struct hello *remote); /* after heard_note: a frame or a new link */
+void presence_receive(struct cluster *cluster, struct transport_link link, const struct hello *remote, bool is_dialled,
+                      struct bytes payload);
+void presence_look(struct cluster *cluster);                              /* ten times a second */
+int64_t presence_silent_ms(const struct cluster *cluster, uint64_t node); /* at most a second for a healthy member */
+
 /* --- pinning.c --- */
 must_use enum status links_use_seed(struct cluster *cluster, struct error *err);
 bool links_have_notices(const struct cluster *cluster);

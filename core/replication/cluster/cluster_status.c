@@ -6,6 +6,8 @@
 #include "lib/base/clock.h"
 #include "replication/cluster/cluster_internal.h"
 
+enum { UNREACHABLE_AFTER_MS = 30 * 1000 };
+
 bool cluster_has_member(const struct cluster *cluster, const char *name)
 {
     struct raft_status status = consensus_status(cluster->consensus)->core;
@@ -34,6 +36,12 @@ static void describe_contact(const struct cluster *cluster, const struct raft_st
         to->last_contact_ms = clock_read_monotonic_ms(clock) - heard->heard_ms;
 }
 
+/* The link of a frozen node can stay up. */
+static bool is_reachable(const struct cluster *cluster, uint64_t node)
+{
+    return consensus_reaches(cluster->consensus, node) && presence_silent_ms(cluster, node) <= UNREACHABLE_AFTER_MS;
+}
+
 static void describe_members(const struct cluster *cluster, const struct raft_status *raft, struct cluster_status *ret)
 {
     static_assert((int)CLUSTER_MEMBERS_MAX == (int)RAFT_MEMBERS_MAX, "one place each");
@@ -49,7 +57,7 @@ static void describe_members(const struct cluster *cluster, const struct raft_st
             .is_draining = membership_is_draining(cluster->membership, member->id),
             .feature_level = membership_level_of(cluster->membership, member->id),
             .has_diverged = consensus_has_diverged(cluster->consensus, member->id),
-            .is_reachable = is_self || consensus_reaches(cluster->consensus, member->id),
+            .is_reachable = is_self || is_reachable(cluster, member->id),
         };
         for (uint32_t p = 0; p < raft->peer_count; p++)
             if (raft->peers[p].id == member->id) {

@@ -4,6 +4,8 @@
 
 #include "replication/cluster/cluster_internal.h"
 
+enum { DOUBTFUL_AFTER_MS = 3000 }; /* of silence */
+
 struct disk_activity cluster_disk_activity(const struct cluster *cluster)
 {
     struct log_stats log;
@@ -49,6 +51,22 @@ static uint64_t find_node(const struct cluster *cluster, const char *node)
 
     const struct raft_member *member = consensus_member_called(raft.conf, node);
     return member != NULL ? member->id : 0;
+}
+
+bool cluster_is_stuck(const struct cluster *cluster)
+{
+    return lease_is_stuck(cluster->lease);
+}
+
+enum member_trouble cluster_member_trouble(const struct cluster *cluster, const struct cluster_member *member)
+{
+    if (strcmp(member->name, cluster->config.node_id) == 0)
+        return lease_has_disk_trouble(cluster->lease) ? MEMBER_TROUBLE_DISK : MEMBER_TROUBLE_NONE;
+
+    const struct heard_node *heard = heard_find(&cluster->heard, find_node(cluster, member->name));
+    if (!member->is_reachable || heard == NULL || heard->silent_ms > DOUBTFUL_AFTER_MS)
+        return MEMBER_TROUBLE_SILENT;
+    return heard->has_disk_trouble || member->disk == DISK_CRITICAL ? MEMBER_TROUBLE_DISK : MEMBER_TROUBLE_NONE;
 }
 
 enum disk_fault cluster_disk_fault(const struct cluster *cluster, const char *node)

@@ -28,6 +28,17 @@ uint64_t cluster_running_state_write(const struct cluster *cluster);
 void cluster_set_disk_fault(struct cluster *cluster, enum disk_fault fault, bool is_blocked);
 void cluster_note_stall(struct cluster *cluster, struct past_stall stall);
 enum evacuation cluster_evacuation(const struct cluster *cluster);
+/* Whether this node has applied nothing for seconds, although committed entries wait. */
+bool cluster_is_stuck(const struct cluster *cluster);
+
+/* Why a quorum cannot rely on a member. It takes only seconds to appear, so it suits advice, but no alert. */
+enum member_trouble {
+    MEMBER_TROUBLE_NONE,
+    MEMBER_TROUBLE_SILENT, /* it is unreachable, or has just stopped responding */
+    MEMBER_TROUBLE_DISK,   /* its disk is full or hangs */
+};
+struct cluster_member;
+enum member_trouble cluster_member_trouble(const struct cluster *cluster, const struct cluster_member *member);
 
 /* Each node knows its own fault, and the leader also knows those of the other members. */
 enum disk_fault cluster_disk_fault(const struct cluster *cluster, const char *node);

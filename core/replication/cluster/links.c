@@ -22,8 +22,10 @@ static bool on_frame(void *arg, struct transport_link link, const struct hello *
 {
     struct cluster *cluster = arg;
     bool is_peer = membership_is_peer(cluster->membership, remote);
-    if (is_peer)
+    if (is_peer) {
         note(cluster, remote);
+        presence_heard(cluster, remote);
+    }
     enum cluster_frame frame = (enum cluster_frame)type;
     switch (frame) {
     case FRAME_MESSAGE:
@@ -43,6 +45,10 @@ static bool on_frame(void *arg, struct transport_link link, const struct hello *
     case FRAME_BEAT:
     case FRAME_BEAT_ANSWER:
         return !is_peer || lease_receive(cluster->lease, remote, frame, payload, err);
+    case FRAME_PRESENCE:
+        if (is_peer)
+            presence_receive(cluster, link, remote, is_dialled, payload);
+        return true;
     case FRAME_NOTICE:
         if (links_have_notices(cluster) && (is_peer || cluster_awaits_admission(cluster)))
             cluster->pinning.noticed(cluster->pinning.arg, remote, payload);
@@ -62,6 +68,7 @@ static void on_up(void *arg, struct transport_link link, const struct hello *rem
 {
     struct cluster *cluster = arg;
     note(cluster, remote);
+    presence_heard(cluster, remote);
     LOG_DEBUG("node link up", LOG_STRING("node", remote->name), LOG_BOOL("dialled", is_dialled),
               LOG_INT("lane", remote->channel));
     consensus_links_changed(cluster->consensus);
@@ -73,7 +80,7 @@ static void on_up(void *arg, struct transport_link link, const struct hello *rem
 static void on_down(void *arg, struct transport_link link, const struct hello *remote, bool is_dialled)
 {
     struct cluster *cluster = arg;
-    note(cluster, remote); /* two followers send each other nothing: their link was the contact */
+    note(cluster, remote); /* a follower of 0.9.0 sends another one nothing: their link was the contact */
     LOG_DEBUG("node link down", LOG_STRING("node", remote->name), LOG_BOOL("dialled", is_dialled),
               LOG_INT("lane", remote->channel));
     consensus_links_changed(cluster->consensus);

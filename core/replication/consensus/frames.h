@@ -19,6 +19,7 @@ enum cluster_frame {
     FRAME_DIVERGED = 28, /* the sender ends, because it has committed entries that the receiver lacks */
     FRAME_NOTICE = 29,   /* pins, keys and sign-in settings; only over TLS */
     FRAME_MOVED = 30,    /* the introduction of a member whose new address is not in the log yet */
+    FRAME_PRESENCE = 31, /* asks whether a member still runs, or responds to that */
 };
 
 #endif

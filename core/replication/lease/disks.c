@@ -113,7 +113,7 @@ void disks_follow_progress(struct lease *lease)
     disks->applied = status->applied_index;
 }
 
-static bool is_stuck(const struct lease *lease)
+bool lease_is_stuck(const struct lease *lease)
 {
     return lease->disks.idle_looks >= STUCK_LOOKS;
 }
@@ -121,6 +121,11 @@ static bool is_stuck(const struct lease *lease)
 static bool has_failing_disk(const struct lease *lease)
 {
     return standing(lease)->disk == DISK_CRITICAL || lease->disks.is_blocked;
+}
+
+bool lease_has_disk_trouble(const struct lease *lease)
+{
+    return lease_is_stuck(lease) || has_failing_disk(lease);
 }
 
 bool disks_have_healthy_peer(const struct lease *lease, uint64_t node)
@@ -141,7 +146,7 @@ bool disks_have_healthy_peer(const struct lease *lease, uint64_t node)
 
 enum evacuation lease_evacuation(const struct lease *lease)
 {
-    if (!is_stuck(lease) && !has_failing_disk(lease))
+    if (!lease_has_disk_trouble(lease))
         return EVACUATION_NONE;
 
     const struct consensus_status *status = standing(lease);
@@ -150,7 +155,7 @@ enum evacuation lease_evacuation(const struct lease *lease)
         has_healthy_peer = disks_have_healthy_peer(lease, lease->config.node);
     if (!has_healthy_peer)
         return EVACUATION_NONE;
-    return is_stuck(lease) ? EVACUATION_REQUIRED : EVACUATION_ADVISED;
+    return lease_is_stuck(lease) ? EVACUATION_REQUIRED : EVACUATION_ADVISED;
 }
 
 /* --- disks and leadership --- */
@@ -167,7 +172,7 @@ static uint64_t successor(const struct lease *lease)
 {
     struct raft_status status;
     uint64_t best = 0;
-    enum disk_state best_state = is_stuck(lease) ? DISK_CRITICAL : standing(lease)->disk;
+    enum disk_state best_state = lease_is_stuck(lease) ? DISK_CRITICAL : standing(lease)->disk;
     status = standing(lease)->core;
     for (uint8_t i = 0; i < status.conf->count; i++) {
         const struct raft_member *member = &status.conf->members[i];
@@ -184,7 +189,7 @@ static uint64_t successor(const struct lease *lease)
 void disks_look(struct lease *lease)
 {
     const struct consensus_status *status = standing(lease);
-    const bool should_hand_over = status->disk != DISK_OK || is_stuck(lease);
+    const bool should_hand_over = status->disk != DISK_OK || lease_is_stuck(lease);
     if (!status->is_leader || status->is_stopping || !should_hand_over)
         return;
     if (!lease_clock_agrees(lease))

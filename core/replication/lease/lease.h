@@ -60,6 +60,9 @@ void lease_set_disk_fault(struct lease *lease, enum disk_fault fault, bool is_bl
 void lease_note_stall(struct lease *lease, struct past_stall stall);
 /* Returns the newest stall of a node's disk, as far as this node knows. */
 struct past_stall lease_past_stall(const struct lease *lease, uint64_t node);
+/* Whether this node has applied nothing for seconds, although committed entries wait. */
+bool lease_is_stuck(const struct lease *lease);
+bool lease_has_disk_trouble(const struct lease *lease); /* this node is stuck, or its disk is full or hangs */
 enum evacuation lease_evacuation(const struct lease *lease);
 /* The fault of this node, or the one that another node has reported to this leader in the last ten seconds. */
 enum disk_fault lease_disk_fault(const struct lease *lease, uint64_t node);

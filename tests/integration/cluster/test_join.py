@@ -3,11 +3,13 @@
 """Joining with a token: what a new node receives, what is refused, and the rotation and revocation of keys."""
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import unittest
 from pathlib import Path
 
+from support.clock import Clock
 from support.harness import DEADLINE_S, wait_for
 from support.joining import JoinCase
 from support.members import QuickCluster, free_port
@@ -77,6 +79,26 @@ class Join(JoinCase):
         for machine in (second, third, fourth):
             wait_for(lambda m=machine: not m.accepts(first.token) and not m.accepts(second.token), "the revocation")
         self.assertTrue(fourth.accepts(fourth.token))
+
+    def test_a_frozen_node_is_replaced(self):
+        clock = self.enterContext(Clock())
+        first = self.machine(clock=clock).start()
+        second, frozen = self.grow(first, clock=clock)
+        self.assertNotIn("may not work", first.ctl("node", "delete", "node-9", code=5))
+        frozen.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(frozen.kill9)
+
+        def warns(machine):
+            return "node node-3 is unreachable" in str(machine.patch("/api/v1/cluster/nodes/node-2?dry_run=true", {"drained": True}).json)
+        clock.step_until(lambda: warns(first) and warns(second), "a drain to warn")
+        self.assertIn("3 of 3 nodes reachable", second.ctl("status"))
+        clock.step_until(lambda: first.voters() == second.voters() == ["node-1", "node-2"], "both nodes to notice the silence")
+        self.assertRegex(second.ctl("status", "--check"), "(?s)^1 node cannot be reached.*2 of 3 nodes reachable")
+
+        said = second.ctl("node", "token", "create", "--replace", "node-3")
+        heir = self.machine(clock=clock).start()
+        heir.join(said.split("chronosctl node join ")[1].split()[0])
+        self.settle(first, second, heir)
 
     def test_a_single_node_corrects_its_address(self):
         first, second = self.machine().start(), self.machine().start()

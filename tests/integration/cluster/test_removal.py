@@ -210,7 +210,7 @@ class Removal(TestCase):
 
     def refuses(self, asked, node, sick):
         answer = asked.delete(f"/api/v1/cluster/nodes/{node.name}")
-        self.problem(answer, 503, "NO_QUORUM")
+        self.problem(answer, 409, "CONFLICT")
         self.assertIn(f'node "{sick.name}" is unreachable or cannot write', answer.json["detail"])
 
     def test_no_node_leaves_beside_a_dead_one(self):
@@ -221,6 +221,9 @@ class Removal(TestCase):
             dead.kill9()
             self.refuses(other, leader, dead)
             self.refuses(leader, other, dead)
+            with self.ctl(leader, other.name) as refused:  # it does not ask again
+                self.assertIn("all jobs would stop", refused.communicate(timeout=15)[1])
+            self.assertEqual(refused.returncode, 1)
             self.assertNotIn("handing over leadership", leader.log())
             self.assertEqual(self.removals(leader), [])
             plan = leader.patch(f"/api/v1/cluster/nodes/{other.name}?dry_run=true", {"drained": True}).json
@@ -238,6 +241,11 @@ class Removal(TestCase):
             with syncs.held():
                 self.refuses(leader, leader, sick)
                 write(other, name="works", schedule="@manually", command="true")
+
+                def warns(asked):
+                    plan = asked.patch(f"/api/v1/cluster/nodes/{other.name}?dry_run=true", {"drained": True}).json
+                    return f"node {sick.name} has a disk that is full or hangs" in str(plan)
+                wait_for(lambda: warns(leader) and warns(other), "a drain to warn")
             self.assertEqual(leader.delete(f"/api/v1/cluster/nodes/{other.name}").status, 204)
 
     def test_a_draining_node_stays_while_the_quorum_needs_it(self):
@@ -251,6 +259,7 @@ class Removal(TestCase):
             gate.open()
             self.assertEqual(leader.ended(execution)["status"], "success")
             wait_for(lambda: "a node cannot leave the cluster yet" in leader.log(), "the leader to keep the node")
+            self.assertIn(f"the removal of node {gone.name} waits, because node {dead.name} is unreachable", leader.status()["warnings"][0])
             write(leader, name="works", schedule="@manually", command="true")
             dead.begin()
             self.wait_until_out(cluster, gone)

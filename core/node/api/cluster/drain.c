@@ -10,6 +10,7 @@
 #include "node/api/request/change.h"
 #include "node/api/request/planned_stop.h"
 #include "node/api/request/route.h"
+#include "replication/cluster/disk_faults.h"
 #include "replication/cluster/members.h"
 #include "state/nodes/maintenance.h"
 #include "state/tables.h"
@@ -22,10 +23,54 @@ static bool is_drained(struct state_view *view, const char *name)
     return found == STATUS_OK && node.drained_ms != 0;
 }
 
-void warn_of_drained_nodes(const struct cluster_status *status, struct state_view *view, struct warnings *w)
+struct other_voters {
+    uint32_t voters; /* of the whole cluster */
+    uint32_t count, working;
+    const char *sick;    /* the name of a voter that does not work; NULL: none */
+    const char *trouble; /* follows that name */
+};
+
+/* Counts the voters other than the node `name`. */
+static struct other_voters count_other_voters(const struct cluster *cluster, const struct cluster_status *status,
+                                              const char *name)
+{
+    struct other_voters others = {.sick = NULL};
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        const struct cluster_member *member = &status->members[i];
+        others.voters += member->is_voter;
+        if (!member->is_voter || strcmp(member->name, name) == 0)
+            continue;
+
+        others.count++;
+        const enum member_trouble trouble = cluster_member_trouble(cluster, member);
+        if (trouble == MEMBER_TROUBLE_NONE) {
+            others.working++;
+            continue;
+        }
+        others.sick = member->name;
+        others.trouble = trouble == MEMBER_TROUBLE_DISK ? "has a disk that is full or hangs" : "is unreachable";
+    }
+    return others;
+}
+
+static void warn_of_waiting_removal(const struct cluster *cluster, const struct cluster_status *status,
+                                    const char *name, struct warnings *w)
+{
+    const struct other_voters others = count_other_voters(cluster, status, name);
+    if (others.sick != NULL && others.working <= others.count / 2)
+        warnings_add_about(w, "node_drained", "", SUBJECT("node", name),
+                           "the removal of node %s waits, because node %s %s, and the remaining nodes would have no "
+                           "quorum; keep node %s running, and repair or delete node %s",
+                           name, others.sick, others.trouble, name, others.sick);
+}
+
+void warn_of_drained_nodes(const struct cluster *cluster, const struct cluster_status *status, struct state_view *view,
+                           struct warnings *w)
 {
     for (uint32_t i = 0; i < status->member_count; i++) {
         const char *name = status->members[i].name;
+        if (status->members[i].is_draining)
+            warn_of_waiting_removal(cluster, status, name, w);
         if (is_drained(view, name))
             warnings_add_about(w, "node_drained", "", SUBJECT("node", name),
                                "node %s is drained and gets no runs; end that with chronosctl node drain %s --undo",
@@ -70,22 +115,11 @@ static void warn_of_quorum(struct change *change, const char *name)
     struct cluster_status status;
     cluster_status_get(change->api->config.cluster, &status);
 
-    uint32_t voters = 0, others_up = 0;
-    const char *down = NULL;
-    for (uint32_t i = 0; i < status.member_count; i++) {
-        const struct cluster_member *member = &status.members[i];
-        voters += member->is_voter;
-        if (!member->is_voter || strcmp(member->name, name) == 0)
-            continue;
-        others_up += member->is_reachable;
-        if (!member->is_reachable)
-            down = member->name;
-    }
-
-    if (down != NULL && others_up <= voters / 2)
+    const struct other_voters others = count_other_voters(change->api->config.cluster, &status, name);
+    if (others.sick != NULL && others.working <= others.voters / 2)
         warnings_add_about(&change->warnings, "node_drained", "", SUBJECT("node", name),
-                           "do not stop node %s yet: node %s is unreachable, so the cluster would lose its quorum",
-                           name, down);
+                           "do not stop node %s yet: node %s %s, so the cluster would lose its quorum", name,
+                           others.sick, others.trouble);
 }
 
 /* The response to a drain has no body, so its dry run has the warnings. `node` NULL: the drain ends. */

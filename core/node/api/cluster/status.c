@@ -163,7 +163,7 @@ void cluster_warnings_find(const struct api *api, const struct cluster_status *s
                            struct warnings *warnings)
 {
     cluster_warnings_write(api, status, warnings);
-    warn_of_drained_nodes(status, view, warnings);
+    warn_of_drained_nodes(api->config.cluster, status, view, warnings);
     consent_warn_of_members(view, status, warnings);
     warn_of_unconfined_plugins(status, view, warnings);
     warn_of_exposed_hosts(api, warnings);

@@ -11,6 +11,7 @@ void cluster_warnings_write(const struct api *api, const struct cluster_status *
 void cluster_warnings_find(const struct api *api, const struct cluster_status *status, struct state_view *view,
                            struct warnings *warnings);
 /* drain.c */
-void warn_of_drained_nodes(const struct cluster_status *status, struct state_view *view, struct warnings *w);
+void warn_of_drained_nodes(const struct cluster *cluster, const struct cluster_status *status, struct state_view *view,
+                           struct warnings *w);
 
 #endif
