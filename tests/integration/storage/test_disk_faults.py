@@ -84,6 +84,20 @@ class SingleNode(DiskCase):
         self.clock.step(25 * 3600)
         self.assertEqual(warnings(self.node), [])
 
+    def test_a_restart_closes_the_alert(self):
+        title = "node node-1 has a disk that does not respond"
+        with self.syncs.held():
+            self.begin_write()
+            self.clock.step_until(lambda: list(self.node.data_dir.glob("open.node_disk_stalled.*")), "the alert to be recorded", LOOK_S)
+            self.node.kill9()
+        self.node.start()
+        later = self.enterContext(Receiver())
+        self.assertEqual(self.node.put("/api/v1/notifiers/later", {"webhook": {"url": later.url}}).status, 201)
+
+        self.clock.step_until(lambda: not list(self.node.data_dir.glob("open.*")), "the alert to close", LOOK_S)
+        self.assertEqual((list(alerts(self.receiver)), list(alerts(self.receiver, "recovered"))), ([title], [title]))
+        self.assertEqual((len(self.receiver.received), later.received, warnings(self.node)), (2, [], ["node_disk_was_stalled"]))
+
     def test_a_machine_that_was_suspended_during_a_write(self):
         with self.syncs.held():
             self.begin_write()
@@ -210,6 +224,24 @@ class ThreeNodes(DiskCase):
             self.assertEqual(self.signs(leader), (503, "critical", RUN_FAILED))
         self.cluster.clock.step_until(lambda: title in alerts(self.receiver, "recovered"), "the alert to close", LOOK_S)
         wait_for(lambda: all("node_disk_was_stalled" in warnings(node) for node in self.cluster.nodes), "all nodes to name the stall")
+
+    def test_a_restart_without_a_quorum_keeps_the_alert_open(self):
+        self.enterContext(self.cluster)
+        self.notify(self.first)
+        self.second.kill9()
+        self.third.kill9()
+        clock, title = self.cluster.clock, "node chronos-1 has no quorum"
+        clock.step_until(lambda: list(self.first.data_dir.glob("open.quorum.*")), "the alert to be recorded", LOOK_S)
+        self.first.kill9()
+        self.first.with_elections().begin()
+        for _ in range(20):
+            clock.step(LOOK_S)
+            self.first.get("/live")
+            self.first.get("/live")
+        self.assertEqual(len(self.receiver.received), 1)
+
+        self.second.with_elections().begin()
+        clock.step_until(lambda: title in alerts(self.receiver, "recovered"), "the alert to close")
 
     def test_a_follower_without_its_data_directory(self):
         self.enterContext(self.cluster)

@@ -12,6 +12,7 @@
 #include "node/daemon/condition/local_alert.h"
 #include "node/daemon/condition/log_aside.h"
 #include "node/daemon/condition/loop_wait.h"
+#include "node/daemon/condition/markers.h"
 #include "node/runner/running_write.h"
 
 static const struct {
@@ -28,13 +29,15 @@ static const struct {
                      "the disk responds again"},
 };
 
+static const char stall_marker[] = "stall"; /* its number is the beginning of the stall */
+
 struct alert_thread {
     struct alert_thread_config config;
     pthread_t thread;
     struct wake wake;
 
     /* Protected by the mutex of `wake`. */
-    bool is_stopping, has_news;
+    bool is_stopping, has_news, is_node_well;
     struct notifier_copies *new_notifiers; /* NULL: the thread has the newest ones */
     char causes[LOCAL_KIND_COUNT][ERROR_TEXT_SIZE];
     struct own_disk disk; /* only the thread writes its `waits` */
@@ -78,8 +81,14 @@ static void look_at_disk(struct alert_thread *t)
     const bool was_waiting = disk_waits_longest(&t->disk.waits) > 0;
     disk_waits_look(&t->disk.waits, accesses);
     const bool is_waiting = disk_waits_longest(&t->disk.waits) > 0;
+    const int64_t earlier_since_ms = t->stalled_since_ms;
     follow_stall(t);
     wake_unlock(&t->wake);
+
+    if (earlier_since_ms == 0 && t->stalled_since_ms != 0)
+        marker_set(t->config.data_dir, stall_marker, (uint64_t)t->stalled_since_ms, true);
+    else if (earlier_since_ms != 0 && t->stalled_since_ms == 0)
+        marker_set(t->config.data_dir, stall_marker, (uint64_t)earlier_since_ms, false);
 
     if (was_waiting || is_waiting)
         (void)uv_async_send(t->config.changed); /* fails only on a closed handle, and the thread ends before that */
@@ -91,11 +100,12 @@ static void look_at_disk(struct alert_thread *t)
 
 /* --- the alerts --- */
 
-static void take_notifiers(struct alert_thread *t)
+static void update_sender(struct alert_thread *t)
 {
     wake_lock(&t->wake);
     struct notifier_copies *notifiers = t->new_notifiers;
     t->new_notifiers = NULL;
+    t->sender.is_node_well = t->is_node_well;
     wake_unlock(&t->wake);
     if (notifiers == NULL)
         return;
@@ -151,13 +161,15 @@ static void *run(void *arg)
                 local_alert_look(&t->alerts[kind]);
         }
 
-        take_notifiers(t);
+        update_sender(t);
         for (enum local_kind kind = 0; kind < LOCAL_KIND_COUNT; kind++)
             follow_alert(t, kind);
     }
 
-    for (enum local_kind kind = 0; kind < LOCAL_KIND_COUNT; kind++)
+    for (enum local_kind kind = 0; kind < LOCAL_KIND_COUNT; kind++) {
+        local_alert_look(&t->alerts[kind]); /* records the messages that have arrived since the last look */
         local_alert_cancel(&t->alerts[kind]);
+    }
     return NULL;
 }
 
@@ -169,6 +181,22 @@ static void free_thread(struct alert_thread *t)
     notifier_copies_free(t->sender.notifiers);
     wake_deinit(&t->wake);
     free(t);
+}
+
+/* Takes over an alert or a stall that the previous process has left open. Such a stall counts until now. */
+static void inherit(void *arg, const char *marker, uint64_t number)
+{
+    struct alert_thread *t = arg;
+    for (enum local_kind kind = 0; kind < LOCAL_KIND_COUNT; kind++)
+        if (strcmp(marker, wordings[kind].kind) == 0)
+            local_alert_inherit(&t->alerts[kind], number);
+    if (strcmp(marker, stall_marker) != 0)
+        return;
+
+    const int64_t now_ms = clock_read_wall_ms(t->config.clock);
+    if (number < (uint64_t)now_ms)
+        t->past_stall = (struct past_stall){(int64_t)number, now_ms};
+    marker_set(t->config.data_dir, stall_marker, number, false);
 }
 
 enum status alert_thread_start(const struct alert_thread_config *config, const struct own_disk *disk,
@@ -187,9 +215,11 @@ enum status alert_thread_start(const struct alert_thread_config *config, const s
     for (enum local_kind kind = 0; kind < LOCAL_KIND_COUNT; kind++) {
         struct local_alert *alert = &t->alerts[kind];
         alert->kind = wordings[kind].kind;
+        alert->directory = config->data_dir;
         (void)snprintf(alert->title, sizeof alert->title, "node %.*s %s", NODE_NAME_MAX, config->node_id,
                        wordings[kind].title);
     }
+    markers_read(config->data_dir, inherit, t);
 
     const int failed = pthread_create(&t->thread, NULL, run, t);
     if (failed != 0) {
@@ -232,6 +262,13 @@ void alert_thread_set_cause(struct alert_thread *thread, enum local_kind kind, c
         thread->has_news = true;
         wake_signal(&thread->wake);
     }
+    wake_unlock(&thread->wake);
+}
+
+void alert_thread_set_well(struct alert_thread *thread, bool is_well)
+{
+    wake_lock(&thread->wake);
+    thread->is_node_well = is_well;
     wake_unlock(&thread->wake);
 }
 

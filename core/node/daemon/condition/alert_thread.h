@@ -14,7 +14,7 @@ enum local_kind { LOCAL_QUORUM, LOCAL_FULL_DISK, LOCAL_SLOW_DISK, LOCAL_DATA_MIS
 
 /* Everything is borrowed until alert_thread_stop. */
 struct alert_thread_config {
-    const char *node_id;
+    const char *node_id, *data_dir;
     const struct clock *clock;
     const struct cluster *cluster;
     const struct runner *runner;
@@ -22,7 +22,7 @@ struct alert_thread_config {
 };
 
 struct alert_thread;
-/* `disk` is that of alert_thread_set_disk. */
+/* Reads the markers of the previous process, and starts the thread. `disk` is that of alert_thread_set_disk. */
 must_use enum status alert_thread_start(const struct alert_thread_config *config, const struct own_disk *disk,
                                         struct alert_thread **ret, struct error *err);
 void alert_thread_stop(struct alert_thread *thread); /* and frees it; accepts NULL */
@@ -31,6 +31,8 @@ void alert_thread_stop(struct alert_thread *thread); /* and frees it; accepts NU
 void alert_thread_set_notifiers(struct alert_thread *thread, struct notifier_copies *notifiers);
 /* Opens the alert, or closes it with "". */
 void alert_thread_set_cause(struct alert_thread *thread, enum local_kind kind, const char *cause);
+/* Says whether no alert is about to get a cause. Only then does the thread close the alerts of the previous process. */
+void alert_thread_set_well(struct alert_thread *thread, bool is_well);
 /* Gives the thread the loop's view of the disk, for the words of the alert about a stall. */
 void alert_thread_set_disk(struct alert_thread *thread, const struct own_disk *disk);
 

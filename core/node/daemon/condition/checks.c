@@ -10,6 +10,7 @@
 #include "lib/base/clock.h"
 #include "lib/schedule/schedule.h"
 #include "node/daemon/condition/broken_plugins.h"
+#include "replication/cluster/disk_faults.h"
 #include "replication/cluster/machines.h"
 #include "replication/cluster/members.h"
 #include "state/hosts/rows.h"
@@ -209,7 +210,13 @@ static void check_progress(const struct condition_facts *facts, const struct clu
 
     struct finding *finding = add(findings, SYSTEM_NODE_BEHIND, member->name);
     const bool lags = member->is_behind || member->match_index < facts->cluster->commit_index;
-    if (lags && !is_down(member))
+    const bool has_disk_problem = member->has_report && member->disk == DISK_CRITICAL; /* that problem says more */
+    if (!lags || is_down(member) || has_disk_problem)
+        return;
+
+    if (cluster_disk_fault(facts->links, member->name) == DISK_FAULT_STALLED)
+        say(finding, "its disk does not respond, so it gets no runs; check that disk and the kernel's log (dmesg)");
+    else
         say(finding, "it does not keep up with the leader, and gets no runs; check its disk, its network and its log");
 }
 

@@ -4,6 +4,7 @@
 #include "lib/base/cleanup.h"
 #include "node/daemon/condition/checks.h"
 #include "node/daemon/condition/log_aside.h"
+#include "node/daemon/condition/markers.h"
 #include "state/command.h"
 
 enum { CONTEXT_BYTES_MAX = 16 * 1024, DOUBLINGS_MAX = 9 /* of the pause after a failure: about 40 minutes */ };
@@ -17,7 +18,7 @@ static void note_failure(struct local_delivery *delivery, const char *reason)
 
 /* --- results --- */
 
-static void take_result(struct local_delivery *delivery)
+static void take_result(const struct local_alert *alert, struct local_delivery *delivery)
 {
     struct error err;
     const enum status status = standby_poll(delivery->sending, &err);
@@ -32,6 +33,7 @@ static void take_result(struct local_delivery *delivery)
     }
     delivery->is_open = !delivery->is_open;
     delivery->failures = 0;
+    marker_set(alert->directory, alert->kind, delivery->notifier, delivery->is_open);
 }
 
 void local_alert_look(struct local_alert *alert)
@@ -39,7 +41,7 @@ void local_alert_look(struct local_alert *alert)
     for (size_t i = 0; i < NOTIFIERS_MAX; i++) {
         struct local_delivery *delivery = &alert->deliveries[i];
         if (delivery->sending != NULL)
-            take_result(delivery);
+            take_result(alert, delivery);
         if (delivery->pause_looks > 0)
             delivery->pause_looks--;
     }
@@ -115,6 +117,10 @@ static void follow_delivery(const struct local_alert *alert, struct local_delive
 {
     if (delivery->notifier == 0 || delivery->sending != NULL)
         return;
+    delivery->is_inherited &= alert->cause[0] == '\0';
+    if (delivery->is_inherited && !sender->is_node_well)
+        return;
+
     if (delivery->is_open == (alert->cause[0] != '\0')) {
         if (!delivery->is_open)
             *delivery = (struct local_delivery){.notifier = 0};
@@ -125,6 +131,8 @@ static void follow_delivery(const struct local_alert *alert, struct local_delive
 
     const struct notifier_copy *notifier = find_receiver(sender->notifiers, delivery);
     if (notifier == NULL) {
+        if (delivery->is_open)
+            marker_set(alert->directory, alert->kind, delivery->notifier, false);
         *delivery = (struct local_delivery){.notifier = 0};
         return;
     }
@@ -145,6 +153,16 @@ static void add_delivery(struct local_alert *alert, uint64_t notifier)
     }
     if (vacant != NULL)
         vacant->notifier = notifier;
+}
+
+void local_alert_inherit(struct local_alert *alert, uint64_t notifier)
+{
+    for (size_t i = 0; i < NOTIFIERS_MAX; i++) {
+        if (alert->deliveries[i].notifier != 0)
+            continue;
+        alert->deliveries[i] = (struct local_delivery){.notifier = notifier, .is_open = true, .is_inherited = true};
+        return;
+    }
 }
 
 void local_alert_send(struct local_alert *alert, struct local_sender *sender)

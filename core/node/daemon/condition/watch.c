@@ -225,6 +225,15 @@ static void follow_full_disk(struct condition_watch *watch, const struct conditi
     set_cause(watch, LOCAL_FULL_DISK, &cause);
 }
 
+/* Most causes take a minute to appear, so their absence after a start proves nothing. */
+static void follow_recovery(struct condition_watch *watch, const struct cluster_status *cluster)
+{
+    const bool is_current = cluster->is_removed || (cluster->is_ready && !cluster->is_behind);
+    const bool is_disk_slow = watch->disk.slow.has_lost_role || disk_waits_longest(&watch->disk.waits) > 0;
+    const bool is_disk_well = !is_disk_slow && watch->looks_with_full_disk == 0;
+    alert_thread_set_well(watch->alerts, is_current && is_disk_well);
+}
+
 /* --- the look --- */
 
 static enum status look_at(struct condition_watch *watch, const struct condition_facts *facts, struct error *err)
@@ -233,6 +242,7 @@ static enum status look_at(struct condition_watch *watch, const struct condition
     follow_own_disk(watch, facts);
     follow_quorum(watch, facts);
     follow_full_disk(watch, facts);
+    follow_recovery(watch, facts->cluster);
     if (facts->cluster->is_removed)
         return STATUS_OK;
 
@@ -316,6 +326,7 @@ static enum status start_alerts(struct condition_watch *watch, struct error *err
     watch->disk_changed.data = watch;
 
     const struct alert_thread_config config = {.node_id = cluster_node_id(node->cluster),
+                                               .data_dir = node->config->cluster.data_dir,
                                                .clock = node->clock,
                                                .cluster = node->cluster,
                                                .runner = node->runner,
