@@ -102,6 +102,8 @@ class FindingCase(unittest.TestCase):
         self.assertEqual([one["severity"] for one in of_kind(attention, self.kind) if words in one["text"]], [KINDS[self.kind]] * is_expected)
         self.assertEqual(verdict["severity"], min([one["severity"] for one in attention["findings"]] + ["ok"], key=SEVERITIES.index))
         self.assertEqual(verdict["headline"] == "No problems", verdict["severity"] in ("note", "ok"))
+        if verdict["severity"] != "problem":
+            self.assertNotIn("attention", verdict["headline"])
         self.assertEqual(words in json.dumps(attention, ensure_ascii=False), is_expected)
 
         text, values = self.status(reader), json.loads(self.status(reader, "-o", "json").stdout)

@@ -155,6 +155,12 @@ static bool add_verdict_of_old_node(struct overview *overview)
     return cJSON_AddItemToObject(overview->attention, "findings", findings) && is_whole;
 }
 
+/* Whether the node says that its problems, runs and hosts are those of an earlier time. */
+static bool is_outdated(const struct overview *overview)
+{
+    return json_has_true(overview->attention, "outdated");
+}
+
 /* Sets `problems`. Returns false without memory. */
 static bool take_problems(struct overview *overview)
 {
@@ -163,7 +169,8 @@ static bool take_problems(struct overview *overview)
         return add_verdict_of_old_node(overview);
     }
 
-    const int64_t total = json_get_int(json_get(overview->attention, "counts"), "problems", 0);
+    const cJSON *counts = json_get(overview->attention, "counts");
+    const int64_t total = is_outdated(overview) ? 0 : json_get_int(counts, "problems", 0);
     overview->problems = cJSON_CreateObject();
     return cJSON_AddNumberToObject(overview->problems, "total", (double)total) != NULL &&
            cJSON_AddItemToObject(overview->problems, "problems", overview_details(overview, "problem"));
@@ -184,9 +191,9 @@ int overview_read(struct invocation *invocation, int64_t limit, struct overview 
         code = get(invocation, path, &ret->attention, message);
     if (code == EXIT_CODE_OK && !take_problems(ret))
         code = complain_no_memory();
-    if (code == EXIT_CODE_OK)
+    if (code == EXIT_CODE_OK && !is_outdated(ret))
         code = read_late(invocation, ret, message);
-    if (code == EXIT_CODE_OK)
+    if (code == EXIT_CODE_OK && !is_outdated(ret))
         ret->starts_per_second = read_starts(invocation, message == NULL);
     if (code != EXIT_CODE_OK)
         overview_deinit(ret);
@@ -367,6 +374,10 @@ static void append_headline(const struct invocation *invocation, const struct ov
     const char *words = json_get_text(verdict, "headline");
     text_append_safe(&headline, words, strlen(words), TEXT_ONE_LINE);
     style_append(out, style, invocation->colour, headline.size > 0 ? headline.data : "", headline.size);
+    if (is_outdated(overview)) {
+        buffer_append_char(out, '\n');
+        return;
+    }
 
     buffer_appendf(out, " (%" PRId64 " job%s, ", jobs, jobs == 1 ? "" : "s");
     for (size_t i = 0; i < sizeof idle_states / sizeof *idle_states; i++) {
@@ -387,9 +398,11 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     const cJSON *counts = json_get(overview->attention, "counts");
     append_headline(invocation, overview, out);
     append_cluster(invocation, overview->cluster, out);
-    append_hosts(invocation, json_get(counts, "hosts"), out);
-    append_copies(invocation, json_get(counts, "copies"), out);
-    append_counts(invocation, overview, out);
+    if (!is_outdated(overview)) {
+        append_hosts(invocation, json_get(counts, "hosts"), out);
+        append_copies(invocation, json_get(counts, "copies"), out);
+        append_counts(invocation, overview, out);
+    }
     append_findings(invocation, overview, out);
     problems_append_by_cause(invocation, overview->problems, out);
 }

@@ -1,9 +1,11 @@
 # ctest: tier=ci once
 """A full disk in a cluster."""
+import subprocess
 import time
 import unittest
 
-from support.harness import instant, wait_for
+from support.ctl import CTL, RUN_FAILED
+from support.harness import DEADLINE_S, instant, wait_for
 from support.members import QUIET, Cluster, write
 from support.cases.disk_full import JOBS, DiskCase
 
@@ -51,6 +53,26 @@ class LeaderDiskTest(DiskCase):
 
     def test_critical(self):
         self.check_goes_on(1 << 20, 2)
+
+    def test_a_full_follower_says_that_its_data_is_outdated(self):
+        cluster = self.small_cluster()
+        leader = cluster.settle()
+        other, full = cluster.followers()
+        write(leader, name="broken", schedule="@manually", command="false", retry_policy={"max_attempts": 1})
+        leader.trigger("broken")
+        wait_for(lambda: full.get("/api/v1/attention").json["counts"]["problems"], "the problem")
+
+        def is_outdated():
+            self.fill(full, 0)  # again, because the node frees its reserve
+            write(leader, name=f"large-{time.monotonic_ns()}", schedule="@manually", command="true #" + "x" * 4000)
+            return full.get("/api/v1/attention").json.get("outdated")
+        wait_for(is_outdated, "the node to fall behind")
+        status = subprocess.run([CTL, "-s", full.address(), "status", "--check"], capture_output=True, text=True, timeout=DEADLINE_S)
+        self.assertEqual(status.returncode, RUN_FAILED)
+        self.assertIn(f"its data is outdated; ask node {leader.name}", status.stdout)
+        self.assertNotRegex(status.stdout, "broken|running|late")
+        plan = other.patch(f"/api/v1/cluster/nodes/{other.name}?dry_run=true", {"drained": True}).json
+        self.assertIn(f"node {full.name} has a disk that is full", plan["warnings"][0])
 
     def test_a_job_leaves_its_full_home_after_the_lease_time(self):
         def settle_job(node):

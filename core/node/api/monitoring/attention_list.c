@@ -27,6 +27,7 @@ struct overview {
     uint32_t limit; /* of each kind */
     struct finding_list findings;
     uint64_t advice_work;
+    bool is_outdated; /* see cluster_find */
 };
 
 static void discard(void *data)
@@ -61,6 +62,19 @@ static enum status add_problems(struct overview *overview)
     return STATUS_OK;
 }
 
+static enum status find_in_state(struct overview *overview)
+{
+    struct finding_list *findings = &overview->findings;
+    TRY(add_problems(overview));
+    TRY(pauses_find(findings));
+    TRY(drift_find(overview->resource_types, findings));
+
+    TRY(unalerted_count(&overview->scan, &overview->recipients, findings->view, &overview->unalerted, findings->err));
+    if (overview->unalerted > 0)
+        (void)finding_add(findings, &(struct finding){.kind = FINDING_ALERTS_NOBODY, .count = overview->unalerted});
+    return findings_find(findings);
+}
+
 /* Writes the response up to its counts. */
 static enum status read_attention(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
@@ -71,19 +85,15 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
 
     TRY(attention_scan_read(&overview->scan, view, err));
     overview->scan.reader.health.advice_work = &overview->advice_work;
-    TRY(add_problems(overview));
-    TRY(pauses_find(findings));
-    TRY(drift_find(overview->resource_types, findings));
-
-    TRY(unalerted_count(&overview->scan, &overview->recipients, view, &overview->unalerted, err));
-    if (overview->unalerted > 0)
-        (void)finding_add(findings, &(struct finding){.kind = FINDING_ALERTS_NOBODY, .count = overview->unalerted});
-    TRY(findings_find(findings));
+    if (!overview->is_outdated)
+        TRY(find_in_state(overview));
 
     struct json_writer w = json_writer_on(out);
     json_object_begin(&w);
     findings_write_verdict(findings, &w);
     findings_write(findings, overview->limit, &w);
+    if (overview->is_outdated)
+        json_member_bool(&w, "outdated", true);
     return out->failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
@@ -141,7 +151,7 @@ static enum status begin_overview(struct api *api, struct overview *overview, st
         .reader = &overview->scan.reader.health,
         .err = err,
         .capacity_of_kind = overview->limit > FINDINGS_OF_KIND ? overview->limit : FINDINGS_OF_KIND};
-    return cluster_find(api, &overview->findings);
+    return cluster_find(api, &overview->findings, &overview->is_outdated);
 }
 
 static void handle_attention(void *arg, const struct http_request *request, const struct route_match *match)

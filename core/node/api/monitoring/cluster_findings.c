@@ -11,6 +11,7 @@
 #include "node/api/cluster/warnings.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/request/pause_reach.h"
+#include "replication/cluster/disk_faults.h"
 #include "state/problems/system.h"
 #include "state/tables.h"
 
@@ -39,6 +40,25 @@ static void find_no_leader(const struct cluster_status *status, struct finding_l
                         "if the other nodes reach each other, they keep running. If not, no job starts until a "
                         "majority is back. Due times until then are not lost");
     }
+}
+
+/* Adds a finding if this node has stopped applying the changes of the leader. Returns true if its disk is the cause, so
+ * that this will last. */
+static bool find_outdated_state(const struct cluster *cluster, const struct cluster_status *status,
+                                struct finding_list *findings)
+{
+    const bool follows = status->leader_node != NULL && !status->is_leader && !status->is_removed;
+    if (!follows || !status->is_behind || !cluster_is_stuck(cluster))
+        return false;
+
+    const bool is_full = status->disk == DISK_CRITICAL || status->is_out_of_space;
+    const bool cannot_write = is_full || cluster_disk_fault(cluster, cluster_node_id(cluster)) == DISK_FAULT_STALLED;
+    char sentence[NODE_TEXT_SIZE + 128];
+    (void)snprintf(sentence, sizeof sentence, "this node %s, so its data is outdated; ask node %s",
+                   cannot_write ? "cannot write to its disk" : "does not keep up with the leader", status->leader_node);
+    const struct finding finding = {.kind = cannot_write ? FINDING_DISK_FAULT : FINDING_CLUSTER, .sentence = sentence};
+    (void)finding_add(findings, &finding);
+    return cannot_write;
 }
 
 /* Whether the reader's list of problems says that the node is down. */
@@ -189,15 +209,18 @@ static void find_copies(const struct api *api, struct finding_list *findings)
     add_count(findings, FINDING_LAGGING_COPIES, copies.lagging, "");
 }
 
-enum status cluster_find(const struct api *api, struct finding_list *findings)
+enum status cluster_find(const struct api *api, struct finding_list *findings, bool *ret_is_outdated)
 {
-    find_hosts(api, findings);
-    find_copies(api, findings);
-
     struct cluster_status status;
     cluster_status_get(api->config.cluster, &status);
     cluster_members_sort(&status);
     find_no_leader(&status, findings);
+
+    *ret_is_outdated = find_outdated_state(api->config.cluster, &status, findings);
+    if (!*ret_is_outdated) {
+        find_hosts(api, findings);
+        find_copies(api, findings);
+    }
 
     struct state_view view;
     TRY(state_view_begin(cluster_state(api->config.cluster), &view, findings->err));

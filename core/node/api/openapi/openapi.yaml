@@ -1503,7 +1503,7 @@ types:
     address: text
     state: Leader|Follower|Learner|Draining|Unreachable
     voter: boolean
-    reachable: boolean - this node has a link to it
+    reachable: boolean - this node has a link to it, and it has not been silent for 30 s
     draining: boolean - it leaves the cluster when its runs have ended
     feature_level: integer or null - the newest feature level that the node supports
     match_index?: integer - only on the leader; the newest log entry that the node has stored
@@ -1514,7 +1514,7 @@ types:
     address: text
     state: Leader|Follower|Learner|Draining|Unreachable
     voter: boolean
-    reachable: boolean - this node has a link to it
+    reachable: boolean - this node has a link to it, and it has not been silent for 30 s
     draining: boolean - it leaves the cluster when its runs have ended
     feature_level: integer or null - the newest feature level that the node supports
     match_index?: integer - only on the leader; the newest log entry that the node has stored
@@ -3240,6 +3240,7 @@ types:
     early_warnings?: list of EarlyWarning - a view of the kinds cannot_start, ended and calendar_ends, with an item for each machine
     run_warnings?: list of RunWarning - a view of the kind run_warning
     notices?: list of Notice - a view of the kind notice, with each job's newest move, repeated start and late result in the last 36 hours, the newest first
+    outdated?: boolean - this node cannot write to its disk, so the counts are old, and the list has only findings about the cluster
     worst: ProblemTotal - only for chronosctl 0.9.0; use counts.problems
     counts: AttentionCounts
   OpenRuns:

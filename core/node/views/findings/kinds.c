@@ -17,7 +17,7 @@ const struct finding_kind_row finding_kinds[FINDING_KIND_COUNT] = {
         .advice = "see chronosctl problem list", .section = SECTION_OPEN},
 
     [FINDING_DISK_FULL] = {
-        .name = "disk_full", .severity = SEVERITY_WARNING, .headline = "A disk needs attention",
+        .name = "disk_full", .severity = SEVERITY_WARNING, .headline = "A disk is full",
         .link = "#/cluster"},
     [FINDING_NODE_UNREACHABLE] = {
         .name = "node_unreachable", .severity = SEVERITY_WARNING, .words = "cannot be reached",
@@ -51,12 +51,12 @@ const struct finding_kind_row finding_kinds[FINDING_KIND_COUNT] = {
         .one = "notifier cannot send", .many = "notifiers cannot send",
         .advice = "see chronosctl notifier list", .link = "#/settings/notifiers", .find = find_unfit_notifiers},
     [FINDING_STRAY_COPIES] = {
-        .name = "stray_copies", .severity = SEVERITY_WARNING, .headline = "Copies on hosts need attention",
+        .name = "stray_copies", .severity = SEVERITY_WARNING, .headline = "Copies on hosts differ from the jobs",
         .one = "copy of an autonomous job is unknown to the cluster, or newer than its job",
         .many = "copies of autonomous jobs are unknown to the cluster, or newer than their jobs",
         .advice = "see chronosctl host jobs", .link = "#/host-jobs?stage=unknown,newer"},
     [FINDING_FAILED_COPIES] = {
-        .name = "failed_copies", .severity = SEVERITY_WARNING, .headline = "Copies on hosts need attention",
+        .name = "failed_copies", .severity = SEVERITY_WARNING, .headline = "Copies on hosts do not run",
         .one = "copy of an autonomous job has failed or stood down",
         .many = "copies of autonomous jobs have failed or stood down",
         .advice = "see chronosctl host jobs", .link = "#/host-jobs?stage=failed,stood_down"},
