@@ -101,10 +101,8 @@ static void refuse_event_words(const struct fields *fields)
 }
 
 /* Returns `tells` of the notifier. The bit of `deleted` says that the list was made at level 3: see notifier_events. */
-static int64_t read_events(const struct fields *fields)
+static int64_t read_events(const struct fields *fields, bool is_pagerduty)
 {
-    const bool is_pagerduty =
-        is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
     const cJSON *list = field_get(fields, "on");
     const int64_t events = list != NULL ? events_of_list(list, is_pagerduty) : default_events(is_pagerduty);
     if (events == 0) {
@@ -160,15 +158,19 @@ static void read_report(const struct fields *fields, struct job_rules *rules)
         field_refuse(fields, "report_at", "must be a time of day, such as \"07:30\"");
 }
 
-static void check_receiver(const struct fields *fields, const struct job_rules *rules)
+/* Takes the config of the parsed job, which is the same for each spelling. Returns false after a refusal. */
+static bool fit_to_receiver(const struct fields *fields, const cJSON *config, struct job_rules *rules)
 {
-    if (rules->report_days == 0 && (rules->tells >> EVENT_SUCCESS & 1) == 0)
-        return;
+    if (!is_for_pagerduty(config))
+        return true;
 
-    const cJSON *config = field_get(fields, field_get(fields, "webhook") != NULL ? "webhook" : "config");
+    rules->tells = read_events(fields, true);
+    if (rules->report_days == 0 && (rules->tells >> EVENT_SUCCESS & 1) == 0)
+        return true;
+
     const char *key = rules->report_days > 0 ? "report" : "on";
-    if (is_for_pagerduty(config))
-        field_refuse(fields, key, "PagerDuty would open an incident for each success or report; use another notifier");
+    field_refuse(fields, key, "PagerDuty would open an incident for each success or report; use another notifier");
+    return false;
 }
 
 /* --- the job --- */
@@ -332,13 +334,12 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
         field_errors_add(errors, "/name", "has at most %d bytes", NOTIFIER_NAME_MAX);
     refuse_job_fields(&fields);
     refuse_job_list(&fields);
-    struct job_rules rules = {.tells = read_events(&fields),
+    struct job_rules rules = {.tells = read_events(&fields, false),
                               .tells_output = field_bool(&fields, "output", false),
                               .skips_empty = field_bool(&fields, "skip_empty", false),
                               .tells_repeats = field_bool(&fields, "repeat", false),
                               .group_wait_ms = read_group_wait(&fields)};
     read_report(&fields, &rules);
-    check_receiver(&fields, &rules);
     if (errors->count > 0)
         return false;
     const enum defaults_era era = defaults_era_of(input);
@@ -358,6 +359,10 @@ bool notifier_document_parse(cJSON *input, const char *name, const cJSON *stored
     for_notifier.is_notifier = true;
     for_notifier.is_edited = era == DEFAULTS_EARLIER;
     bool done = job_document_parse(document.input, stored, &for_notifier, &document.job, ret_code, errors);
+    if (done && !fit_to_receiver(&fields, json_get(document.input, "config"), &rules)) {
+        *ret_code = STATUS_INVALID;
+        done = false;
+    }
     if (done) {
         rules.variables = document.job.spec.rules.variables;
         rules.notify_after_failures = document.job.spec.rules.notify_after_failures;

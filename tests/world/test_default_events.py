@@ -49,6 +49,18 @@ class Upgrade(PlanCase):
         self.node.clock.step(30)
         self.assertEqual([(path, event["event"]) for _, path, _, body in self.hook.received for event in json.loads(body)["events"]], [("/", "warning")])
 
+    def test_pagerduty_keeps_its_exception_in_each_spelling(self):
+        self.upgrade()
+        form = {"form": "pagerduty", "routing_key": "k"}
+        config = {"url": self.hook.url, **form}
+        spellings = ({"webhook": self.hook.url, **form}, {"webhook": config}, {"executor": "http", "config": config}, {"executor": "http", **config})
+        for i, fields in enumerate(spellings):
+            self.assertNotIn("nothing resolves", str(self.apply(source=f"git{i}", notifiers=[{"name": f"file{i}", **fields}])))
+            self.call("PUT", f"notifiers/api{i}", {**fields, "on": ["recommended"]})
+            for name in f"file{i}", f"api{i}":
+                self.assertEqual(self.notifiers()[name]["on"], [event for event in EARLIER if event != "approval"], fields)
+            self.assertIn("an incident for each success", str(self.node.put("/api/v1/notifiers/loud", {**fields, "on": ["success"]}).json))
+
     def test_a_later_choice_of_these_events_stays(self):
         self.upgrade()
         self.call("PUT", "notifiers/fewer", {"command": "true", "on": EARLIER})
