@@ -10,6 +10,8 @@
 
 #include "exec/attempt/jobs_file/echo.h"
 #include "exec/attempt/output_marks.h"
+#include "lib/base/cleanup.h"
+#include "lib/base/text/error_line.h"
 
 enum { DIGEST_SIZE = sizeof((struct run_report *)0)->output_digest };
 
@@ -34,6 +36,8 @@ struct capture {
     uint8_t digest[DIGEST_SIZE];
     struct output_marks marks; /* with offsets in all of the output */
     struct capture *recent;    /* of an open copy: a ring without a first part, under this lock. NULL: none */
+    char *error_line;          /* NULL: none */
+    struct buffer noted_head;  /* the head of the report, if it has a note with that line */
 };
 
 static EVP_MD *fetched;
@@ -96,6 +100,8 @@ void capture_unref(struct capture *capture)
     echo_free(capture->echo);
     output_marks_deinit(&capture->marks);
     buffer_deinit(&capture->kept);
+    free(capture->error_line);
+    buffer_deinit(&capture->noted_head);
     (void)pthread_mutex_destroy(&capture->lock);
     free(capture);
 }
@@ -522,7 +528,44 @@ static struct bytes last_bytes(const char *data, size_t size, size_t max)
     return (struct bytes){data + skip, size - skip};
 }
 
-void capture_report(const struct capture *capture, size_t replicated, bool stored, struct run_report *report)
+void capture_set_error_line(struct capture *capture, const char *line)
+{
+    (void)pthread_mutex_lock(&capture->lock);
+    free(capture->error_line);
+    capture->error_line = strdup(line);
+    (void)pthread_mutex_unlock(&capture->lock);
+}
+
+/* The masks may have held back the end of the output when the line was found, so the report can have more of it. */
+static bool shows_error_line(const struct run_report *report, const char *line)
+{
+    auto_buffer struct buffer ends = {.limit = report->output_head.size + GAP_LINE_MAX + report->output_tail.size};
+    buffer_append(&ends, report->output_head.data, report->output_head.size);
+    buffer_appendf(&ends, CAPTURE_GAP_LINE, UINT64_C(0));
+    buffer_append(&ends, report->output_tail.data, report->output_tail.size);
+
+    char found[ERROR_LINE_SIZE];
+    error_line_find(buffer_bytes(&ends), found);
+    return strncmp(found, line, strlen(line)) == 0;
+}
+
+static void note_error_line(struct capture *capture, size_t head_max, struct run_report *report)
+{
+    const size_t note_size = strlen("\n" ERROR_NOTE_BEGIN "]") + strlen(capture->error_line);
+    if (note_size > head_max || shows_error_line(report, capture->error_line))
+        return;
+
+    const struct bytes head = report->output_head;
+    struct buffer *noted = &capture->noted_head;
+    buffer_deinit(noted);
+    buffer_init(noted, head_max);
+    buffer_append(noted, head.data, utf8_cut(head.data, head.size, head_max - note_size));
+    buffer_appendf(noted, "\n" ERROR_NOTE_BEGIN "%s]", capture->error_line);
+    if (!noted->failed)
+        report->output_head = buffer_bytes(noted);
+}
+
+void capture_report(struct capture *capture, size_t replicated, bool stored, struct run_report *report)
 {
     struct bytes kept = buffer_bytes(&capture->kept);
     report->output_bytes = capture->total;
@@ -535,6 +578,8 @@ void capture_report(const struct capture *capture, size_t replicated, bool store
         report->output_head = (struct bytes){kept.data, first > half ? utf8_cut(kept.data, kept.size, half) : first};
         if (last > 0) /* without memory nothing is kept, and the data is NULL */
             report->output_tail = last_bytes((const char *)kept.data + kept.size - last, last, replicated - half);
+        if (capture->error_line != NULL)
+            note_error_line(capture, half, report);
     }
     if (stored || !report->output_truncated)
         memcpy(report->output_digest, capture->digest, DIGEST_SIZE);

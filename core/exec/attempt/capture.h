@@ -66,9 +66,12 @@ void capture_marks(struct capture *capture, struct buffer *out);
 /* The text; only after the close. */
 struct bytes capture_kept(const struct capture *capture);
 uint64_t capture_total(const struct capture *capture);
+/* Remembers the error line of a failure for the report. Without memory, it does nothing. [any] */
+void capture_set_error_line(struct capture *capture, const char *line);
 /* Sets the output fields of a report: together at most `replicated` bytes of head and tail, borrowed from the
- * capture. `stored` false: nothing else can be read later, so the digest stays zero. */
-void capture_report(const struct capture *capture, size_t replicated, bool stored, struct run_report *report);
+ * capture. If they do not show the error line, a note with it replaces the end of the head. `stored` false: nothing
+ * else can be read later, so the digest stays zero. */
+void capture_report(struct capture *capture, size_t replicated, bool stored, struct run_report *report);
 /* Whether the output is longer than `replicated` bytes. */
 bool capture_exceeds(const struct capture *capture, size_t replicated);
 /* Whether the text is UTF-8 without NUL, so that JSON can hold it unchanged. */

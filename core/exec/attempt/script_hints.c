@@ -414,6 +414,7 @@ void script_hash_failure(struct capture *output, struct reported_warning *ret)
 
     char cause[ERROR_LINE_SIZE];
     error_line_find(buffer_bytes(&text), cause);
+    capture_set_error_line(output, cause);
     ret->lines_hash = error_fingerprint(cause);
     ret->output_hash = output_fingerprint(buffer_bytes(&text));
 }

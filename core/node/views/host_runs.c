@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "node/views/result_description.h"
 #include "node/views/run_json.h"
 #include "state/hosts/match.h"
@@ -148,8 +149,10 @@ enum status hosts_read_failed_output(struct state_view *view, const struct id *e
         if (text.size == 0 || !run_status_is_failure((enum run_status)group.status))
             continue;
         has_output = !output_is_kept(text);
+        auto_buffer struct buffer whole = {.limit = ENTRY_SIZE_MAX};
+        output_group_text(&group, &whole);
         free(*ret);
-        *ret = strndup(text.data, text.size);
+        *ret = whole.failed ? NULL : strndup(whole.data, whole.size);
         status = *ret != NULL ? STATUS_OK : error_no_memory(err);
     }
     return rows_end(&rows, status);

@@ -16,6 +16,11 @@ static bool begins_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
+static char lower(char byte)
+{
+    return (char)(byte >= 'A' && byte <= 'Z' ? byte - 'A' + 'a' : byte);
+}
+
 /* --- lines --- */
 
 /* Moves the first line of `rest` to `ret`. A carriage return ends a line too, as in a progress bar. */
@@ -73,7 +78,7 @@ bool output_lines_next(struct output_lines *lines)
 /* --- the error line --- */
 
 /* A line replaces an earlier one of the same or a lower rank. */
-enum rank { RANK_PLAIN, RANK_ERROR_WORD, RANK_EXCEPTION };
+enum rank { RANK_PLAIN, RANK_CLOSING, RANK_BEFORE_CLOSING, RANK_ERROR_WORD, RANK_EXCEPTION };
 
 struct best_line {
     enum rank rank;
@@ -127,10 +132,76 @@ static enum rank rank_of(const char *line)
     return RANK_PLAIN;
 }
 
+/* Whether the line only says that there were errors. */
+static bool is_closing(const char *line)
+{
+    /* In lower case. "#" is a number, and "\n" is either end of the line. */
+    /* clang-format off */
+    static const char *const phrases[] = {
+        "previous error", "earlier error", "errors above", "error above", "above error", "see above",
+        "vorheriger fehler", "erreurs précédentes",
+        " # errors\n", " # errors.", "\n# errors\n", " error generated.", " errors generated.", " errors occurred\n",
+        "exit code #\n", "exit code #.\n", "exit status #\n", "exit status #.\n", "exited with code #\n",
+        "returned # exit status", "returned an error code (#)",
+        "error is not recoverable", "child returned status #", "\nrsync error: ",
+        "] error #\n", "] fehler #\n", "] erreur #\n", "build stopped: ", "\nbuild failed", "build failure\n",
+        "some index files failed to download", "unable to fetch some archives", "failed to push some refs",
+        "a complete log of this run", "background on this error"};
+    /* clang-format on */
+    char shape[OUTPUT_LINE_SIZE + 2] = "\n";
+    size_t size = 1;
+    while (*line != '\0') {
+        const size_t digits = strspn(line, DIGITS);
+        shape[size++] = (char)(digits > 0 ? '#' : lower(*line));
+        line += digits > 0 ? digits : 1;
+    }
+    shape[size] = '\n';
+
+    for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++)
+        if (strstr(shape, phrases[i]) != NULL)
+            return true;
+    return false;
+}
+
+/* Whether the line has the form in which programs complain, as in "gzip: stdin: not in gzip format". */
+static bool is_diagnostic(const char *line)
+{
+    const size_t name = strspn(line, "abcdefghijklmnopqrstuvwxyz" DIGITS "/._-");
+    return name > strspn(line, DIGITS) && begins_with(line + name, ": ") && !begins_with(line, "make: ");
+}
+
+/* Of several closing lines, the first is the nearest to the error. */
+static void offer_closing(struct best_line *best, const char *line, const char *previous)
+{
+    if (is_diagnostic(previous) && !is_closing(previous))
+        offer(best, RANK_BEFORE_CLOSING, previous);
+    else if (best->rank < RANK_CLOSING)
+        offer(best, RANK_CLOSING, line);
+}
+
+/* Finds the line that the run's machine has noted before the gap. */
+static bool find_note(struct bytes rest, char ret[ERROR_LINE_SIZE])
+{
+    while (rest.size > 0) {
+        char line[OUTPUT_LINE_SIZE];
+        take_line(&rest, line);
+        if (!begins_with(line, ERROR_NOTE_BEGIN) || line[strlen(line) - 1] != ']' || !begins_with_gap(rest))
+            continue;
+
+        const char *text = line + strlen(ERROR_NOTE_BEGIN);
+        (void)snprintf(ret, ERROR_LINE_SIZE, "%.*s", (int)utf8_cut(text, strlen(text) - 1, ERROR_LINE_SIZE - 1), text);
+        return true;
+    }
+    return false;
+}
+
 void error_line_find(struct bytes output, char ret[ERROR_LINE_SIZE])
 {
+    if (find_note(output, ret))
+        return;
+
     struct best_line best = {.text = ""};
-    char previous[OUTPUT_LINE_SIZE] = ""; /* "": it cannot be an exception */
+    char previous[OUTPUT_LINE_SIZE] = ""; /* "": it cannot be an exception, or the cause of a closing line */
     bool follows_frames = false;
 
     struct output_lines lines = {.rest = output};
@@ -140,7 +211,12 @@ void error_line_find(struct bytes output, char ret[ERROR_LINE_SIZE])
             offer(&best, RANK_EXCEPTION, previous);
 
         const bool may_be_exception = !lines.follows_gap && !is_indented(line);
-        offer(&best, follows_frames && may_be_exception ? RANK_EXCEPTION : rank_of(line), line);
+        const enum rank rank = follows_frames && may_be_exception ? RANK_EXCEPTION : rank_of(line);
+        const bool is_complaint = rank == RANK_ERROR_WORD || (rank == RANK_PLAIN && is_diagnostic(line));
+        if (is_complaint && is_closing(line))
+            offer_closing(&best, line, lines.follows_gap ? "" : previous);
+        else
+            offer(&best, rank, line);
 
         const bool continues_frames = follows_frames && is_indented(line) && !lines.follows_gap;
         follows_frames = continues_frames || is_frame_before_exception(line);
@@ -196,10 +272,8 @@ static bool is_listed(struct word word, const char *list)
         return false;
 
     char spaced[LISTED_WORD_MAX + sizeof "  "] = " ";
-    for (size_t i = 0; i < word.size; i++) {
-        const char byte = word.text[i];
-        spaced[1 + i] = (char)(byte >= 'A' && byte <= 'Z' ? byte - 'A' + 'a' : byte);
-    }
+    for (size_t i = 0; i < word.size; i++)
+        spaced[1 + i] = lower(word.text[i]);
     spaced[1 + word.size] = ' ';
     return strstr(list, spaced) != NULL;
 }
@@ -236,6 +310,47 @@ static bool is_id(struct word word, struct word before)
     return is_of_mktemp || (is_listed(before, " id ") && word.text[-1] == '=');
 }
 
+/* Whether the text before `end` ends with the whole word or words of `label`, which is in lower case. */
+static bool ends_with_label(const char *text, const char *end, const char *label)
+{
+    if ((size_t)(end - text) < strlen(label))
+        return false;
+
+    const char *begin = end - strlen(label);
+    for (size_t i = 0; label[i] != '\0'; i++)
+        if (lower(begin[i]) != label[i])
+            return false;
+    return begin == text || !is_word_byte(begin[-1]);
+}
+
+/* Whether this word of the text is the HTTP status of a failure. Exit codes are lower. */
+static bool is_http_status(const char *text, struct word word)
+{
+    if (word.size != strlen("500") || count_leading(word, DIGITS) != word.size || strchr("345", word.text[0]) == NULL)
+        return false;
+
+    const char *after = word.text + word.size;
+    if (begins_with(after, " Client Error") || begins_with(after, " Server Error") ||
+        begins_with(after, " error responses"))
+        return true;
+
+    const char *end = word.text;
+    while (end > text && strchr(" :=('\"", end[-1]) != NULL)
+        end--;
+    if (*end == ':' && after[0] == ' ' && after[1] >= 'a' && after[1] <= 'z')
+        return false; /* as in "status: 350 rows failed" */
+    if (end + 1 == word.text && after[0] == ':' && ends_with_label(text, end, "error"))
+        return true; /* wget */
+
+    static const char *const labels[] = {"returned error", "http",        "http/1.0",   "http/1.1",    "http/2",
+                                         "http/3",         "http error",  "httperror",  "http code",   "http_code",
+                                         "status",         "status code", "statuscode", "status_code", "response code"};
+    for (size_t i = 0; i < sizeof labels / sizeof *labels; i++)
+        if (ends_with_label(text, end, labels[i]))
+            return true;
+    return false;
+}
+
 /* Returns how many bytes of the word count, from its beginning. */
 static size_t lasting_size(struct word word, struct word before)
 {
@@ -261,7 +376,7 @@ uint32_t error_fingerprint(const char *text)
     uint64_t hash = 0;
     struct word before = {text, 0};
     for (struct word word = first_word(text); word.size > 0; word = first_word(word.text + word.size)) {
-        const size_t size = lasting_size(word, before);
+        const size_t size = is_http_status(text, word) ? word.size : lasting_size(word, before);
         if (size > 0)
             hash = hash64(hash, word.text, size);
         before = word;

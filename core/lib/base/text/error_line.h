@@ -19,11 +19,15 @@ struct output_lines {
 /* Moves to the next line. Returns false at the end. */
 bool output_lines_next(struct output_lines *lines);
 
-/* Writes the exception's line of the last traceback, or else the last line with an error word, or else the last line.
+/* If both ends of a long output do not show its error line, a note with that line and a "]" precedes the gap. */
+#define ERROR_NOTE_BEGIN "[chronos: error line: "
+
+/* Writes the line of that note, or else the exception's line of the last traceback, or else the last line with an error
+ * word, or else the last line. A line that only says that there were errors gives way to an earlier complaint.
  * "": the program has printed nothing. */
 void error_line_find(struct bytes output, char ret[ERROR_LINE_SIZE]);
 
-/* Returns a hash of the words in the text, without numbers, times and ids. It is never 0. */
+/* Returns a hash of the words in the text, without numbers, times and ids, but with an HTTP status. It is never 0. */
 uint32_t error_fingerprint(const char *text);
 /* Returns a hash of the fingerprints of all lines. Their order and repetitions do not count. It is never 0. */
 uint32_t output_fingerprint(struct bytes output);
