@@ -96,7 +96,8 @@ class RunsOut(Case):
         self.create("a", exclude=["holidays"], missed_run_policy="ignore")
         self.on_day(30)
         self.assertEqual((self.warnings(), len(self.sent())), ([("a", "holidays", False)], 1))
-        advice = re.search(r"chronosctl (calendar dismiss \w+)", self.out("status"))[1]
+        [advice] = re.findall(r"chronosctl (calendar dismiss \w+)", self.out("status"))
+        self.assertEqual("".join(message["text"] for message in self.messages()).count(advice), 1)
         for _ in range(2):
             self.out(*shlex.split(advice))
         self.out("calendar", "set", "holidays", "--add", "12-25")

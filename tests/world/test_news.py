@@ -112,7 +112,16 @@ class DifferentFailures(Case):
             self.scripted(name, **fields)
             for text in (UNKNOWN, f"read part 1000\n{UNKNOWN}", f"late\n{UNKNOWN}" if name == "line" else FULL):
                 self.ends(f"{PROGRESS}{text}\n{PROGRESS}", job=name)
-            self.assertEqual([event.get("count") for event in self.events() if event["job"] == name], [None, 3], name)
+            self.assertEqual([(event.get("count"), event["last_error"]) for event in self.events() if event["job"] == name],
+                             [(None, UNKNOWN), (3, UNKNOWN if name == "line" else FULL)], name)
+        self.assertCountEqual(self.problems("job_name", "last_error"), [*((name, FULL) for name in places), ("line", UNKNOWN)])
+
+    def test_the_exception_of_a_long_output_is_masked(self):
+        self.api("PUT", "/variables/KEY", {"value": "hunter2-hunter2", "secret": True})
+        self.scripted(env={"KEY": "${var:KEY}"})
+        self.ends(f'{PROGRESS}  File "a.py", line 1\nDataError: hunter2-hunter2\n[SQL: {"a, " * 300}]\n(Background on this error at: x)')
+        self.assertRegex(self.events()[0]["last_error"], r"^DataError: \S+$")
+        self.assertNotIn("hunter2", str((self.messages(), self.problems(), self.node.executions("sync"))))
 
     def test_waiting_failures_go_with_the_recovery_and_the_hour_outlasts_it(self):
         self.scripted()
@@ -300,7 +309,7 @@ class Counts(Case):
         self.hour()
         self.assertNotIn("recovered", [event["event"] for event in self.events()])
         self.play()
-        self.assertEqual(self.subjects()[-2:], ["extract (who=1) succeeded again", "load (who=1) succeeded again"])
+        self.assertEqual(self.subjects()[-2:], ["extract succeeded again", "load succeeded again"])
 
 
 class Subjects(Case):
@@ -314,10 +323,17 @@ class Subjects(Case):
         self.assertEqual(self.subjects(), ["web-1: sync printed: dump: Got error: 1045: Access denied", f"web-1: sync failed: {FULL}",
                                            "web-1: 1 job printed something, 1 job recovered"])
 
+    def test_a_success_that_is_sent_for_its_output_has_printed(self):
+        self.notifier("mail", on=["success"], skip_empty=True)
+        self.notifier("all", on=["success"])
+        self.scripted()
+        self.ends("dump: Access denied", 0)
+        self.assertEqual(self.subjects("mail") + self.subjects("all"), ["sync printed: dump: Access denied", "sync succeeded"])
+
     def test_a_line_without_a_run_names_the_machine_of_its_crontab(self):
         self.scripted(tags=IMPORTED, max_silence="1m")
         self.minutes(3)
-        self.assertRegex(self.subjects()[0], "^box1: sync had no success")
+        self.assertRegex(self.subjects()[0], "^box1: sync has done no work")
 
     def test_the_due_time_is_in_the_zone_of_the_job(self):
         self.script(FULL)

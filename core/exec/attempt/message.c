@@ -42,7 +42,7 @@ enum {
 #define OF_HOSTS "of_hosts"     /* stands for `held` of a problem that has no job */
 #define NOTIFIER "notifier"     /* these two stand for a trouble of another notifier, and for its end */
 #define NOTIFIER_ENDED "notifier_ended"
-#define PRINTED "printed" /* stands for `success` of a crontab line with output */
+#define PRINTED "printed" /* stands for a `success` that is sent for its output */
 
 /* In the order in which a message lists them. */
 static const struct {
@@ -172,11 +172,11 @@ static const char *machine_of(const cJSON *event)
     return is_crontab_line(event) && place != NULL ? place : "";
 }
 
-/* Under cron, output means "look at this", whatever the exit code is. */
+/* Under cron, output means "look at this", whatever the exit code is. So it does to a notifier with `skip_empty`. */
 static bool has_only_printed(const cJSON *event)
 {
-    return is_crontab_line(event) && json_has_string(event, "event", "success") &&
-           json_get_text(event, "output")[0] != '\0';
+    const bool is_about_output = is_crontab_line(event) || json_has_true(event, "is_for_output");
+    return is_about_output && json_has_string(event, "event", "success") && json_get_text(event, "output")[0] != '\0';
 }
 
 /* The number of failed items or sets for which the event stands; 0: it is about one run. */
@@ -599,12 +599,13 @@ static void append_machines(struct buffer *subject, const cJSON *events)
     buffer_append_string(subject, ": ");
 }
 
-/* The subject of a crontab line quotes the output that its message has. */
+/* The subject of a crontab line, or of a run that has only printed, quotes the output that its message has. */
 static void append_single_subject(struct buffer *subject, const cJSON *event)
 {
     char line[ERROR_LINE_SIZE];
     const char *output = json_get_text(event, has_only_printed(event) ? "output" : "last_error");
-    error_line_find((struct bytes){output, is_crontab_line(event) ? strlen(output) : 0}, line);
+    const bool quotes = is_crontab_line(event) || has_only_printed(event);
+    error_line_find((struct bytes){output, quotes ? strlen(output) : 0}, line);
 
     if (is_test(event)) {
         buffer_append_string(subject, "Test of the notifier: this is a sample alert");
@@ -766,6 +767,10 @@ static void append_cron_line(struct buffer *out, const cJSON *event, const char 
 /* The kind of a warning, and how to accept it. */
 static void append_warning(struct buffer *out, const cJSON *event, const char *indent)
 {
+    if (is_about_calendar(event))
+        buffer_appendf(out, "%sIf no date is missing: chronosctl calendar dismiss %s\n", indent,
+                       json_get_text(event, "about"));
+
     const char *id = json_get_string(event, "warning_id");
     if (id == NULL)
         return;

@@ -2,9 +2,26 @@
 #include "state/problems/news.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "state/jobs/selection.h"
+#include "state/sources/jobs_file.h"
 #include "state/state_internal.h"
+
+static bool has_text(struct bytes document, const char *member, const char *text)
+{
+    const struct bytes value = document_member_text(document, member);
+    return value.size == strlen(text) && memcmp(value.data, text, value.size) == 0;
+}
+
+/* The lines of chronos --jobs have no mark, because nodes of all releases compare their jobs. But they all have these
+ * policies of cron (lib/crontab/standalone/jobs.c). */
+static bool is_line_of_jobs_file(struct bytes document)
+{
+    return jobs_file_has_placed(document) && has_text(document, "timeout", "365d") &&
+           has_text(document, "catchup_window", "5m") && has_text(document, "on_node_loss", "fail") &&
+           has_text(document, "missed_run_policy", "execute_one");
+}
 
 enum status state_job_is_crontab_line(struct state_view *view, uint64_t serial, bool *ret,
                                       char ret_machine[NODE_HOST_NAME_SIZE], struct error *err)
@@ -19,7 +36,8 @@ enum status state_job_is_crontab_line(struct state_view *view, uint64_t serial, 
     const bool is_imported = tags.size > 0 && document_member(tags, "crontab-line").size > 0;
     const struct bytes machine = is_imported ? document_member_text(tags, "crontab") : (struct bytes){NULL, 0};
 
-    *ret = is_imported || spec.rules.cron_entry.size > 0 || spec.rules.watched != 0;
+    *ret =
+        is_imported || spec.rules.cron_entry.size > 0 || spec.rules.watched != 0 || is_line_of_jobs_file(job.document);
     if (ret_machine != NULL)
         (void)snprintf(ret_machine, NODE_HOST_NAME_SIZE, "%.*s", (int)machine.size,
                        machine.size > 0 ? (const char *)machine.data : "");

@@ -25,8 +25,8 @@ struct news_times {
     int64_t count_ms;   /* the number of failed items */
 };
 
-/* Sets whether the job is an imported, adopted or watched crontab line. `ret_machine` may be NULL; it gets the host
- * name of the machine from which the line was imported, or "". NOT_FOUND: the job is deleted. */
+/* Sets whether the job is a crontab line: imported, adopted, watched or of --jobs. `ret_machine` may be NULL; it gets
+ * the host name of the machine from which the line was imported, or "". NOT_FOUND: the job is deleted. */
 must_use enum status state_job_is_crontab_line(struct state_view *view, uint64_t serial, bool *ret,
                                                char ret_machine[NODE_HOST_NAME_SIZE], struct error *err);
 

@@ -1,5 +1,6 @@
 # ctest: tier=ci once sanitized
 """chronos --jobs in place of a container's cron: users, zones, the log, edits, the stop, the port, and validate."""
+import json
 import os
 import re
 import shutil
@@ -31,6 +32,21 @@ class Case(TestCase):
 
     def logged(self, node, pattern):
         return wait_for(lambda: re.search(pattern, node.log()), pattern)
+
+
+class Alerts(Case):
+    def test_a_line_has_the_rules_of_crontab_lines(self):
+        hook = self.enterContext(Receiver())
+        alerts = f"""notifiers: [{{name: all, webhook: "{hook.url}", "on": [failed, success], output: true, group_wait: 0s}}]
+jobs: [{{name: plain, schedule: "@manually", command: echo hi}}]"""
+        node = self.make(f"{RARE} echo Access denied\n{RARE} cat text; echo error: bad; exit 1\n", files={"alerts.yaml": alerts},
+                         arguments=["--jobs", "alerts.yaml"]).start()
+        for count, (job, text) in enumerate((("plain", ""), ("echo", ""), ("cat", "odd\n"), ("cat", "late\n")), 1):
+            (node.work / "text").write_text(text)
+            node.output(job)
+            wait_for(lambda count=count: len(hook.received) == count, "the message")
+        self.assertRegex("\n".join(json.loads(request[-1])["subject"] for request in hook.received),
+                         r"^plain succeeded\n(\S+): echo\S+ printed: Access denied\n\1: cat\S+ failed: error: bad\n\1: cat.* another way.*: late$")
 
 
 class Users(Case):

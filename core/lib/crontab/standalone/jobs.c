@@ -441,7 +441,8 @@ bool crontab_job_is_at_start(const cJSON *job)
 
 static enum status write_job(const struct reading *r, const struct cron_timing *timing, const struct cron_entry *entry)
 {
-    /* Neither program has a timeout or retries. The window covers the restart of a container. */
+    /* Neither program has a timeout or retries. The window covers the restart of a container.
+     * state/problems/news.c knows a line by these values. */
     static const char policies[] = ",\"timeout\":\"365d\",\"on_node_loss\":\"fail\",\"missed_run_policy\":"
                                    "\"execute_one\",\"catchup_window\":\"5m\",\"retry_policy\":{\"max_attempts\":1}";
     auto_buffer struct buffer name = {.limit = JOB_NAME_MAX};

@@ -212,6 +212,8 @@ static enum status write_news(struct apply *a, struct json_writer *w, const stru
         TRY(or_absent(state_job_is_crontab_line(&a->view, serial, &is_crontab_line, machine, a->err)));
     if (is_crontab_line)
         json_member_string(w, "crontab", machine);
+    if (event->kind == EVENT_SUCCESS && notifier->rules.skips_empty)
+        json_member_bool(w, "is_for_output", true);
 
     if (event->failed_items > 0) {
         struct job_spec spec = {.serial = 0};

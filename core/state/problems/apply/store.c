@@ -275,6 +275,20 @@ static enum status find_ended_troubles(struct job_problems *p, struct health_row
     return STATUS_OK;
 }
 
+/* A success ends the alert of all items or sets, so the name of the last one would say too little. */
+static enum status forget_last_part(struct job_problems *p)
+{
+    const bool is_success = p->a->dismissal == NULL && p->recovery.error.size == 0;
+    if (!is_success || p->closed_values == 0 || !has_rule(p->a, RULE_TRUE_COUNTS))
+        return STATUS_OK;
+
+    struct job_spec spec = {.serial = 0};
+    TRY(or_absent(load_spec(p->a, p->serial, &spec)));
+    if (spec.rules.depends_count > 0 || spec.rules.set_count > 0)
+        p->about[0] = '\0';
+    return STATUS_OK;
+}
+
 static enum status tell_recovery(struct job_problems *p, const struct health_row *health, int64_t ended)
 {
     struct event_row event = p->recovery;
@@ -285,6 +299,7 @@ static enum status tell_recovery(struct job_problems *p, const struct health_row
     }
     if (event.closes == 0 || p->a->state->work.notifier_count == 0)
         return STATUS_OK;
+    TRY(forget_last_part(p));
     event.kind = EVENT_RECOVERED;
     event.serial = (int64_t)p->serial;
     event.at_ms = p->a->wall_ms;

@@ -59,9 +59,8 @@ static struct early_warning describe_calendar(const struct named_calendar *calen
         (void)snprintf(
             warning.cause, sizeof warning.cause,
             "its last listed date is %s, and only the dates of rules follow; import a newer file, or add dates "
-            "with `chronosctl calendar set %s --add DATE`; if no date is missing, run `chronosctl calendar "
-            "dismiss %s`",
-            calendar->end.date, calendar->name, calendar->name);
+            "with `chronosctl calendar set %s --add DATE`",
+            calendar->end.date, calendar->name);
         return warning;
     }
 
