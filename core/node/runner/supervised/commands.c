@@ -132,8 +132,8 @@ void supervised_take_report(struct runner *runner, struct attempt *attempt)
 }
 
 /* `capture` is closed; NULL: there is no output. */
-static void end_as_lost(struct runner *runner, struct attempt *attempt, const struct capture *capture,
-                        enum reason reason, const char *error)
+static void end_as_lost(struct runner *runner, struct attempt *attempt, struct capture *capture, enum reason reason,
+                        const char *error)
 {
     const int64_t started_ms = attempts_times(&runner->attempts, attempt).started_ms;
     struct run_report report = {.execution = attempt->execution,
