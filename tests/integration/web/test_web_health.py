@@ -60,7 +60,7 @@ class Health(PageCase):
             clock.step_until(lambda: node.get("/api/v1/attention").json.get("early_warnings", [{}])[0].get("ended"), "the warning", 15)
             self.show(node).sees(r"(?s)1 job has ended.*\na has ended: the calendar paydays")
             self.assertNotRegex(self.browser.text(), r"\blate\b|cannot start")
-            self.browser.press("Open paydays")
+            self.browser.press("a")
             self.browser.sees(r"Calendars\s+paydays")
             self.go("jobs?state=attention")
             self.browser.sees(r"\na\s+ended")

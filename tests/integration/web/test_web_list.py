@@ -92,8 +92,8 @@ class List(PageCase):
 
             wait_for(has_all_warnings, "three warnings")
             page = self.show(node)
-            page.sees(r"on chronos-\d, chronos-\d, chronos-\d: ")
-            self.assertEqual(page.script("return document.querySelectorAll('.within li').length"), 1)
+            page.sees(r"on chronos-\d: .*Also on chronos-\d, chronos-\d")
+            self.assertEqual(page.text().count("backup cannot start"), 1)
 
 
 if __name__ == "__main__":
