@@ -234,6 +234,12 @@ class OneNode(CtlCase):
         self.assertRegex(out, "^hello\n.* ended .*\n  failed")
         self.assertEqual(self.out("job", "list", "-o", "name"), "")
 
+    def test_a_trial_is_the_first_request_of_a_new_node(self):
+        for _ in range(5):
+            with Node() as node:
+                trial = node.post("/api/v1/jobs:try", {"name": "first", "schedule": "@daily", "command": "true"})
+                self.assertIn("id", trial.json)
+
     def timeout_of(self, **job):
         return self.node.ended(self.node.post("/api/v1/jobs:try", {"name": "slow", "schedule": "@daily", **job}).json["id"])["error"]
 

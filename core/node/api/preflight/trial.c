@@ -284,6 +284,18 @@ static void choice_deinit(struct choice *choice)
     buffer_deinit(&choice->missing);
 }
 
+/* A new node is ready a moment before the state has it. */
+static enum status read_is_registered(const struct edit *edit, bool *ret, struct error *err)
+{
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(edit_state(edit), &view, err));
+
+    struct node_row node;
+    const enum status status = state_get_node(&view, cluster_node_id(edit->change.api->config.cluster), &node, err);
+    *ret = status == STATUS_OK;
+    return or_absent(status);
+}
+
 static bool is_paused(const struct change *change, const struct job_current *saved)
 {
     int64_t until_ms;
@@ -304,6 +316,12 @@ static enum status build_trial(struct edit *edit, const struct job_current *save
     auto_json cJSON *input = NULL;
     TRY(check_definition(definition, err));
     TRY(check_choice(trial, saved, err));
+
+    bool is_registered = false;
+    TRY(read_is_registered(edit, &is_registered, err));
+    if (!is_registered)
+        return change_wait(&edit->change, err);
+
     TRY(choose_places(trial, definition, &choice, err));
     TRY(choose_home(trial, saved, definition, &choice, err));
     TRY(make_input(definition, &choice, &input, err));
