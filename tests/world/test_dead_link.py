@@ -50,7 +50,9 @@ class DeadLink(TestCase):
         story = [(17, "assigned"), (21, "cut"), (31, "autonomous"), (52, "assigned"), (65, "autonomous"), (73, "heal")]
         for later in [], [(100, "assigned"), (110, "autonomous")]:
             undone = self.play(story + later, concurrency="allow")
-            self.assertEqual({work: answer["reason"] for work, answer in undone.items()}, {("web-2", 35): "missed"})
+            # A round gives up its wait for a report. The agent dials again after a random delay, so that may hit the next due time too.
+            missed = {("web-2", 35): "missed"}
+            self.assertIn({work: answer["reason"] for work, answer in undone.items()}, (missed, {**missed, ("web-2", 40): "missed"}))
 
     def test_seeded_stories(self):
         first = int(os.environ.get("CHRONOS_TEST_SEED", 1))

@@ -29,8 +29,7 @@ class Case(on_call.Case):
     def setUp(self):
         super().setUp()
         self.out("notifier", "delete", "chat")
-        events, calm = re.findall(r"notifier set mail (--on \S+|--notify-after.*)", GUIDE.read_text())[:2]
-        self.flags = shlex.split(f"{events} {calm}")
+        self.flags = shlex.split(re.findall(r"notifier set mail (--notify-after.*)", GUIDE.read_text())[0])
         self.out("notifier", "set", "mail", "--webhook", self.hook.url + "/mail", *self.flags)
 
 
