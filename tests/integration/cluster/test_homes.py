@@ -186,7 +186,7 @@ class HomeTest(TestCase):
 
     def test_a_job_for_all_nodes_names_those_that_it_leaves_out(self):
         def notes():
-            return [one["text"].removeprefix("each ") for one in of_kind(self.leader, "left_out")]
+            return [one["text"].split(" ", 1)[1] for one in of_kind(self.leader, "left_out")]
         create(self.leader, "each", placement="all")
         self.drain(self.third)
         self.assertEqual([run(self.leader, "each")["placement_note"], *notes()], ["left out chronos-3, which was drained"] * 2)

@@ -325,7 +325,7 @@ static int create_planned(const struct machine *machine, const cJSON *notifier)
         "notifier", "set", name, "--executor=shell", "--config", config.data, "--on=recommended,success",
         "--skip-empty", "--last-lines", mail_tag, mailto != NULL ? mailto_tag : NULL, NULL};
     const char *const for_cluster[] = {
-        "notifier", "set", name, "--executor=shell", "--config", config.data, "--tag", CLUSTER_TAG,
+        "notifier", "set", name, "--executor=shell", "--config", config.data, "--tag", (CLUSTER_TAG),
         "--description", CLUSTER_MAIL, NULL};
     /* clang-format on */
     auto_child struct child creation =

@@ -34,8 +34,10 @@ static enum status add_output(const struct search *search, struct mail_output **
     struct mail_outputs *outputs = search->outputs;
     if (outputs->count == MAIL_OUTPUTS_MAX)
         return STATUS_TOO_MANY;
-    if (!ARRAY_RESIZE(&outputs->items, outputs->count + 1))
-        return error_no_memory(search->err);
+    if (!ARRAY_RESIZE(&outputs->items, outputs->count + 1)) {
+        (void)error_no_memory(search->err); /* The analyzer cannot see that it returns an error. */
+        return STATUS_NO_MEMORY;
+    }
 
     *ret = &outputs->items[outputs->count++];
     **ret = (struct mail_output){
