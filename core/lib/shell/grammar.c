@@ -341,6 +341,8 @@ static enum status parse_pipeline(struct parser *p)
     const int outer = p->negations;
     while (take(p, " ! ") || take_time_keyword(p))
         p->negations += p->at[-1].text[0] == '!';
+    if (script_skip_newlines(p->at) != p->at)
+        return fail_unexpected(p); /* A line may end after "|", but not after "!". */
 
     do {
         skip_newlines(p);
