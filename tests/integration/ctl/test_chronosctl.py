@@ -226,7 +226,7 @@ class Jobs(CtlCase):
 
     def test_warnings(self):
         """Each command prints warnings once, on standard error, and does not send them back as a change."""
-        warning = "advice: runs every second of each matching minute"
+        advice = "runs every second of each matching minute"
         flags = ["--name", "a", "--schedule", "* * * * * *", "--command", "true", "--disabled"]
         text = "{name: %s, schedule: '* * * * * *', command: echo %s, enabled: false}\n"
         for words, more in ((["job", "create", *flags, "--dry-run"], {}), (["job", "create", *flags], {}),
@@ -240,7 +240,8 @@ class Jobs(CtlCase):
                             (["job", "import", "-f", "-", "--on-conflict", "replace"], {"stdin": text % ("d", 2)})):
             with self.subTest(words=words):
                 out, err = self.ctl(*words, **more)
-                self.assertEqual((err.count(warning), out.count("warning")), (1, 0), (out, err))
+                level = "warning" if words[1] in ("apply", "import") else "advice"  # a plan has the levels of --fail-on
+                self.assertEqual((err.count(f"{level}: {advice}"), out.count(level)), (1, 0), (out, err))
         answer = self.out("job", "update", "a", "--description", "e", "-o", "json")
         self.assertIn('"warnings"', answer)
         self.assertEqual(self.ctl("job", "import", "-f", "-", stdin=answer), ("standard input: job \"a\": unchanged\n1 job: 1 unchanged\n", ""))
