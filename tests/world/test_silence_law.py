@@ -11,12 +11,13 @@ from support import simulation
 from support.work_law.silence import SHAPES, Story
 
 SEEDS = 2 * len(SHAPES)
+KEPT_SEEDS = (700191783,)  # work ends at the moment at which the silence begins
 
 
 class SilenceLaw(unittest.TestCase):
     def test_a_job_is_silent_exactly_when_it_lacks_work_that_was_due(self):
         first, silences = int(os.environ.get("CHRONOS_TEST_SEED", 1)), 0
-        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))):
+        for seed in (*range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))), *KEPT_SEEDS):
             simulation.SEED = seed
             with Story(seed) as story:
                 try:

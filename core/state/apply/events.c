@@ -226,6 +226,8 @@ static enum status note_silent(struct apply *a, const struct note *note)
     if (!status)
         status = load_tally(a, note->serial, &tally);
     bool is_due = !status && spec.enabled && spec.rules.max_silence_ms > 0 && !tally.is_silent;
+    if (is_due && has_rule(a, RULE_SILENCE_OF_WORK)) /* Work may have ended since the leader decided. */
+        is_due = a->now_ms - tally.since_ms >= spec.rules.max_silence_ms;
     if (status == STATUS_NOT_FOUND || (!status && !is_due)) {
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
