@@ -132,7 +132,7 @@ def status(options: argparse.Namespace, program: Path) -> Figures:
             begin = time.perf_counter()
             said = subprocess.run(command, capture_output=True, text=True, check=True).stdout
             times.append(1000 * (time.perf_counter() - begin))
-        if not said.startswith(f"{len(failing)} problem"):
+        if f"{len(failing)} problem" not in said:
             raise BenchError(f"status says: {said[:200]}")
     return {"ms": median(times[1:]), "first_ms": times[0]}
 

@@ -52,7 +52,7 @@ class Guide(CtlCase):
         self.commit(report)
         by_hand = GUIDE["Stop or edit a job by hand"]
         self.type(by_hand["job disable"], ROOT_TOKEN)
-        self.assertRegex(self.type(by_hand["job update"], ROOT_TOKEN), r"job +report +infra .* root")
+        self.assertRegex(self.type(by_hand["job update"], ROOT_TOKEN), r"report differs from its source: it was edited by root .* infra")
         self.type(deployment, deploy)
         self.assertEqual((self.job("report")["enabled"], self.job("report")["timeout"]), (False, first["timeout"]))
 
