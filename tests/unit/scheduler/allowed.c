@@ -136,7 +136,9 @@ static int64_t delay_of(const struct sim_job *job, int64_t due_time_ms)
     bool has_next = schedule_next(job->schedule, due_time_ms, &next_ms) && allowed_due_time(job, next_ms);
     if (has_next && next_ms - due_time_ms < most_ms)
         most_ms = next_ms - due_time_ms;
-    return most_ms == 0
+    if (job->rules.end_ms > 0 && job->rules.end_ms - due_time_ms < most_ms) /* no delay reaches beyond `end_at` */
+        most_ms = job->rules.end_ms - due_time_ms;
+    return most_ms <= 0
                ? 0
                : (int64_t)(hash64((uint64_t)due_time_ms, job->id.bytes, sizeof job->id.bytes) % (uint64_t)most_ms);
 }

@@ -298,6 +298,10 @@ static void what_only_a_clock_tells_is_noted_once(void **state)
     assert_int_equal(finish(f, &run, RUN_SUCCESS).status, STATUS_OK);
     struct buffer command = command_buffer();
     note_encode(&notes[1], 1, &command);
+    assert_int_equal(fixture_apply(f, &command).status, STATUS_STALE); /* the leader had not seen the success */
+    f->now_ms += 1000;
+    command = command_buffer();
+    note_encode(&notes[1], 1, &command);
     assert_int_equal(fixture_apply(f, &command).status, STATUS_OK); /* silent again, since that success */
 }
 
