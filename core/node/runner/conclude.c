@@ -59,16 +59,18 @@ static cJSON *command_of_program(const struct attempt *attempt)
     return command;
 }
 
+static void keep_command(const struct runner *runner, struct attempt *attempt)
+{
+    const bool is_wanted = runner->sandbox != NULL && attempt->command == NULL;
+    if (is_wanted && attempt->job != NULL)
+        attempt->command = is_of_program(attempt) ? command_of_program(attempt) : command_of_attempt(attempt);
+}
+
 /* The dispatcher has finished with the attempt. */
 static void leave_dispatcher(const struct runner *runner, struct attempt *attempt)
 {
     attempt->in_dispatcher = false;
-    if (runner->sandbox != NULL && attempt->job != NULL) {
-        if (!is_of_program(attempt))
-            attempt->command = command_of_attempt(attempt);
-        else
-            attempt->command = command_of_program(attempt);
-    }
+    keep_command(runner, attempt);
     job_unref(attempt->job);
     attempt->job = NULL;
     buffer_deinit(&attempt->variables);
@@ -146,6 +148,8 @@ static void name_sandbox(struct runner *runner, struct attempt *attempt, struct 
         return;
     if (!executor_runs_commands(dispatcher_component(attempt->dispatcher)))
         return;
+
+    keep_command(runner, attempt); /* A quick command can end before start() has returned. */
 
     struct run_report *report = &attempt->report;
     const struct bytes output = capture != NULL ? capture_kept(capture) : (struct bytes){NULL, 0};
