@@ -1,6 +1,8 @@
 # ctest: tier=ci timeout=300
 """Stored output is freed with its runs, and gives way on a low disk."""
 import itertools
+import os
+import signal
 import unittest
 
 from support.clock import Clock
@@ -36,6 +38,15 @@ class OutputSpace(DiskCase):
     def output_problems(self):
         return [problem for problem in self.node.get("/api/v1/problems").json["problems"] if problem["kind"] == "node_output"]
 
+    def fill_at_once(self, leave):
+        """While the ballast grows, there is a moment in which deleting output would help. The node must not see it."""
+        self.node.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.node.process.pid, os.WSTOPPED)
+        try:
+            return self.fill(self.node, leave)
+        finally:
+            self.node.process.send_signal(signal.SIGCONT)
+
     def test_the_oldest_gives_way(self):
         rare, failure = self.run_loudly("rare"), self.run_loudly("loud", code=1)
         runs = [self.run_loudly("loud") for _ in range(110)]  # each is an edit, and together they exceed the disk
@@ -46,7 +57,7 @@ class OutputSpace(DiskCase):
     def test_nothing_is_deleted_in_vain(self):
         runs = [self.run_loudly("loud") for _ in range(3)]
         wait_for(lambda: len(self.files()) == 3, "the files")
-        ballast = self.fill(self.node, leave=3 * MIB)  # below 2 MiB, the disk is critical
+        ballast = self.fill_at_once(leave=3 * MIB)  # below 2 MiB, the disk is critical
         self.disk_state(self.node, 1)
         self.assertEqual(self.node.stop(), 0)
         self.node.start()  # it looks at its output when it starts
