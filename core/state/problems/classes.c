@@ -74,6 +74,7 @@ enum reason_class reason_class(enum reason reason)
     case REASON_APPROVAL_TIMEOUT:
     case REASON_VALUES_DIFFER:
     case REASON_MERGED:
+    case REASON_NO_BUSINESS_DAY:
     /* Runs wait for these, and do not end with them. */
     case REASON_WAITING:
     case REASON_RETRY:

@@ -123,7 +123,8 @@ enum {
     X(EXCLUDED_HOURS, "excluded_hours", "The calendars of the job exclude this hour, so the run starts later.")        \
     X(LATE_ORDER, "late_order",                                                                                        \
       "The run is late, and waits for the late commands that were due before it, for at most an hour.")                \
-    X(MERGED, "merged", "The calendars of the job have moved this due time onto another one, which has got the run.")
+    X(MERGED, "merged", "The calendars of the job have moved this due time onto another one, which has got the run.")  \
+    X(NO_BUSINESS_DAY, "no_business_day", "The month has fewer business days than the schedule counts.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")
