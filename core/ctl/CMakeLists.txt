@@ -8,12 +8,6 @@ add_custom_command(OUTPUT ${SCHEMA_SOURCE}
 add_subdirectory(${PROJECT_SOURCE_DIR}/plugins/offline ${PROJECT_BINARY_DIR}/plugins/offline)
 chronos_module(ctl EXCEPT main.c GENERATED ${SCHEMA_SOURCE} USES chronos_sandbox chronos_base chronos_auth chronos_schedule chronos_crontab chronos_yaml
   chronos_state chronos_model chronos_isolation chronos_program chronos_offline PkgConfig::YAML PkgConfig::CURL)
-if(ICAL_FOUND)
-  set_source_files_properties(calendar/icalendar_rule.c PROPERTIES COMPILE_DEFINITIONS CHRONOS_HAS_LIBICAL INCLUDE_DIRECTORIES "${ICAL_INCLUDE_DIRS}")
-  target_link_libraries(chronos_ctl PUBLIC ${CMAKE_DL_LIBS})
-else()
-  message(WARNING "libical 3 is missing: chronosctl will refuse iCalendar files with rules other than plain yearly ones")
-endif()
 if(IS_ABSOLUTE "${CMAKE_INSTALL_SYSCONFDIR}") # otherwise token_file.c finds it from the program
   set_source_files_properties(client/token_file.c PROPERTIES COMPILE_DEFINITIONS "CHRONOS_SYSCONFDIR=\"${CMAKE_INSTALL_SYSCONFDIR}\"")
 endif()

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "check.h"
-#include "ctl/calendar/calendar.h"
-#include "ctl/calendar/entries.h"
-#include "ctl/calendar/icalendar_file.h"
+#include "model/holidays/calendar.h"
+#include "model/holidays/entries.h"
+#include "model/holidays/icalendar_file.h"
 #include "lib/base/encoding.h"
 #include "lib/schedule/calendar.h"
 
@@ -19,7 +19,7 @@ static enum status expand(const struct ics_rule *rule, struct buffer *out_days, 
 
 static void check_word(const char *word)
 {
-    const struct calendar_words words = {.list = &word, .count = 1, .timezone = "UTC"};
+    const struct calendar_words words = {.list = &word, .count = 1};
     cJSON *document = cJSON_CreateObject();
     struct calendar *calendar = NULL;
     struct error err;
@@ -31,8 +31,10 @@ static void check_word(const char *word)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const struct icalendar_options options = {"file", size % 2 ? "Europe/Berlin" : NULL, INT64_C(1781049600000),
-                                              expand};
+    struct holiday_selection selection = {.names.limit = HOLIDAY_NAMES_BYTES_MAX,
+                                          .omit = {{"x"}, .count = size % 3 == 0}};
+    const struct icalendar_options options = {"file", size % 2 ? "Europe/Berlin" : NULL, INT64_C(1781049600000), expand,
+                                              &selection};
     const struct bytes text = {data, size};
     if (!calendar_file_detect(text))
         return 0;
@@ -47,6 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         cJSON_ArrayForEach(word, words)
             check_word(word->valuestring);
     buffer_deinit(&notes);
+    buffer_deinit(&selection.names);
     cJSON_Delete(words);
     return 0;
 }

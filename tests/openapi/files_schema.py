@@ -75,6 +75,17 @@ def loosen_job(types):
     types["NewJob"]["patternProperties"].update(SHARED_PARTS)
 
 
+def loosen_calendar(schema):
+    text = {"type": "string", "minLength": 1}
+    for name, description in (("file", "Files of holidays beside this file: iCalendar, CSV, or a list of days."),
+                              ("pick", "Takes only the days of `file` whose name or category contains one of these texts."),
+                              ("omit", "Leaves out the days of `file` whose name or category contains one of these texts.")):
+        schema["properties"][name] = {"description": description, "anyOf": [text, {"type": "array", "maxItems": 64, "items": text}]}
+    weekday = "([Ss][Uu][Nn]|[Mm][Oo][Nn]|[Tt][Uu][Ee]|[Ww][Ee][Dd]|[Tt][Hh][Uu]|[Ff][Rr][Ii]|[Ss][Aa][Tt])"
+    hours = "[0-9]{2}:[0-9:]+-[0-9]{2}:[0-9:]+"
+    schema["properties"]["days"]["items"]["pattern"] += f"|^{weekday}([,-]{weekday})*( {hours})?$|^{hours}$"
+
+
 def name_resources(types):
     """In a request, the path has the name. An export also has the members of an answer."""
     for kind in LISTS.values():
@@ -103,6 +114,7 @@ def make(document):
         if "x-executor" in schema:
             loosen_option(types[name])
     loosen_job(types)
+    loosen_calendar(types["NewCalendar"])
     name_resources(types)
     types["OtherExecutor"] = {"$comment": "chronosctl schema --executor adds to this list", "anyOf": [False]}
     types["Lists"] = {"type": "object", "additionalProperties": False, "patternProperties": {**SHARED_PARTS, "^next_cursor$": {}},

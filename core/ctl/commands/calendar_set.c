@@ -4,9 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ctl/calendar/calendar.h"
-#include "ctl/calendar/entries.h"
+#include "ctl/arguments/when.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/calendar/names.h"
 #include "ctl/commands/resource_set.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
@@ -15,8 +15,12 @@
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
 #include "lib/schedule/calendar_end.h"
+#include "model/holidays/calendar.h"
+#include "model/holidays/entries.h"
+#include "model/holidays/in_job_file.h"
 
-enum { MORE_SIZE = 128, CALENDAR_FILE_SIZE_MAX = 16 << 20 };
+enum { MORE_SIZE = 128 };
+static_assert((int)ICS_TIMER_EXIT_CODE == (int)EXIT_CODE_USAGE, "a file that takes too long is a wrong file");
 
 static bool put_timezone(const struct arguments *arguments, cJSON *calendar)
 {
@@ -32,17 +36,22 @@ static const char *timezone_of(const struct arguments *arguments, const cJSON *c
     return given != NULL ? given : json_get_string(calendar, "timezone");
 }
 
-static int store_words(struct invocation *invocation, const char *etag, cJSON *calendar, const char *const *list,
-                       size_t count)
+/* `words` is a list of entries. */
+static int store_words(struct invocation *invocation, const char *etag, cJSON *calendar, const cJSON *words)
 {
     const struct arguments *arguments = &invocation->arguments;
-    const struct calendar_words words = {list, count, timezone_of(arguments, calendar), invocation->now_ms};
-    char more[MORE_SIZE];
+    const bool adds = words->child == NULL || arguments_switch(arguments, "add", false);
+    struct when_zone zone;
     struct error err;
-    if (count > 0 && calendar_put_entries(calendar, &words, arguments_switch(arguments, "add", false), &err))
+    when_zone_open(timezone_of(arguments, calendar), &zone);
+    const enum status status = calendar_put_list(calendar, words, zone.zone, invocation->now_ms, adds, &err);
+    when_zone_close(&zone);
+    if (status != STATUS_OK)
         return complain_usage("%s", err.message);
     if (!put_timezone(arguments, calendar))
         return complain_no_memory();
+
+    char more[MORE_SIZE];
     calendar_describe(calendar, more, sizeof more);
     return resource_store(invocation, KIND_CALENDAR, arguments->operands[0], etag, calendar, more);
 }
@@ -50,16 +59,8 @@ static int store_words(struct invocation *invocation, const char *etag, cJSON *c
 /* The words of files. */
 static int store_list(struct invocation *invocation, const char *etag, cJSON *calendar, const cJSON *words)
 {
-    const char **list = calloc((size_t)cJSON_GetArraySize(words), sizeof *list);
     char last[CALENDAR_LAST_DATE_SIZE];
-    const cJSON *word;
-    size_t count = 0;
-    if (list == NULL)
-        return complain_no_memory();
-    cJSON_ArrayForEach(word, words)
-        list[count++] = word->valuestring;
-    const int code = store_words(invocation, etag, calendar, list, count);
-    free(list);
+    const int code = store_words(invocation, etag, calendar, words);
     if (code == EXIT_CODE_OK && calendar_last_date(calendar, invocation->now_ms, last))
         warn_user(NULL, "the last date of the calendar is %s; import a newer file", last);
     return code;
@@ -76,7 +77,7 @@ static int read_calendar_text(const char *file, struct buffer *out)
 }
 
 struct file {
-    const char *label;
+    const char *path, *label;
     struct buffer text;
 };
 
@@ -101,6 +102,43 @@ static int read_words(const struct file *file, struct icalendar_options options,
     return status == STATUS_OK ? EXIT_CODE_OK : complain_of_file(&err);
 }
 
+static int read_patterns(const struct arguments *arguments, const char *flag, struct holiday_patterns *ret)
+{
+    struct error err;
+    size_t cursor = 0;
+    for (const char *text = NULL; (text = arguments_next(arguments, flag, &cursor)) != NULL;)
+        if (holiday_patterns_add(ret, text, &err) != STATUS_OK)
+            return complain_usage("--%s %s", flag, err.message);
+    return EXIT_CODE_OK;
+}
+
+static int read_selected_words(struct invocation *invocation, const struct file *files, size_t count,
+                               const cJSON *calendar, cJSON *words)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    struct holiday_selection selection = {.names.limit = HOLIDAY_NAMES_BYTES_MAX};
+    const struct icalendar_options options = {.timezone = timezone_of(arguments, calendar),
+                                              .now_ms = invocation->now_ms,
+                                              .expand = ics_rule_expand,
+                                              .selection = &selection};
+    int code = read_patterns(arguments, "pick", &selection.pick);
+    if (code == EXIT_CODE_OK)
+        code = read_patterns(arguments, "omit", &selection.omit);
+    for (size_t i = 0; i < count && code == EXIT_CODE_OK; i++)
+        code = read_words(&files[i], options, words);
+    if (code == EXIT_CODE_OK)
+        code = holiday_names_show(invocation, &selection);
+
+    struct error err;
+    if (code == EXIT_CODE_OK && holiday_selection_check(&selection, words->child != NULL, &err) != STATUS_OK)
+        code = complain_of_file(&err);
+    const char *unused = holiday_patterns_find_unused(&selection.omit);
+    if (code == EXIT_CODE_OK && unused != NULL)
+        warn_user(NULL, "--omit: no name or category contains \"%s\"", unused);
+    buffer_deinit(&selection.names);
+    return code;
+}
+
 /* Their entries count as words of the command line. */
 static int store_files_of_days(struct invocation *invocation, const struct file *files, size_t count)
 {
@@ -109,13 +147,8 @@ static int store_files_of_days(struct invocation *invocation, const struct file 
     int code = resource_get_document(invocation, KIND_CALENDAR, &calendar, etag);
     if (code != EXIT_CODE_OK)
         return code;
-    const struct icalendar_options options = {.timezone = timezone_of(&invocation->arguments, calendar),
-                                              .now_ms = invocation->now_ms,
-                                              .expand = ics_rule_expand};
     cJSON *words = cJSON_CreateArray();
-    code = words != NULL ? EXIT_CODE_OK : complain_no_memory();
-    for (size_t i = 0; i < count && code == EXIT_CODE_OK; i++)
-        code = read_words(&files[i], options, words);
+    code = words != NULL ? read_selected_words(invocation, files, count, calendar, words) : complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = store_list(invocation, etag, calendar, words);
     cJSON_Delete(words);
@@ -123,15 +156,40 @@ static int store_files_of_days(struct invocation *invocation, const struct file 
     return code;
 }
 
+static bool has_selection(const struct arguments *arguments)
+{
+    return arguments_has(arguments, "pick") || arguments_has(arguments, "omit");
+}
+
+static int refuse_selection(void)
+{
+    return complain_usage(
+        "--pick and --omit need a name and a file of holidays, as in `chronosctl calendar set holidays "
+        "-f holidays.ics --omit Valentine`");
+}
+
+static enum status read_whole_calendar(const struct file *file, struct manifest *manifest, struct error *err)
+{
+    TRY(manifest_add(manifest, file->text.data, file->text.size, file->label, err));
+
+    struct command_files beside = {.job_file = file->path};
+    for (const struct manifest_item *item = manifest->items; item < manifest->items + manifest->count; item++)
+        if (item->kind == KIND_CALENDAR && calendar_inline_files(&beside, HOLIDAYS_IN_COMMAND, item->json, err))
+            return error_wrap(err, "%s", item->label);
+    return STATUS_OK;
+}
+
 static int store_whole_calendar(struct invocation *invocation, const struct file *file, size_t file_count)
 {
     struct manifest manifest = {.plain = KIND_CALENDAR};
     struct error err;
     int code;
-    if (manifest_add(&manifest, file->text.data, file->text.size, file->label, &err) != STATUS_OK)
+    if (read_whole_calendar(file, &manifest, &err) != STATUS_OK)
         code = complain_of_file(&err);
     else if (file_count > 1)
         code = complain_usage("%s replaces the whole calendar; it cannot be combined with other files", file->label);
+    else if (has_selection(&invocation->arguments))
+        code = refuse_selection();
     else
         code = resource_store_manifest(invocation, KIND_CALENDAR, &manifest);
     manifest_deinit(&manifest);
@@ -152,6 +210,7 @@ static int store_files(struct invocation *invocation)
     cursor = 0;
     for (size_t i = 0; i < count && code == EXIT_CODE_OK && whole == NULL; i++) {
         const char *name = arguments_next(arguments, "file", &cursor);
+        files[i].path = name;
         files[i].label = strcmp(name, "-") == 0 ? "standard input" : name;
         buffer_init(&files[i].text, CALENDAR_FILE_SIZE_MAX);
         code = read_calendar_text(name, &files[i].text);
@@ -183,6 +242,8 @@ static int run_calendar_set(struct invocation *invocation)
         return complain_usage("-f and days exclude each other: add the days with a second command and --add");
     if (names_icalendar_file(arguments) && arguments->operand_count == 0)
         return complain_usage("calendar set needs a name, as in `chronosctl calendar set holidays -f holidays.ics`");
+    if (has_selection(arguments) && (!has_file || arguments->operand_count == 0))
+        return refuse_selection();
     if (has_file)
         return arguments->operand_count == 0 ? resource_set_from_files(invocation, KIND_CALENDAR)
                                              : store_files(invocation);
@@ -194,7 +255,8 @@ static int run_calendar_set(struct invocation *invocation)
         code = resource_get_document(invocation, KIND_CALENDAR, &calendar, etag);
     if (code != EXIT_CODE_OK)
         return code;
-    code = store_words(invocation, etag, calendar, arguments->operands + 1, arguments->operand_count - 1);
+    auto_json cJSON *words = cJSON_CreateStringArray(arguments->operands + 1, (int)arguments->operand_count - 1);
+    code = words != NULL ? store_words(invocation, etag, calendar, words) : complain_no_memory();
     cJSON_Delete(calendar);
     return code;
 }
@@ -253,6 +315,8 @@ static const struct flag calendar_flags[] = {
     {"timezone", 0, FLAG_TEXT, "ZONE", "such as Europe/Berlin (default: that of each job)"},
     SCOPE_FLAGS,
     {"file", 'f', FLAG_LIST, "FILE", "iCalendar, a list of days, or a whole calendar; - is standard input; repeatable"},
+    {"pick", 0, FLAG_LIST, "TEXT", "take only the days of the file whose name or category contains this; repeatable"},
+    {"omit", 0, FLAG_LIST, "TEXT", "leave out the days of the file whose name or category contains this; repeatable"},
     DRY_RUN_FLAG,
     END_OF_FLAGS,
 };
@@ -267,6 +331,7 @@ const struct command command_calendar_set = {
     .summary = "Create a calendar, or replace its days",
     .examples = "chronosctl calendar set holidays 12-25 2027-01-01\n"
                 "chronosctl calendar set holidays -f holidays.ics\n"
+                "chronosctl calendar set holidays -f holidays.ics --pick 'Public holiday' --dry-run\n"
                 "chronosctl calendar set holidays --add 2027-12-24/2028-01-02\n"
                 "chronosctl job update nightly --exclude holidays\n",
     .details =

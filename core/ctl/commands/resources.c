@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/calendar/entries.h"
 #include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
@@ -20,6 +19,7 @@
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "model/holidays/entries.h"
 
 enum { BODY_MAX = 4 << 20, CELL_WIDTH_MAX = 60, MESSAGES_SHOWN = 5 };
 

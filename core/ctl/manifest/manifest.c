@@ -9,6 +9,7 @@
 
 #include "model/files/command_file.h"
 #include "model/files/folder.h"
+#include "model/holidays/in_job_file.h"
 #include "ctl/terminal/problem.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/fd.h"
@@ -78,7 +79,7 @@ static enum status report_error(const struct manifest *manifest, const char *fil
     return STATUS_OK;
 }
 
-/* For the items from `first` on. Removes each item whose script has an error. */
+/* For the items from `first` on. Removes each item whose script or file of holidays has an error. */
 static enum status inline_scripts(struct manifest *manifest, size_t first, struct command_files *scripts,
                                   struct error *err)
 {
@@ -89,12 +90,16 @@ static enum status inline_scripts(struct manifest *manifest, size_t first, struc
         enum status inlined = STATUS_OK;
         if (status == STATUS_OK && (item.kind == KIND_JOB || item.kind == KIND_NOTIFIER))
             inlined = command_file_inline(scripts, item.json, err);
+        if (status == STATUS_OK && item.kind == KIND_CALENDAR)
+            inlined = calendar_inline_files(scripts, HOLIDAYS_IN_COMMAND, item.json, err);
         if (inlined == STATUS_OK) {
             manifest->items[kept++] = item;
             continue;
         }
 
-        status = report_error(manifest, item.file, error_wrap(err, "%s: command_file", item.label), err);
+        if (item.kind != KIND_CALENDAR)
+            (void)error_wrap(err, "command_file");
+        status = report_error(manifest, item.file, error_wrap(err, "%s", item.label), err);
         free(item.label);
     }
     manifest->count = kept;

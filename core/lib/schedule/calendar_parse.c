@@ -1,6 +1,7 @@
 /* From the JSON of a calendar to its compiled form. Every refusal names the member. */
 #include "lib/schedule/calendar_internal.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -152,6 +153,20 @@ static void merge_days(struct calendar *calendar)
     calendar->day_count = count + 1;
 }
 
+/* Says what to write in place of a text that is no day. */
+static const char *advice_on_day(const char *text)
+{
+    uint8_t weekdays = 0;
+    struct error ignored;
+    if (isalpha((unsigned char)text[0]) && weekdays_parse(text, strcspn(text, " "), &weekdays, &ignored) == STATUS_OK)
+        return "days of the week belong in `weekly`, as in "
+               "{\"days\": \"SAT,SUN\", \"from\": \"00:00\", \"to\": \"24:00\"}";
+    if (strchr(text, ':') != NULL)
+        return "hours need a beginning and an end, as in 10:15-10:30; in a document, they belong in `weekly` or `periods`";
+    return "must be a day such as \"2027-12-24\" or \"12-25\" (each year), or a range such as "
+           "\"2027-12-24/2028-01-02\" or \"12-24/01-02\"";
+}
+
 static enum status parse_days(const cJSON *document, struct calendar *calendar, struct error *err)
 {
     int count, i = 0;
@@ -167,9 +182,7 @@ static enum status parse_days(const cJSON *document, struct calendar *calendar, 
         if (characters_check(text, strlen(text), &problem) != STATUS_OK)
             return fail_at_item(err, "days", i, problem.message);
         if (!parse_day(text, calendar))
-            return fail_at_item(err, "days", i,
-                                "must be a day such as \"2027-12-24\" or \"12-25\" (each year), or a range such as "
-                                "\"2027-12-24/2028-01-02\" or \"12-24/01-02\"");
+            return fail_at_item(err, "days", i, advice_on_day(text));
         i++;
     }
     merge_days(calendar);

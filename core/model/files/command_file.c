@@ -10,14 +10,12 @@
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
 
-static enum status check_key(const struct command_files *files, const cJSON *job, struct error *err)
+static enum status check_key(const cJSON *job, struct error *err)
 {
     if (json_get_text(job, "command_file")[0] == '\0')
         return error_set(err, STATUS_INVALID, "must be the path of a script, such as backup.sh");
     if (json_get(job, "command") != NULL || json_get(json_get(job, "config"), "command") != NULL)
         return error_set(err, STATUS_INVALID, "cannot be combined with \"command\"; remove one of the two");
-    if (strcmp(files->job_file, "-") == 0)
-        return error_set(err, STATUS_INVALID, "standard input has no directory; name the job file with -f");
     return STATUS_OK;
 }
 
@@ -54,19 +52,19 @@ static enum status resolve(const struct command_files *files, const char *name, 
     if (root == NULL)
         return error_set_errno(err, STATUS_INVALID, errno, "%s", directory);
     if (!is_below(*ret_path, root))
-        return error_set(err, STATUS_INVALID, "%s is outside the directory %s; move the script there", name, root);
+        return error_set(err, STATUS_INVALID, "%s is outside the directory %s; move it there", name, root);
     return STATUS_OK;
 }
 
-static enum status read_script(const char *path, const char *name, struct buffer *out, struct error *err)
+static enum status read_text(const char *path, const char *name, struct buffer *out, struct error *err)
 {
     struct stat facts;
     if (stat(path, &facts) != 0)
         return error_set_errno(err, STATUS_INVALID, errno, "%s", name);
     if (!S_ISREG(facts.st_mode))
         return error_set(err, STATUS_INVALID, "%s is not a regular file", name);
-    if (facts.st_size > COMMAND_FILE_BYTES_MAX)
-        return error_set(err, STATUS_TOO_LARGE, "%s has more than %d bytes", name, COMMAND_FILE_BYTES_MAX);
+    if ((uint64_t)facts.st_size >= out->limit)
+        return error_set(err, STATUS_TOO_LARGE, "%s has more than %zu bytes", name, out->limit - 1);
 
     TRY(file_read(path, out, err));
     if (out->size == 0)
@@ -76,22 +74,31 @@ static enum status read_script(const char *path, const char *name, struct buffer
     return STATUS_OK;
 }
 
+enum status command_files_read(struct command_files *files, const char *name, struct buffer *out, struct error *err)
+{
+    if (strcmp(files->job_file, "-") == 0)
+        return error_set(err, STATUS_INVALID, "standard input has no directory; name the job file with -f");
+
+    auto_free char *path = NULL;
+    TRY(resolve(files, name, &path, err));
+    TRY(read_text(path, name, out, err));
+
+    files->total_size += out->size;
+    if (files->total_size > COMMAND_FILES_BYTES_MAX)
+        return error_set(err, STATUS_TOO_LARGE, "the scripts and holidays of all jobs have more than %d MiB",
+                         COMMAND_FILES_BYTES_MAX >> 20);
+    return STATUS_OK;
+}
+
 enum status command_file_inline(struct command_files *files, cJSON *job, struct error *err)
 {
     const cJSON *key = json_get(job, "command_file");
     if (key == NULL)
         return STATUS_OK;
-    TRY(check_key(files, job, err));
-
-    auto_free char *path = NULL;
-    TRY(resolve(files, key->valuestring, &path, err));
+    TRY(check_key(job, err));
 
     auto_buffer struct buffer script = {.limit = COMMAND_FILE_BYTES_MAX + 1};
-    TRY(read_script(path, key->valuestring, &script, err));
-    files->total_size += script.size;
-    if (files->total_size > COMMAND_FILES_BYTES_MAX)
-        return error_set(err, STATUS_TOO_LARGE, "the scripts of all jobs have more than %d MiB",
-                         COMMAND_FILES_BYTES_MAX >> 20);
+    TRY(command_files_read(files, key->valuestring, &script, err));
 
     cJSON *command = cJSON_AddStringToObject(job, "command", script.data);
     if (command == NULL)

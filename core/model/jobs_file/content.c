@@ -13,6 +13,7 @@
 #include "lib/base/json_get.h"
 #include "model/files/command_file.h"
 #include "model/files/folder.h"
+#include "model/holidays/in_job_file.h"
 #include "model/jobs_file/labels.h"
 #include "model/jobs_file/paths.h"
 #include "model/ofelia/ini.h"
@@ -217,9 +218,10 @@ static enum status read_file(struct reading *r, struct error *err)
 
 /* --- one document --- */
 
-static void watch_script(const struct manifest_item *item, struct jobs_content *content)
+/* `script` is the name of a file beside the job file. */
+static void watch_file(const struct manifest_item *item, const char *script, struct jobs_content *content)
 {
-    const char *script = json_get_text(item->json, "command_file"), *slash = strrchr(item->file, '/');
+    const char *slash = strrchr(item->file, '/');
     if (script[0] == '\0')
         return;
 
@@ -238,15 +240,25 @@ bool jobs_item_is_line(const struct manifest_item *item)
     return item->kind == KIND_JOB && !folder_is_file_of_jobs(item->file);
 }
 
+static enum status complete_calendar(struct reading *r, const struct manifest_item *item, struct error *err)
+{
+    const char *name = NULL;
+    for (int i = 0; (name = calendar_text_at(item->json, "file", i)) != NULL; i++)
+        watch_file(item, name, r->content);
+    return calendar_inline_files(&r->scripts, HOLIDAYS_IN_DAEMON, item->json, err);
+}
+
 static enum status complete_item(struct reading *r, const struct manifest_item *item, struct error *err)
 {
+    r->scripts.job_file = item->file;
+    if (item->kind == KIND_CALENDAR)
+        return complete_calendar(r, item, err);
     if (item->kind != KIND_JOB && item->kind != KIND_NOTIFIER)
         return STATUS_OK;
     r->content->has_containers |= json_get(item->json, "container") != NULL;
     r->content->has_containers |= json_has_string(item->json, "executor", "container");
 
-    watch_script(item, r->content);
-    r->scripts.job_file = item->file;
+    watch_file(item, json_get_text(item->json, "command_file"), r->content);
     if (command_file_inline(&r->scripts, item->json, err) != STATUS_OK)
         return error_wrap(err, "command_file");
     if (item->kind != KIND_JOB)

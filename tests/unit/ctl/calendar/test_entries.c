@@ -1,6 +1,7 @@
-#include "ctl/calendar/entries.h"
+#include "model/holidays/entries.h"
 
 #include "../check.h"
+#include "ctl/arguments/when.h"
 #include "lib/base/buffer.h"
 #include "lib/base/json.h"
 
@@ -8,10 +9,14 @@ enum { WORDS_MAX = 8 };
 
 static enum status put_words(cJSON *calendar, const char *const *list, bool add, struct error *err)
 {
-    struct calendar_words words = {.list = list, .timezone = "Europe/Berlin", .now_ms = INT64_C(1798038000000)};
+    struct when_zone zone;
+    when_zone_open("Europe/Berlin", &zone);
+    struct calendar_words words = {.list = list, .zone = zone.zone, .now_ms = INT64_C(1798038000000)};
     while (list[words.count] != NULL)
         words.count++;
-    return calendar_put_entries(calendar, &words, add, err);
+    const enum status status = calendar_put_entries(calendar, &words, add, err);
+    when_zone_close(&zone);
+    return status;
 }
 
 static void assert_calendar(const cJSON *calendar, const char *expected, const char *description)

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "ctl/calendar/calendar.h"
+#include "model/holidays/calendar.h"
 #include "ctl/terminal/problem.h"
 #include "lib/base/clock.h"
 #include "lib/base/id.h"
@@ -28,7 +28,7 @@ static char said[4096]; /* the notes, or the error */
 /* NULL: refused. */
 static cJSON *read_words(const char *text, const char *timezone)
 {
-    const struct icalendar_options options = {"f", timezone, INT64_C(1781049600000), ics_rule_expand};
+    const struct icalendar_options options = {"f", timezone, INT64_C(1781049600000), ics_rule_expand, NULL};
     const struct bytes bytes = {text, strlen(text)};
     cJSON *words = cJSON_CreateArray();
     struct buffer notes;
@@ -93,8 +93,13 @@ static void test_lines(void **state)
           "2027-01-01 2027-05-01", NULL);
     check("date,name\n01.05.2027,1st May\n2 May 2027,\"two\nlines\"", "2027-05-01 2027-05-02", NULL);
     check("date,name\n3/4/2027,A\n3/26/2027,B", "2027-03-04 2027-03-26", NULL);
-    check("date,name\n3/4/2027,A", "refused", "does not begin with a day");
-    check("date,name\n26/3/2027,A\n3/26/2027,B", "refused", "does not begin with a day");
+    check("date,name\n3/4/2027,A", "refused", "whether the day or the month comes first");
+    check("date,name\n26/3/2027,A\n3/26/2027,B", "refused", "whether the day or the month comes first");
+    check("date,annee,zone,nom_jour_ferie\n2027-05-08,2027,Alsace,8 mai", "2027-05-08", NULL);
+    check("id;iso_3166;start date;end date;holiday\n7;DE-BY;08.05.2027;08.05.2027;A", "2027-05-08", NULL);
+    check("year,note,date\n2027.0,#N/A,2027-05-08", "2027-05-08", NULL);
+    check("date,name,days\n2027-12-24,Shutdown,8", "refused", "has more than a day and a name");
+    check("date,name,closes\n2027-12-24,Christmas Eve,12:00", "refused", "has more than a day and a name");
     check("date,name\n30.02.2027,A", "refused", "does not begin with a day");
     check("New Year,2027-01-01", "2027-01-01", NULL);
     check("Holidays 2027\n2027-01-01,New Year", "refused", "f:1: \"Holidays 2027\" does not begin with a day");

@@ -1,4 +1,4 @@
-#include "ctl/calendar/icalendar_internal.h"
+#include "model/holidays/icalendar_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +9,8 @@
 #include "lib/base/zoneinfo.h"
 
 #define DAY_MS (INT64_C(1000) * ICS_DAY_SECONDS)
+
+enum { WORD_SIZE = 2 * TIME_TEXT_SIZE, CATEGORIES_SIZE = 1024 };
 
 /* --- events --- */
 
@@ -22,21 +24,64 @@ static int compare_events(const void *a, const void *b)
     return (x->line > y->line) - (x->line < y->line);
 }
 
+static void format_entry(const struct ics_entry *entry, char word[WORD_SIZE])
+{
+    char from[TIME_TEXT_SIZE], to[TIME_TEXT_SIZE];
+    const int64_t unit_ms = entry->kind == ENTRY_PERIOD ? 1000 : DAY_MS;
+    const int skipped = entry->kind == ENTRY_YEARLY ? (int)strlen("2027-") : 0;
+    const int size = entry->kind == ENTRY_PERIOD ? TIME_TEXT_SIZE - 1 : (int)strlen("2027-12-25") - skipped;
+    time_format(entry->from * unit_ms, from);
+    time_format(entry->to * unit_ms, to);
+    (void)snprintf(word, WORD_SIZE, "%.*s/%.*s", size, from + skipped, size, to + skipped);
+    if (entry->from == entry->to)
+        word[size] = '\0';
+}
+
+/* Google's calendars have no CATEGORIES, and say "Public holiday" or "Observance" in the description. */
+static bool is_selected(struct ics_import *import, const struct ics_event *event)
+{
+    char categories[CATEGORIES_SIZE] = "";
+    for (const struct ics_property *at = NULL; (at = ics_find(&import->file, event, "CATEGORIES", at)) != NULL;) {
+        const size_t size = strlen(categories);
+        (void)snprintf(categories + size, sizeof categories - size, "%s%s", size > 0 ? ", " : "", at->value);
+    }
+    return holiday_select(import->options->selection, event->name,
+                          categories[0] != '\0' ? categories : event->description);
+}
+
+/* Reads a selected event, and notes its days for the list of names. */
+static enum status read_event(struct ics_import *import, const struct ics_event *event,
+                              const struct ics_event *overrides, size_t override_count)
+{
+    const size_t first = import->entries.size / sizeof(struct ics_entry);
+    TRY(ics_event_read(import, event, overrides, override_count));
+
+    const struct ics_entry *entries = (void *)import->entries.data;
+    for (size_t i = first; i < import->entries.size / sizeof *entries; i++) {
+        char word[WORD_SIZE];
+        format_entry(&entries[i], word);
+        word[strcspn(word, "T")] = '\0'; /* of a period, its first day */
+        holiday_note_day(import->options->selection, word, import->options->now_ms);
+    }
+    return STATUS_OK;
+}
+
 /* Events with one UID. Some publishers give all their events the same one, or none. */
 static enum status read_series(struct ics_import *import, const struct ics_event *events, size_t count)
 {
     size_t override_count = 0;
-    enum status status = STATUS_OK;
     while (override_count < count && events[override_count].is_override)
         override_count++;
+
     const bool is_cancelled = override_count == count - 1 && events[override_count].is_cancelled;
-    for (size_t i = 0; i < count && status == STATUS_OK; i++) {
+    for (size_t i = 0; i < count; i++) {
+        const bool takes_name_of_series = i < override_count && override_count < count && events[i].name[0] == '\0';
         if (is_cancelled || events[i].is_cancelled)
             ics_tally_add(&import->notes[NOTE_CANCELLED], events[i].line);
-        else
-            status = ics_event_read(import, &events[i], events, i < override_count ? 0 : override_count);
+        else if (is_selected(import, &events[takes_name_of_series ? override_count : i]))
+            TRY(read_event(import, &events[i], events, i < override_count ? 0 : override_count));
     }
-    return status;
+    return STATUS_OK;
 }
 
 static enum status read_events(struct ics_import *import)
@@ -67,15 +112,8 @@ static int compare_entries(const void *a, const void *b)
 
 static bool add_word(const struct ics_entry *entry, cJSON *words)
 {
-    char from[TIME_TEXT_SIZE], to[TIME_TEXT_SIZE], word[2 * TIME_TEXT_SIZE];
-    const int64_t unit_ms = entry->kind == ENTRY_PERIOD ? 1000 : DAY_MS;
-    const int skipped = entry->kind == ENTRY_YEARLY ? (int)strlen("2027-") : 0;
-    const int size = entry->kind == ENTRY_PERIOD ? TIME_TEXT_SIZE - 1 : (int)strlen("2027-12-25") - skipped;
-    time_format(entry->from * unit_ms, from);
-    time_format(entry->to * unit_ms, to);
-    (void)snprintf(word, sizeof word, "%.*s/%.*s", size, from + skipped, size, to + skipped);
-    if (entry->from == entry->to)
-        word[size] = '\0';
+    char word[WORD_SIZE];
+    format_entry(entry, word);
     return cJSON_AddItemToArray(words, cJSON_CreateString(word));
 }
 

@@ -1,4 +1,4 @@
-#include "ctl/calendar/icalendar_time.h"
+#include "model/holidays/icalendar_time.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* Dates, times and durations of iCalendar (RFC 5545, 3.3.4 to 3.3.6). Pure. */
-#ifndef CHRONOS_CTL_CALENDAR_ICALENDAR_TIME_H
-#define CHRONOS_CTL_CALENDAR_ICALENDAR_TIME_H
+#ifndef CHRONOS_MODEL_HOLIDAYS_ICALENDAR_TIME_H
+#define CHRONOS_MODEL_HOLIDAYS_ICALENDAR_TIME_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,8 +2,8 @@
  *
  * libical's parser is not used, because it has no line numbers and drops data silently: a file that is cut off, a
  * property that it cannot read, and all values of a line after the 500th. */
-#ifndef CHRONOS_CTL_CALENDAR_ICALENDAR_FILE_H
-#define CHRONOS_CTL_CALENDAR_ICALENDAR_FILE_H
+#ifndef CHRONOS_MODEL_HOLIDAYS_ICALENDAR_FILE_H
+#define CHRONOS_MODEL_HOLIDAYS_ICALENDAR_FILE_H
 
 #include "lib/base/buffer.h"
 #include "lib/base/error.h"
@@ -16,8 +16,9 @@ struct ics_property {
 };
 
 struct ics_event {
-    const char *uid;  /* "": none */
-    bool is_override; /* it has a RECURRENCE-ID */
+    const char *uid;                /* "": none */
+    const char *name, *description; /* "": none; only the first line of each */
+    bool is_override;               /* it has a RECURRENCE-ID */
     bool is_cancelled;
     uint32_t line;
     uint32_t first, count; /* of the file's properties */
@@ -33,7 +34,7 @@ struct ics_file {
     char *text;                /* unfolded; the properties point into it */
     struct buffer events;      /* struct ics_event */
     struct buffer observances; /* struct ics_event: the parts of each VTIMEZONE, with its TZID as `uid` */
-    struct buffer properties;  /* struct ics_property; only those that decide about times */
+    struct buffer properties;  /* struct ics_property; only CATEGORIES, and those that decide about times */
     const char *timezone;      /* X-WR-TIMEZONE; NULL: none */
     struct ics_tally other_components, other_lines; /* to-dos and the like; lines that are no property */
 };

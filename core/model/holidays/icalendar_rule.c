@@ -1,4 +1,4 @@
-#include "ctl/calendar/icalendar_rule.h"
+#include "model/holidays/icalendar_rule.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -6,7 +6,6 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "ctl/terminal/problem.h"
 #include "lib/base/limits.h"
 
 /* --- the timer --- */
@@ -20,7 +19,7 @@ static void on_timeout(int signal_number)
     const char *words = is_in_rule ? words_of_rule : words_of_file;
     const ssize_t ignored = write(STDERR_FILENO, words, strlen(words));
     (void)ignored;
-    _exit(EXIT_CODE_USAGE);
+    _exit(ICS_TIMER_EXIT_CODE);
 }
 
 void ics_rule_start_timer(const char *label)
@@ -45,7 +44,7 @@ enum status ics_rule_expand(const struct ics_rule *rule, struct buffer *out_days
 {
     (void)rule;
     (void)out_days;
-    return error_set(err, STATUS_NOT_READY, "this RRULE needs libical 3, and chronosctl was built without it");
+    return error_set(err, STATUS_NOT_READY, "this RRULE needs libical 3, and Chronos was built without it");
 }
 
 #else

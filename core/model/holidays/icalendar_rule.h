@@ -1,7 +1,7 @@
 /* Expands recurrence rules (RRULE) with libical. The library is loaded at the first rule, because it needs ICU, which
- * would add 4 ms to each start of chronosctl. Main thread. */
-#ifndef CHRONOS_CTL_CALENDAR_ICALENDAR_RULE_H
-#define CHRONOS_CTL_CALENDAR_ICALENDAR_RULE_H
+ * would add 4 ms to each start of chronosctl. One thread at a time; the timer only on the main thread. */
+#ifndef CHRONOS_MODEL_HOLIDAYS_ICALENDAR_RULE_H
+#define CHRONOS_MODEL_HOLIDAYS_ICALENDAR_RULE_H
 
 #include "lib/base/buffer.h"
 #include "lib/base/error.h"
@@ -19,6 +19,7 @@ must_use enum status ics_rule_expand(const struct ics_rule *rule, struct buffer 
 
 /* Limits the reading of a file: prints a message and ENDS THE PROGRAM after ICALENDAR_SECONDS_MAX of processor time.
  * libical searches for very long if a rule has no day, and has no way to cancel that. */
+enum { ICS_TIMER_EXIT_CODE = 2 };
 void ics_rule_start_timer(const char *label);
 void ics_rule_stop_timer(void);
 

@@ -1,10 +1,10 @@
 /* Shared by icalendar.c, which reads the file, and icalendar_event.c, which reads one event. */
-#ifndef CHRONOS_CTL_CALENDAR_ICALENDAR_INTERNAL_H
-#define CHRONOS_CTL_CALENDAR_ICALENDAR_INTERNAL_H
+#ifndef CHRONOS_MODEL_HOLIDAYS_ICALENDAR_INTERNAL_H
+#define CHRONOS_MODEL_HOLIDAYS_ICALENDAR_INTERNAL_H
 
-#include "ctl/calendar/calendar.h"
-#include "ctl/calendar/icalendar_file.h"
-#include "ctl/calendar/icalendar_time.h"
+#include "model/holidays/calendar.h"
+#include "model/holidays/icalendar_file.h"
+#include "model/holidays/icalendar_time.h"
 #include "lib/base/map.h"
 #include "lib/schedule/zone.h"
 

@@ -1,5 +1,5 @@
 /* The occurrences of one event: DTSTART, RRULE and RDATE, without EXDATE and those that other events override. */
-#include "ctl/calendar/icalendar_internal.h"
+#include "model/holidays/icalendar_internal.h"
 
 #include <stdlib.h>
 #include <string.h>

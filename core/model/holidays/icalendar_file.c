@@ -1,4 +1,4 @@
-#include "ctl/calendar/icalendar_file.h"
+#include "model/holidays/icalendar_file.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -140,6 +140,8 @@ static enum status begin_component(struct parser *p, const struct ics_property *
             (struct ics_event){.line = begin->line, .first = (uint32_t)(p->file.properties.size / sizeof *begin)};
     if (is_event)
         p->event = (struct ics_event){.uid = "",
+                                      .name = "",
+                                      .description = "",
                                       .is_cancelled = p->is_cancellation,
                                       .line = begin->line,
                                       .first = (uint32_t)(p->file.properties.size / sizeof *begin)};
@@ -177,8 +179,28 @@ static bool decides_times(const char *name)
     return false;
 }
 
+/* Unescapes the value in place, and returns its first line. */
+static const char *first_line_of(struct parser *p, const struct ics_property *property)
+{
+    char *text = p->file.text + (property->value - p->file.text);
+    char *end = text;
+    while (*end != '\0' && !(end[0] == '\\' && (end[1] == 'n' || end[1] == 'N')))
+        end += end[0] == '\\' && end[1] != '\0' ? 2 : 1;
+    *end = '\0';
+    return unescape(text);
+}
+
 static void take_event_property(struct parser *p, const struct ics_property *property)
 {
+    if (is(property->name, "SUMMARY"))
+        p->event.name = first_line_of(p, property);
+    if (is(property->name, "DESCRIPTION"))
+        p->event.description = first_line_of(p, property);
+    if (is(property->name, "CATEGORIES")) {
+        const struct ics_property categories = {"CATEGORIES", first_line_of(p, property), .line = property->line};
+        p->event.count++;
+        buffer_append(&p->file.properties, &categories, sizeof categories);
+    }
     if (is(property->name, "UID"))
         p->event.uid = property->value;
     if (!decides_times(property->name) || *property->value == '\0') /* some publishers write an empty RRULE */

@@ -1,19 +1,26 @@
-#include "ctl/calendar/calendar.h"
+#include "model/holidays/calendar.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/calendar/icalendar_file.h"
-#include "ctl/calendar/table_row.h"
-#include "ctl/manifest/manifest.h"
 #include "lib/base/clock.h"
 #include "lib/base/encoding.h"
 #include "lib/base/limits.h"
+#include "model/files/yaml_to_json.h"
+#include "model/holidays/icalendar_file.h"
+#include "model/holidays/table_row.h"
 
 enum { DATE_SIZE = 10, YEARLY_SIZE = 5, LINE_SIZE = TABLE_ROW_SIZE, TITLE_ROWS_MAX = 16 };
 enum { WORDS_MAX = CALENDAR_DAYS_MAX + CALENDAR_WEEKLY_MAX + CALENDAR_PERIODS_MAX };
+
+/* Whether the "#" begins a cell such as #N/A of a spreadsheet, and no comment. */
+static bool is_error_cell(const char *begin, const char *at, const char *end)
+{
+    const bool begins_cell = at > begin && (at[-1] == ',' || at[-1] == ';' || at[-1] == '"');
+    return begins_cell && end - at > 2 && isupper((unsigned char)at[1]) && !islower((unsigned char)at[2]);
+}
 
 /* The next line that is not empty, without its comment and the spaces around it; size 0 at the end. */
 static struct bytes next_line(struct bytes *text)
@@ -25,7 +32,7 @@ static struct bytes next_line(struct bytes *text)
             at++;
         const char *begin = at, *last = at;
         for (bool is_comment = false; at < end && *at != '\n' && *at != '\r'; at++) {
-            is_comment |= *at == '#';
+            is_comment |= *at == '#' && !is_error_cell(begin, at, end);
             last = is_comment || isspace((unsigned char)*at) ? last : at + 1;
         }
         line = (struct bytes){begin, (size_t)(last - begin)};
@@ -67,8 +74,13 @@ static struct bytes next_row(struct bytes *text, char out[LINE_SIZE])
 static bool is_header(const char *line)
 {
     static const char *const words[] = {"date", "datum", "data", "dato", "fecha"};
-    if (strpbrk(line, ":{[0123456789") != NULL)
+    if (strpbrk(line, ":{[") != NULL)
         return false;
+    for (const char *at = line; *at != '\0'; at++) {
+        const bool is_in_word = at > line && (isalnum((unsigned char)at[-1]) || at[-1] == '_'); /* as in iso_3166 */
+        if (isdigit((unsigned char)*at) && !is_in_word)
+            return false;
+    }
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         if (strcasestr(line, words[i]) != NULL)
             return true;
@@ -149,7 +161,8 @@ static bool skip_header(struct bytes *text, char out[LINE_SIZE])
         (void)next_row(&rest, line);
         const char *day = find_day(line);
         const bool opens_value = line[0] != '\0' && strchr(":|>[{", line[strlen(line) - 1]) != NULL; /* in a document */
-        if (has_header && table_row_reduce(out, SLASH_DAY_FIRST, line))
+        struct table_row ignored;
+        if (has_header && table_row_read(out, SLASH_DAY_FIRST, line, &ignored))
             break;
         if (isdigit((unsigned char)*day) && strchr("-./", day[strspn(day, "0123456789")]) != NULL)
             break;
@@ -246,32 +259,88 @@ static void skip_rest_of_name(const char *row, struct bytes *text)
         *text = rest;
 }
 
-/* `begin`: of the file. `header` is "" unless the file is a table. */
-static enum status read_lines(const char *begin, const char *header, struct bytes text, const char *label, cJSON *words,
-                              struct error *err)
+/* Copies what a line has besides its days, such as "Good Friday". */
+static void find_name(const char *line, char out[LINE_SIZE])
 {
-    enum status status = STATUS_OK;
-    int count = 0;
-    char entry[LINE_SIZE];
-    const enum slash_order order = find_slash_order(header, text);
-    for (struct bytes line; status == STATUS_OK && (line = next_row(&text, entry)).size > 0;) {
-        if (header[0] != '\0') {
-            skip_rest_of_name(entry, &text);
-            (void)table_row_reduce(header, order, entry); /* make_entry judges the other rows */
-        }
-        const char *problem = make_entry(entry);
-        status = problem == NULL ? add_word((struct bytes){entry, strlen(entry)}, label, &count, words, err)
-                                 : error_set(err, STATUS_MALFORMED, "%s:%u: \"%.48s\" %s", label,
-                                             line_number(begin, line.data), entry, problem);
+    static const char punctuation[] = " \t,;:\"";
+    const char *day = find_day(line);
+    const char *last = skip_dash(day + day_size(day));
+    const char *name = last != NULL ? last + day_size(last) : day + day_size(day);
+    size_t size = strlen(name);
+    if (day > line + 1) {
+        name = line;
+        size = (size_t)(day - line);
     }
-    return status;
+
+    const size_t gap = strspn(name, punctuation);
+    while (size > gap && strchr(punctuation, name[size - 1]) != NULL)
+        size--;
+    (void)snprintf(out, LINE_SIZE, "%.*s", day_size(day) > 0 && size > gap ? (int)(size - gap) : 0, name + gap);
+}
+
+/* Returns the problem, or NULL. `entry` then has the text for the message. */
+static const char *read_row(const char *header, enum slash_order order, const char *line, struct table_row *ret)
+{
+    const bool is_table = header[0] != '\0';
+    if (is_table && table_row_read(header, order, line, ret))
+        return make_entry(ret->entry); /* it refuses 30 February */
+
+    const bool lacks_order = is_table && (table_row_read(header, SLASH_DAY_FIRST, line, ret) ||
+                                          table_row_read(header, SLASH_MONTH_FIRST, line, ret));
+    *ret = (struct table_row){.entry = ""};
+    memcpy(ret->entry, line, strlen(line) + 1);
+    if (lacks_order)
+        return "has a date with slashes, and the file does not show whether the day or the month comes first; write "
+               "dates as 2027-11-01";
+    find_name(line, ret->name);
+
+    const char *day = find_day(line);
+    const bool has_single_day = day_size(day) > 0 && skip_dash(day + day_size(day)) == NULL;
+    const char *problem = make_entry(ret->entry);
+    if (problem != NULL && is_table && has_single_day)
+        return "has more than a day and a name; remove the columns with a second date, a time or a number of days, and "
+               "write a range as 2027-12-24/2027-12-31";
+    return problem;
+}
+
+/* `begin`: of the file. `header` is "" unless the file is a table. */
+static enum status read_lines(const char *begin, const char *header, struct bytes text,
+                              const struct icalendar_options *options, cJSON *words, struct error *err)
+{
+    int count = 0;
+    char row_text[LINE_SIZE];
+    const enum slash_order order = find_slash_order(header, text);
+    for (struct bytes line; (line = next_row(&text, row_text)).size > 0;) {
+        if (header[0] != '\0')
+            skip_rest_of_name(row_text, &text);
+
+        struct table_row row;
+        const char *problem = read_row(header, order, row_text, &row);
+        if (problem != NULL)
+            return error_set(err, STATUS_MALFORMED, "%s:%u: \"%.48s\" %s", options->label,
+                             line_number(begin, line.data), row.entry, problem);
+        if (!holiday_select(options->selection, row.name, row.category))
+            continue;
+
+        holiday_note_day(options->selection, row.entry, options->now_ms);
+        TRY(add_word((struct bytes){row.entry, strlen(row.entry)}, options->label, &count, words, err));
+    }
+    return STATUS_OK;
+}
+
+/* These are about values such as 010 or `no`. None of them is a day, so each gets an error. */
+static void ignore_warning(const struct file_text *file, const struct yaml_fault *warning)
+{
+    (void)file;
+    (void)warning;
 }
 
 static enum status read_list(struct bytes text, const char *label, cJSON *words, struct error *err)
 {
     cJSON *documents;
     int count = 0;
-    enum status status = yaml_to_json(text.data, text.size, label, &documents, err);
+    const struct file_text file = {text.data, text.size, label, YAML_JOBS, ignore_warning, NULL};
+    enum status status = yaml_file_to_json(&file, &documents, err);
     if (status != STATUS_OK)
         return status;
     const cJSON *list = documents->child;
@@ -291,7 +360,7 @@ enum status calendar_file_read(struct bytes text, const struct icalendar_options
                                struct buffer *out_notes, struct error *err)
 {
     const int before = cJSON_GetArraySize(words);
-    enum status status;
+    enum status status = STATUS_OK;
     bool is_list;
     char header[LINE_SIZE] = "";
     text = text_without_mark(text.data, text.size);
@@ -299,10 +368,12 @@ enum status calendar_file_read(struct bytes text, const struct icalendar_options
     if (ics_file_detect(text))
         status = icalendar_read(text, options, words, out_notes, err);
     else if (skip_header(&text, header) || begins_with_name(text) || (begins_with_day(text, &is_list) && !is_list))
-        status = read_lines(begin, header, text, options->label, words, err);
-    else
+        status = read_lines(begin, header, text, options, words, err);
+    else if (holiday_select(options->selection, "", ""))
         status = read_list(text, options->label, words, err);
-    if (status == STATUS_OK && cJSON_GetArraySize(words) == before)
+    const struct holiday_selection *selection = options->selection;
+    const bool selects = selection != NULL && selection->pick.count + selection->omit.count > 0;
+    if (status == STATUS_OK && cJSON_GetArraySize(words) == before && !selects)
         return error_set(err, STATUS_MALFORMED, "%s: the file has no day and no period", options->label);
     return status;
 }

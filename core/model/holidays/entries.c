@@ -1,14 +1,16 @@
-#include "ctl/calendar/entries.h"
+#include "model/holidays/entries.h"
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "ctl/arguments/when.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/schedule/calendar_end.h"
+#include "lib/schedule/when.h"
 
 enum { TEXT_SIZE = 64 };
 
@@ -94,14 +96,11 @@ static enum status take_period(cJSON *calendar, const char *word, const struct c
 {
     const char *slash = strchr(word, '/');
     char text[TEXT_SIZE], from_text[TIME_TEXT_SIZE], to_text[TIME_TEXT_SIZE];
-    struct when_zone zone;
     struct when from, to;
     (void)snprintf(text, sizeof text, "%.*s", (int)(slash - word), word);
-    when_zone_open(words->timezone, &zone);
-    enum status status = when_parse(text, zone.zone, words->now_ms, WHEN_FUTURE, &from, err);
+    enum status status = when_parse(text, words->zone, words->now_ms, WHEN_FUTURE, &from, err);
     if (status == STATUS_OK)
-        status = when_parse(slash + 1, zone.zone, from.at_ms, WHEN_FUTURE, &to, err);
-    when_zone_close(&zone);
+        status = when_parse(slash + 1, words->zone, from.at_ms, WHEN_FUTURE, &to, err);
     if (status != STATUS_OK)
         return status;
     time_format(from.at_ms, from_text);
@@ -134,6 +133,20 @@ enum status calendar_put_entries(cJSON *calendar, const struct calendar_words *w
         i += took_next;
     }
     return status;
+}
+
+enum status calendar_put_list(cJSON *calendar, const cJSON *words, const struct zone *zone, int64_t now_ms, bool add,
+                              struct error *err)
+{
+    auto_free const char **list = calloc((size_t)cJSON_GetArraySize(words) + 1, sizeof *list);
+    if (list == NULL)
+        return error_no_memory(err);
+
+    size_t count = 0;
+    const cJSON *word = NULL;
+    cJSON_ArrayForEach(word, words)
+        list[count++] = word->valuestring;
+    return calendar_put_entries(calendar, &(struct calendar_words){list, count, zone, now_ms}, add, err);
 }
 
 static int count_ranges(const cJSON *days)

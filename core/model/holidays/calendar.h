@@ -1,10 +1,13 @@
 /* Reads the entries of a calendar from files. */
-#ifndef CHRONOS_CTL_CALENDAR_CALENDAR_H
-#define CHRONOS_CTL_CALENDAR_CALENDAR_H
+#ifndef CHRONOS_MODEL_HOLIDAYS_CALENDAR_H
+#define CHRONOS_MODEL_HOLIDAYS_CALENDAR_H
 
 #include <cjson/cJSON.h>
 
-#include "ctl/calendar/icalendar_rule.h"
+#include "model/holidays/icalendar_rule.h"
+#include "model/holidays/selection.h"
+
+enum { CALENDAR_FILE_SIZE_MAX = 16 << 20 };
 
 /* --- icalendar.c --- */
 
@@ -17,6 +20,7 @@ struct icalendar_options {
     const char *timezone; /* for times whose zone is missing or unknown; NULL: none */
     int64_t now_ms;
     enum status (*expand)(const struct ics_rule *rule, struct buffer *out_days, struct error *err);
+    struct holiday_selection *selection; /* NULL: all days */
 };
 
 /* Adds words of entries.h to the list `words`, and a line to `out_notes` for each kind of thing that was left
@@ -29,9 +33,9 @@ must_use enum status icalendar_read(struct bytes text, const struct icalendar_op
 
 /* Files that hold only the entries of a calendar: iCalendar, a list in YAML or JSON, or one entry a line. */
 
-/* `text` is a whole file. False: it may be a calendar as a document, which ctl/manifest/manifest.h reads. */
+/* `text` is a whole file. False: it may be a calendar as a document, which model/files/items.h reads. */
 bool calendar_file_detect(struct bytes text);
-/* Adds its entries to the list `words`, as icalendar_read does. MALFORMED also if there is none. */
+/* Adds its entries to the list `words`, as icalendar_read does. MALFORMED also if the file has none. */
 must_use enum status calendar_file_read(struct bytes text, const struct icalendar_options *options, cJSON *words,
                                         struct buffer *out_notes, struct error *err);
 

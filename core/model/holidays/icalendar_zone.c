@@ -1,6 +1,6 @@
 /* Time zones that a file defines itself (VTIMEZONE, RFC 5545, 3.6.5), as Outlook does. Their changes are written as
  * TZif (RFC 8536), which lib/schedule/zone.h reads. */
-#include "ctl/calendar/icalendar_internal.h"
+#include "model/holidays/icalendar_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
