@@ -1,9 +1,12 @@
-/* The checks and the advice for `on_excluded`. */
+/* The checks and the advice for `on_excluded` and for business days. */
 #include "model/calendar_moves.h"
+
+#include <assert.h>
 
 #include "lib/base/clock.h"
 #include "lib/base/time_order.h"
 #include "model/fields.h"
+#include "model/values.h"
 
 #define YEAR_MS (INT64_C(366) * 24 * 3600 * 1000)
 
@@ -65,10 +68,43 @@ static void check_merges(const struct fields *document, bool is_new, int64_t now
                      "merges due times, so each of those becomes a problem, because the job has every_run_counts");
 }
 
+/* Gives the schedule its calendars, and looks for a month without its business day. */
+static void check_business_days(const struct fields *document, bool is_new, const struct job_defaults *defaults,
+                                const struct calendar_rules *calendars, struct schedule **schedule,
+                                struct job_document *job)
+{
+    const struct job_rules *rules = &job->spec.rules;
+    if (defaults->feature_level < LEVEL_BUSINESS_DAYS)
+        field_refuse(document, "schedule", "a business day " NEEDS_LEVEL, (unsigned)LEVEL_BUSINESS_DAYS);
+    const bool is_set = schedule_set_moves(schedule, (enum on_excluded)rules->on_excluded, calendars);
+    assert(is_set); /* the schedule has its moves already, so this needs no memory */
+
+    const int64_t from_ms = later(defaults->now_ms, rules->start_ms - 1);
+    const int64_t until_ms = earlier(from_ms + YEAR_MS, rules->end_ms != 0 ? rules->end_ms - 1 : INT64_MAX);
+    int64_t missing_ms = 0;
+    if (!schedule_find_missing_day(*schedule, from_ms, until_ms, &missing_ms))
+        return;
+
+    int64_t ignored = 0;
+    if (is_new && !schedule_next(*schedule, from_ms, &ignored)) {
+        field_refuse(document, "schedule",
+                     "no month of the next %d years has so many business days; LB is the last one", SCHEDULE_YEARS_MAX);
+        return;
+    }
+
+    char day[TIME_TEXT_SIZE];
+    time_format_local(missing_ms, zone_offset(schedule_zone(*schedule), missing_ms / 1000), day);
+    warnings_add(&job->warnings, "month_without_run", "/schedule",
+                 "the month %.7s has too few business days, so the job gets a problem instead of a run", day);
+}
+
 void calendar_moves_check(const struct fields *document, bool is_new, const struct job_defaults *defaults,
                           const struct calendar_rules *calendars, struct schedule **schedule, struct job_document *job)
 {
     const struct job_rules *rules = &job->spec.rules;
+    if (schedule_has_business_days(*schedule))
+        check_business_days(document, is_new, defaults, calendars, schedule, job);
+
     const bool has_fixed_times = schedule_after_ms(*schedule) == 0 && rules->ping_every_ms == 0;
     if (rules->on_excluded == ON_EXCLUDED_SKIP) {
         const bool has_calendars = calendars->exclude_count + calendars->only_count > 0;

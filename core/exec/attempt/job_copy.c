@@ -1,6 +1,7 @@
 #include "exec/attempt/job_copy.h"
 
 #include "lib/base/codec.h"
+#include "state/jobs/business_days.h"
 
 enum { PAUSE_SIZE = 16 };
 
@@ -99,7 +100,7 @@ void job_copy_encode(const struct job_copy *copy, struct buffer *out)
     put_blob(out, copy->cron_entry.data, copy->cron_entry.size);
     put_blob(out, copy->cron_digest.data, copy->cron_digest.size);
     put_string(out, copy->cron_path);
-    if (copy->spec.rules.on_excluded != ON_EXCLUDED_SKIP)
+    if (spec_has_moves(&copy->spec))
         put_move_marks(out, &copy->moves);
     put_u8(out, counts_loss);
 }
@@ -148,7 +149,7 @@ enum status job_copy_decode(struct bytes encoded, struct job_copy *ret, struct e
         return error_set(err, STATUS_INVALID, "the copy of a job is damaged");
 
     ret->moves = (struct move_marks){.at_ms = 0};
-    if (ret->spec.rules.on_excluded != ON_EXCLUDED_SKIP)
+    if (spec_has_moves(&ret->spec))
         take_move_marks(&r, &ret->moves);
     if (r.at < r.end && take_u8(&r) == 1)
         ret->spec.on_node_loss = NODE_LOSS_RETRY_POLICY;

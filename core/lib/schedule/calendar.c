@@ -202,6 +202,43 @@ bool calendar_rules_hold(const struct calendar_rules *rules, const struct zone *
     return true;
 }
 
+/* --- business days --- */
+
+/* A maintenance window of a few hours does not close its day. */
+static bool closes_day(const struct calendar *calendar, const struct zone *job_zone, int64_t at_ms)
+{
+    if (in_whole_day(calendar, job_zone, at_ms))
+        return true;
+
+    uint32_t at;
+    BINARY_SEARCH(at, 0, calendar->period_count, calendar->periods[at].to_ms > at_ms);
+    if (at == calendar->period_count || calendar->periods[at].from_ms > at_ms)
+        return false;
+    const int64_t shortest_day_ms = INT64_C(23) * 3600 * 1000; /* with a clock change */
+    return calendar->periods[at].to_ms - calendar->periods[at].from_ms >= shortest_day_ms;
+}
+
+bool calendar_rules_have_business_day(const struct calendar_rules *rules, const struct zone *job_zone, int64_t at_ms)
+{
+    bool defines_week = rules->only_count > 0;
+    for (uint32_t i = 0; i < rules->exclude_count; i++) {
+        if (closes_day(rules->exclude[i], job_zone, at_ms))
+            return false;
+        defines_week |= rules->exclude[i]->whole_weekdays != 0;
+    }
+
+    if (!defines_week) {
+        enum { SUNDAY = 0, SATURDAY = 6 };
+        const int64_t second = floor_div(at_ms, 1000);
+        const int64_t weekday = weekday_of(floor_div(second + zone_offset(job_zone, second), DAY_SECONDS));
+        return weekday != SATURDAY && weekday != SUNDAY;
+    }
+
+    int64_t ignored;
+    const struct calendar_rules only = {.only = rules->only, .only_count = rules->only_count};
+    return calendar_rules_refuse(&only, job_zone, at_ms, &ignored) < 0;
+}
+
 /* --- searches --- */
 
 void schedule_count_from(struct schedule *schedule, int64_t from_ms, int64_t start_ms,
@@ -249,5 +286,36 @@ bool schedule_next_allowed(const struct schedule *schedule, const struct calenda
     if (schedule_search_allowed(&cursor, rules, from_ms, &due_time_ms) == DUE_TIME_NONE)
         return false;
     *ret_ms = due_time_ms;
+    return true;
+}
+
+/* Finds the first allowed due time in (from_ms, before_ms). */
+static bool find_allowed_between(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
+                                 int64_t before_ms, int64_t *ret_ms)
+{
+    struct schedule_cursor cursor = schedule_cursor_of(schedule);
+    return schedule_search_allowed(&cursor, rules, from_ms, ret_ms) == DUE_TIME_FOUND && *ret_ms < before_ms;
+}
+
+/* The search doubles its distance until it finds a due time, and then halves the distance to the last one. */
+bool schedule_previous_allowed(const struct schedule *schedule, const struct calendar_rules *rules, int64_t before_ms,
+                               int64_t *ret_ms)
+{
+    int64_t low_ms = 0;
+    for (int64_t back_ms = 1000; !find_allowed_between(schedule, rules, before_ms - back_ms, before_ms, &low_ms);
+         back_ms *= 2)
+        if (back_ms > SEARCH_MS)
+            return false;
+
+    int64_t next_ms = 0;
+    for (int64_t high_ms = before_ms - 1; find_allowed_between(schedule, rules, low_ms, before_ms, &next_ms);) {
+        low_ms = next_ms;
+        const int64_t middle_ms = low_ms + (high_ms - low_ms) / 2;
+        if (find_allowed_between(schedule, rules, middle_ms, before_ms, &next_ms))
+            low_ms = next_ms;
+        else
+            high_ms = middle_ms;
+    }
+    *ret_ms = low_ms;
     return true;
 }

@@ -64,5 +64,8 @@ enum due_time_search schedule_search_allowed(struct schedule_cursor *cursor, con
  * due time before *ret_ms is allowed. */
 bool schedule_next_allowed(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
                            int64_t *ret_ms);
+/* Finds the last due time before before_ms that the rules allow, as schedule_previous does. */
+bool schedule_previous_allowed(const struct schedule *schedule, const struct calendar_rules *rules, int64_t before_ms,
+                               int64_t *ret_ms);
 
 #endif

@@ -18,7 +18,7 @@ static const struct field_spec field_specs[FIELD_COUNT] = {
     {"second", 0, 59, 60, "a number 0-59", NULL},
     {"minute", 0, 59, 60, "a number 0-59", NULL},
     {"hour", 0, 23, 24, "a number 0-23", NULL},
-    {"day-of-month", 1, 31, 31, "a number 1-31, L, L-n, nW or LW", NULL},
+    {"day-of-month", 1, 31, 31, "a number 1-31, L, L-n, nW, LW, nB, LB or LB-n", NULL},
     {"month", 1, 12, 12, "a number 1-12 or a name JAN-DEC",
      " JANUARY FEBRUARY MARCH APRIL MAY JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER"},
     {"day-of-week", 0, 7, 7, "a number 0-7, a name SUN-SAT, nL or n#k",
@@ -33,6 +33,7 @@ struct field {
     uint32_t days_from_last, nearest_weekdays; /* for day-of-month */
     uint64_t nth_weekdays;                     /* for day-of-week */
     int stepped_value, step;                   /* of a form "a/n" with n above 1; otherwise 0 */
+    int item_count, business_count;            /* of the list, and those that count business days */
     bool interval, restricted, star_first, uneven, picked;
 };
 
@@ -262,6 +263,38 @@ static enum status parse_picked(struct field *field, struct text item, struct er
     return STATUS_OK;
 }
 
+static bool is_business_day(struct text item)
+{
+    const bool is_from_end = item.size >= 2 && text_is(item.at, 2, "LB");
+    return is_from_end || (ascii_upper(item.at[item.size - 1]) == 'B' && !text_is(item.at, item.size, "FEB"));
+}
+
+/* Parses nB, LB and LB-n. */
+static enum status parse_business_day(struct field *field, struct text item, struct error *err)
+{
+    const bool is_from_end = ascii_upper(item.at[0]) == 'L';
+    struct text digits = {item.at, item.size - 1};
+    if (text_is(item.at, item.size, "LB"))
+        digits = (struct text){"0", 1};
+    else if (item.size > 3 && text_is(item.at, 3, "LB-"))
+        digits = (struct text){item.at + 3, item.size - 3};
+
+    char shown[QUOTED_SIZE];
+    const int n = is_digits(digits) ? digits_value(digits) : -1;
+    const int position = is_from_end ? n + 1 : n;
+    if (position < 1 || position > BUSINESS_DAYS_MAX)
+        return error_set(err, STATUS_INVALID,
+                         "day-of-month: \"%s\" is no business day; use 1B to %dB, LB (the last one), or LB-1 to LB-%d",
+                         quoted(item.at, item.size, shown), BUSINESS_DAYS_MAX, BUSINESS_DAYS_MAX - 1);
+
+    if (is_from_end)
+        field->days_from_last |= UINT32_C(1) << n;
+    else
+        field->bits |= UINT64_C(1) << n;
+    field->business_count++;
+    return STATUS_OK;
+}
+
 /* Parses L, L-n, LW and nW. *ret_taken false: none of these. */
 static enum status parse_special_day(struct field *field, struct text item, bool *ret_taken, struct error *err)
 {
@@ -343,6 +376,9 @@ static enum status parse_item(struct field *field, struct text item, struct erro
                          "%s: \"~\" is not supported; write H for a value picked for the job, or "
                          "H(a-b) for one from a range",
                          spec->name);
+    field->item_count++;
+    if (spec == &field_specs[FIELD_DAY] && is_business_day(item))
+        return parse_business_day(field, item, err);
     if (spec == &field_specs[FIELD_DAY])
         s = parse_special_day(field, item, &taken, err);
     else if (spec == &field_specs[FIELD_WEEKDAY])
@@ -441,9 +477,18 @@ enum status cron_parse(const char *text, size_t size, enum day_match day_match, 
         uneven |= (uint8_t)(fields[i].uneven << i);
         picked = picked || fields[i].picked;
     }
+    const bool has_business_days = day->business_count > 0;
+    if (has_business_days && (day->business_count < day->item_count || day->picked))
+        return error_set(err, STATUS_INVALID,
+                         "day-of-month: business days cannot be listed with other days; give the job two schedules");
+    if (has_business_days && weekday->restricted)
+        return error_set(err, STATUS_INVALID,
+                         "day-of-week: must be * with business days; they are Monday to Friday, unless a calendar of "
+                         "the job excludes other weekdays");
     *ret = (struct cron){
         .kind = MEMBER_CRON,
         .flags = (uint8_t)((count == 6 ? CRON_SECONDS_GIVEN : 0) | (picked ? CRON_PICKED : 0) |
+                           (has_business_days ? CRON_BUSINESS_DAYS : 0) |
                            (fields[FIELD_MINUTE].interval ? CRON_MINUTE_INTERVAL : 0) |
                            (fields[FIELD_HOUR].interval ? CRON_HOUR_INTERVAL : 0) |
                            (days_either(day, weekday, day_match) ? CRON_DAYS_EITHER : 0)),

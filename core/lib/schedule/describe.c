@@ -224,10 +224,34 @@ static void begin_part(struct buffer *out, int *part)
     buffer_append_string(out, (*part)++ == 0 ? "" : " or ");
 }
 
+static void append_business_days(const struct cron *cron, struct buffer *out)
+{
+    int part = 0;
+    if (cron->days != 0) {
+        begin_part(out, &part);
+        buffer_appendf(out, "on business day%s ", bit_count(cron->days) > 1 ? "s" : "");
+        append_numbers(out, cron->days);
+        buffer_append_string(out, " of the month");
+    }
+    for (int n = 0; n < BUSINESS_DAYS_MAX; n++) {
+        if ((cron->days_from_last >> n & 1) == 0)
+            continue;
+        begin_part(out, &part);
+        if (n == 0)
+            buffer_append_string(out, "on the last business day of the month");
+        else
+            buffer_appendf(out, "%d business day%s before the last business day of the month", n, n == 1 ? "" : "s");
+    }
+}
+
 static void append_days(const struct cron *cron, struct buffer *out)
 {
     struct steps steps;
     int first, last, part = 0;
+    if ((cron->flags & CRON_BUSINESS_DAYS) != 0) {
+        append_business_days(cron, out);
+        return;
+    }
     if (cron->days != 0) {
         begin_part(out, &part);
         if (is_run(cron->days, 1, 31, &first, &last) && first < last) {

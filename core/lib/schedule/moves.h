@@ -3,10 +3,11 @@
  *
  * The moves are part of the compiled schedule, so schedule_next and all functions that build on it return the moved
  * times. The times without moves are called original. A time without an allowed day within MOVE_DAYS_MAX stays where it
- * is, and the calendars then refuse it as usual. */
+ * is, and the calendars then refuse it as usual. A business day (business_days.h) is an original time, too. */
 #ifndef CHRONOS_LIB_SCHEDULE_MOVES_H
 #define CHRONOS_LIB_SCHEDULE_MOVES_H
 
+#include "lib/schedule/business_days.h"
 #include "lib/schedule/calendar.h"
 #include "lib/schedule/move_marks.h"
 
@@ -19,8 +20,8 @@ enum {
 bool schedule_can_move(const struct schedule *schedule);
 
 /* Makes the due times move, and may replace *schedule, which must be in no pool. It copies the lists of `rules`, and
- * borrows their calendars. It does nothing for ON_EXCLUDED_SKIP, or without schedule_can_move. A further call replaces
- * the calendars and cannot fail. False: out of memory, and *schedule is unchanged. */
+ * borrows their calendars. It does nothing for ON_EXCLUDED_SKIP without business days, or without schedule_can_move.
+ * A further call replaces the calendars and cannot fail. False: out of memory, and *schedule is unchanged. */
 must_use bool schedule_set_moves(struct schedule **schedule, enum on_excluded direction,
                                  const struct calendar_rules *rules);
 bool schedule_has_moves(const struct schedule *schedule);
@@ -45,7 +46,7 @@ bool schedule_find_move(const struct schedule *schedule, int64_t from_ms, int64_
 struct merged_times {
     int64_t after_ms, until_ms;       /* the due times lie in (after_ms, until_ms] */
     int64_t original_ms, due_time_ms; /* of the present one */
-    int64_t last_ms;                  /* private */
+    int64_t key_ms, last_ms;          /* private */
 };
 /* False: there is no further one. */
 bool schedule_next_merged(const struct schedule *schedule, struct merged_times *times);

@@ -135,7 +135,8 @@ bool schedule_member_next(const struct schedule *schedule, const union member *m
     int64_t next = 0;
     switch ((enum member_kind)member->kind) {
     case MEMBER_CRON:
-        found = cron_next(schedule, &member->cron, from_ms, &next);
+        found = member_has_business_days(member) ? business_next_key(&member->cron, from_ms, &next)
+                                                 : cron_next(schedule, &member->cron, from_ms, &next);
         break;
     case MEMBER_EVERY:
     case MEMBER_AFTER:

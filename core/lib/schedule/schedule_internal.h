@@ -12,8 +12,9 @@ enum {
     CRON_SECONDS_GIVEN = 1,   /* the text has six fields */
     CRON_MINUTE_INTERVAL = 2, /* the field has a "*" or a step */
     CRON_HOUR_INTERVAL = 4,
-    CRON_DAYS_EITHER = 8, /* day-of-month or day-of-week must match, not both */
-    CRON_PICKED = 16,     /* a field contains H */
+    CRON_DAYS_EITHER = 8,    /* day-of-month or day-of-week must match, not both */
+    CRON_PICKED = 16,        /* a field contains H */
+    CRON_BUSINESS_DAYS = 32, /* `days` and `days_from_last` count business days: nB, LB-n */
 };
 
 enum field_index { FIELD_SECOND, FIELD_MINUTE, FIELD_HOUR, FIELD_DAY, FIELD_MONTH, FIELD_WEEKDAY, FIELD_COUNT };
@@ -97,6 +98,30 @@ must_use enum status schedule_parse_member(const char *text, const struct zone *
 bool schedule_member_next(const struct schedule *schedule, const union member *member, int64_t from_ms,
                           int64_t *ret_ms);
 
+/* business_days.c: each due time on a business day has a key, which is an original time for moves.c. */
+enum { BUSINESS_DAYS_MAX = 28 }; /* so each month has each key */
+struct business_day {
+    int64_t at_ms;
+    bool is_missing; /* the month has too few business days, and `at_ms` is on the day on which the count ends */
+    bool is_skipped; /* by dst_gap */
+};
+struct calendar_rules;
+static inline bool member_has_business_days(const union member *member)
+{
+    return member->kind == MEMBER_CRON && (member->cron.flags & CRON_BUSINESS_DAYS) != 0;
+}
+bool business_next_key(const struct cron *cron, int64_t from_ms, int64_t *ret_ms);
+bool business_is_key(const struct schedule *schedule, int64_t at_ms);
+struct business_day business_day_of_key(const struct schedule *schedule, const struct calendar_rules *rules,
+                                        int64_t key_ms);
+/* Whether the expression names the day of this local second. */
+bool business_has_day(const struct schedule *schedule, const struct calendar_rules *rules, const struct cron *cron,
+                      int64_t local_s);
+/* business_advice.c: sets an error with the expression, if a text that is no schedule asks for a business day. */
+bool business_suggest(const char *text, size_t size, struct error *err);
+/* calendar.c: whether the day of this instant is a business day. */
+bool calendar_rules_have_business_day(const struct calendar_rules *rules, const struct zone *job_zone, int64_t at_ms);
+
 /* week_advice.c: whether a text that is no schedule seems to ask for every second week, or the like. */
 bool text_means_weeks(const char *text, size_t size);
 
@@ -128,10 +153,12 @@ static inline bool cron_is_interval(const struct cron *cron)
     return (cron->flags & (CRON_MINUTE_INTERVAL | CRON_HOUR_INTERVAL)) != 0;
 }
 
-/* schedule.c: schedule_next without the moves of moves.h. */
+/* schedule.c: schedule_next without the moves of moves.h, and with the keys of business days. */
 bool schedule_next_original(const struct schedule *schedule, int64_t from_ms, int64_t *ret_ms);
 /* moves.c: schedule_next with them. Adds its work to *steps, as in struct schedule_cursor. */
 bool schedule_next_moved(const struct schedule *schedule, int64_t from_ms, int64_t *ret_ms, uint64_t *steps);
+/* moves.c: the calendars of a schedule that has moves. */
+const struct calendar_rules *schedule_calendars(const struct schedule *schedule);
 
 /* schedule.c: the same second, eight calendar years later. */
 int64_t schedule_horizon(int64_t local_s);

@@ -9,6 +9,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/json.h"
 #include "lib/base/nearest.h"
+#include "lib/schedule/moves.h"
 
 static const struct {
     const char *name; /* in upper case */
@@ -165,22 +166,6 @@ static enum status refuse_weeks(const char *text, size_t size, struct error *err
                      quoted(text, size, shown));
 }
 
-static bool means_business_day(const char *text)
-{
-    const bool names_one = strcasestr(text, "first") != NULL || strcasestr(text, "last") != NULL;
-    return names_one && (strcasestr(text, "business") != NULL || strcasestr(text, "work") != NULL);
-}
-
-static enum status refuse_business_day(const char *text, size_t size, struct error *err)
-{
-    char shown[QUOTED_SIZE];
-    const bool is_last = strcasestr(text, "last") != NULL;
-    return error_set(err, STATUS_INVALID,
-                     "\"%s\" is not a schedule; for 07:00 on that day, write \"0 7 %s * *\", exclude a calendar with "
-                     "SAT,SUN and your holidays, and set `on_excluded: %s`",
-                     quoted(text, size, shown), is_last ? "L" : "1", is_last ? "previous" : "next");
-}
-
 /* Returns what follows the macro in a suggestion, or NULL if the macro does not fit the rest of the text. */
 static const char *value_of_macro(const char *macro, const char *text, size_t size)
 {
@@ -261,11 +246,24 @@ enum status schedule_parse_member(const char *written, const struct zone *zone, 
     if (status == STATUS_OK)
         return STATUS_OK;
 
+    if (business_suggest(text, size, err))
+        return STATUS_INVALID;
     if (text_means_weeks(text, size))
         return refuse_weeks(text, size, err);
-    if (means_business_day(text))
-        return refuse_business_day(text, size, err);
     return is_macro ? status : suggest_macro(text, size, status, err);
+}
+
+/* Business days count from Monday to Friday until the schedule gets its calendars. */
+static enum status prepare_business_days(struct schedule **schedule, struct error *err)
+{
+    if (!schedule_has_business_days(*schedule))
+        return STATUS_OK;
+    if (!schedule_can_move(*schedule))
+        return error_set(err, STATUS_INVALID, "a job with business days has at most %d due times in a day",
+                         MOVED_TIMES_PER_DAY_MAX);
+    if (!schedule_set_moves(schedule, ON_EXCLUDED_SKIP, &(struct calendar_rules){.exclude_count = 0}))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory for a schedule");
+    return STATUS_OK;
 }
 
 enum status schedule_parse(const char *const *texts, size_t text_count, const struct zone *zone,
@@ -294,6 +292,11 @@ enum status schedule_parse(const char *const *texts, size_t text_count, const st
             schedule_free(schedule);
             return text_count > 1 ? error_wrap(err, "schedule %zu", i + 1) : s;
         }
+    }
+    const enum status status = prepare_business_days(&schedule, err);
+    if (status != STATUS_OK) {
+        schedule_free(schedule);
+        return status;
     }
     *ret = schedule;
     return STATUS_OK;

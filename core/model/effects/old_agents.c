@@ -1,13 +1,12 @@
 #include "model/effects/old_agents.h"
 
-#include <string.h>
-
 #include "lib/base/turn.h"
 #include "state/hosts/match.h"
 #include "state/hosts/old_agent.h"
 #include "state/tables.h"
 
-static bool find_old_host(const struct state *state, const struct job_spec *spec, char ret[HOST_NAME_TEXT_SIZE])
+/* Finds a host whose agent cannot compute the job's due times. */
+static bool find_old_host(const struct state *state, const struct job_spec *spec, struct host_row *ret)
 {
     struct state_view view;
     struct error ignored;
@@ -18,8 +17,9 @@ static bool find_old_host(const struct state *state, const struct job_spec *spec
     const struct turn_slice slice = turn_slice_begin();
     struct rows rows = rows_of(&view, KEY(&hosts_table), &ignored);
     for (struct host_row host; rows_next(&rows, &host) && !turn_slice_is_over(slice);) {
-        if (agent_version_is_before_0_9(host.facts.version) && host_matches(&host, spec)) {
-            memcpy(ret, host.name, HOST_NAME_TEXT_SIZE);
+        const char *field;
+        if (job_timing_unknown_to_agent(spec, host.facts.version, &field) != NULL && host_matches(&host, spec)) {
+            *ret = host;
             status = STATUS_OK;
             break;
         }
@@ -36,11 +36,14 @@ void old_agents_warn(const struct job_defaults *defaults, struct job_document *j
     if (!selects_hosts || !job->spec.rules.is_autonomous || defaults->state == NULL)
         return;
 
-    char host[HOST_NAME_TEXT_SIZE];
+    struct host_row host;
     const char *field;
-    const char *feature = job_timing_since_0_9(&job->spec, &field);
-    if (feature != NULL && find_old_host(defaults->state, &job->spec, host))
-        warnings_add_about(&job->warnings, "agent_too_old", field, SUBJECT("host", host),
-                           "the agent of %s does not know %s, so it does not get this job; upgrade that agent", host,
-                           feature);
+    const bool has_new_timing = job_timing_unknown_to_agent(&job->spec, OLDEST_AGENT_VERSION, &field) != NULL;
+    if (!has_new_timing || !find_old_host(defaults->state, &job->spec, &host))
+        return;
+
+    const char *feature = job_timing_unknown_to_agent(&job->spec, host.facts.version, &field);
+    warnings_add_about(&job->warnings, "agent_too_old", field, SUBJECT("host", host.name),
+                       "the agent of %s does not know %s, so it does not get this job; upgrade that agent", host.name,
+                       feature);
 }

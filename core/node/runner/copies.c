@@ -6,6 +6,7 @@
 #include "lib/base/codec.h"
 #include "node/runner/runner_internal.h"
 #include "state/hosts/old_agent.h"
+#include "state/jobs/business_days.h"
 #include "state/resources/rows.h"
 #include "state/rows/members.h"
 #include "state/scheduler/calendars/moves.h"
@@ -213,8 +214,8 @@ static enum status check_variables(const struct runner *runner, struct bytes var
 static enum status check_agent(const struct job_spec *spec, const char *version, struct error *err)
 {
     const char *field;
-    const char *feature = job_timing_since_0_9(spec, &field);
-    if (feature == NULL || !agent_version_is_before_0_9(version))
+    const char *feature = job_timing_unknown_to_agent(spec, version, &field);
+    if (feature == NULL)
         return STATUS_OK;
     return error_set(err, STATUS_INVALID, "the agent has version %s, which does not know %s; upgrade it", version,
                      feature);
@@ -277,7 +278,7 @@ enum status runner_job_copy(struct runner *runner, struct state_view *view, uint
     }
     if (status == STATUS_OK)
         status = check_variables(runner, copy->assignment.variables, err);
-    if (status == STATUS_OK && copy->spec.rules.on_excluded != ON_EXCLUDED_SKIP) {
+    if (status == STATUS_OK && spec_has_moves(&copy->spec)) {
         struct job_tally tally = {.runs = 0};
         status = state_get_tally(view, serial, &tally, err);
         copy->moves = tally.moves;

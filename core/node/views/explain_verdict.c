@@ -694,10 +694,25 @@ static bool say_moved_away(const struct explain_context *e, const struct era *er
     return true;
 }
 
+/* False: no missing business day is reported in that minute. */
+static bool say_missing_day(const struct era *era, int64_t at_ms, struct verdict *verdict)
+{
+    enum { MINUTE_MS = 60 * 1000 };
+    int64_t ignored = 0;
+    if (!schedule_find_missing_day(era->schedule, at_ms - 1, at_ms + MINUTE_MS - 1, &ignored))
+        return false;
+
+    verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_SCHEDULE));
+    verdict_say(verdict, "%s", reason_sentence(REASON_NO_BUSINESS_DAY));
+    return true;
+}
+
 void explain_no_due_time(struct explain_context *e, int64_t at_ms, struct verdict *verdict)
 {
     struct era *era = timetable_era(&e->timetable, at_ms);
     if (say_absence(e, era, at_ms, verdict) || say_moved_away(e, era, at_ms, verdict))
+        return;
+    if (say_missing_day(era, at_ms, verdict))
         return;
     if (e->timetable.spec.rules.depends_count == 0 || !schedule_is_manual(era->schedule)) {
         say_schedule(verdict, era, at_ms);

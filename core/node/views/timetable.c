@@ -171,7 +171,8 @@ enum status era_compile(struct timetable *timetable, struct era *era, struct err
         return count_from_mark(timetable, era, err);
 
     const enum on_excluded direction = (enum on_excluded)field_choice(&fields, "on_excluded", ON_EXCLUDED_SKIP);
-    return direction != ON_EXCLUDED_SKIP ? add_moves(timetable, era, direction, err) : STATUS_OK;
+    const bool has_moves = direction != ON_EXCLUDED_SKIP || schedule_has_business_days(era->schedule);
+    return has_moves ? add_moves(timetable, era, direction, err) : STATUS_OK;
 }
 
 struct era *timetable_era_of_backfill(const struct timetable *timetable, const struct backfill_row *row)

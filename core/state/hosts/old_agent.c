@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "state/jobs/business_days.h"
 #include "state/rows/record.h"
 
 bool agent_version_is_refused(const char *version)
@@ -35,8 +36,14 @@ static bool has_local_start(const char *schedule)
     return time_parse(slash + 1, strcspn(slash + 1, "/"), &start_ms, &ignored) != STATUS_OK;
 }
 
-const char *job_timing_since_0_9(const struct job_spec *spec, const char **ret_field)
+const char *job_timing_unknown_to_agent(const struct job_spec *spec, const char *version, const char **ret_field)
 {
+    *ret_field = "/schedule";
+    if (agent_version_is_before_0_10(version) && spec_has_business_days(spec))
+        return "business days";
+    if (!agent_version_is_before_0_9(version))
+        return NULL;
+
     *ret_field = "/on_excluded";
     if (spec->rules.on_excluded != ON_EXCLUDED_SKIP && job_rules_have_calendars(&spec->rules))
         return "on_excluded";

@@ -11,10 +11,10 @@ bool agent_version_is_refused(const char *version);
 bool agent_version_is_before_0_9(const char *version);
 bool agent_version_is_before_0_10(const char *version);
 
-/* Returns what an agent before 0.9.0 would refuse or ignore when it computes the due times of this autonomous job, or
- * NULL. *ret_field is the JSON pointer of the setting. */
+/* Returns what an agent of this version would refuse or ignore when it computes the due times of this autonomous job,
+ * or NULL. *ret_field is the JSON pointer of the setting. */
 struct job_spec;
-const char *job_timing_since_0_9(const struct job_spec *spec, const char **ret_field);
+const char *job_timing_unknown_to_agent(const struct job_spec *spec, const char *version, const char **ret_field);
 
 /* Warns of what an agent does with its adopted lines when `host delete` or `host replace` cuts its key off. */
 enum { LINES_WARNING_SIZE = 320 };

@@ -3,6 +3,7 @@
 
 #include "lib/base/array.h"
 #include "state/jobs/missed.h"
+#include "state/scheduler/calendars/moves.h"
 #include "state/scheduler/index/rare_jobs.h"
 #include "state/scheduler/nodes/late_order.h"
 #include "state/scheduler/scheduler_internal.h"
@@ -12,15 +13,23 @@ enum { LINED_UP_PER_TURN = 100000, DECISIONS_IN_FLIGHT = 2 * DECISIONS_PER_ENTRY
 
 /* --- the walk --- */
 
+/* The walk also meets each business day that its month lacks, and refuses it. */
 static bool next_due_time(void *arg, int64_t from_ms, int64_t *ret_ms)
 {
     const struct walk *walk = arg;
-    return job_next_due_time(walk->job, from_ms, ret_ms);
+    const bool is_found = job_next_due_time(walk->job, from_ms, ret_ms);
+    return job_find_missing_day(walk->job, from_ms, is_found ? *ret_ms : INT64_MAX, ret_ms) || is_found;
 }
 
 static uint8_t refuse_due_time(void *arg, int64_t due_time_ms, int64_t *ret_until_ms)
 {
     const struct walk *walk = arg;
+    int64_t ignored = 0;
+    if (job_find_missing_day(walk->job, due_time_ms - 1, due_time_ms, &ignored)) {
+        *ret_until_ms = due_time_ms + 1;
+        return job_is_paused(walk->s, walk->job->serial, due_time_ms, &ignored) ? REASON_PAUSED
+                                                                                : REASON_NO_BUSINESS_DAY;
+    }
     return job_is_filtered(walk->s, walk->job) ? (uint8_t)job_refuses(walk->s, walk->job, due_time_ms, ret_until_ms)
                                                : 0;
 }
@@ -163,7 +172,9 @@ static void take_run(void *arg, int64_t due_time_ms, bool is_missed)
 static void take_range(void *arg, const struct due_time_range *range)
 {
     const struct taking *taking = arg;
-    if (is_autonomous(taking->walk->job) && range->reason != REASON_PAUSED && range->reason != REASON_CALENDAR &&
+    const bool is_refused =
+        range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR || range->reason == REASON_NO_BUSINESS_DAY;
+    if (is_autonomous(taking->walk->job) && !is_refused &&
         taking->walk->due_times.rules.keep == 1) /* otherwise a step lacks these times */
         return;
     const bool is_owed =

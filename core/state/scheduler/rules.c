@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/jobs/business_days.h"
 #include "state/scheduler/scheduler_internal.h"
 
 static struct bytes move_texts(char **at, struct bytes texts)
@@ -81,6 +82,8 @@ bool scheduler_has_notifier(const struct scheduler *s, const char *name)
 /* Each new command has stays_by_default, which its demand carries. That alone is not worth the memory of the rules. */
 static bool needs_rules(const struct job_spec *spec)
 {
+    if (spec_has_business_days(spec))
+        return true; /* for the move marks */
     if (!spec->rules.stays_by_default)
         return job_rules_are_used(&spec->rules);
 

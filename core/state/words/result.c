@@ -104,6 +104,7 @@ static const struct reason_words {
     [REASON_NOT_ATTACHED] = {.clause = "no node could attach to it"},
     [REASON_VALUES_DIFFER] = {.clause = "its parents have different values"},
     [REASON_MERGED] = {.clause = "it has moved onto another due time"},
+    [REASON_NO_BUSINESS_DAY] = {.clause = "the month has too few business days"},
     [REASON_REBOOTING] = {.clause = "the host is not back from its reboot yet"},
     [REASON_BOOTING] = {.clause = "its machine is still booting", .awaited = "for its machine to finish booting"},
     [REASON_EXCLUDED_HOURS] = {.clause = "a calendar excludes this hour",

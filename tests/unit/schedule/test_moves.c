@@ -173,12 +173,115 @@ static void test_moves_agree_with_a_walk_by_days(void **state)
     }
 }
 
+/* --- business days --- */
+
+struct counted_day {
+    const char *text;
+    int position; /* 1: the first business day; -1: the last one */
+    int64_t minute_of_day;
+};
+
+/* Reads the calendars at noon of each day. Returns the local time, or 0 if the month has too few business days. */
+static int64_t count_days(const struct example *e, const struct counted_day *counted, int64_t first_day, int length,
+                          bool has_own_weekend)
+{
+    int left = abs(counted->position);
+    for (int i = 0; i < length; i++) {
+        const int64_t day = first_day + (counted->position > 0 ? i : length - 1 - i);
+        const bool is_weekend = !has_own_weekend && (day % 7 == 2 || day % 7 == 3); /* day 0 was a Thursday */
+        if (!is_weekend && is_allowed(e, instant_at(e, day * DAY_MS + DAY_MS / 2)) && --left == 0)
+            return day * DAY_MS + counted->minute_of_day * MINUTE_MS;
+    }
+    return 0;
+}
+
+static int64_t first_day_of(int month_since_2027)
+{
+    return days_from_civil(2027 + month_since_2027 / 12, month_since_2027 % 12 + 1, 1);
+}
+
+/* Returns the end of the month. */
+static int64_t compare_month(const struct example *e, const struct counted_day *counted, int month, int seed)
+{
+    const int64_t first_day = first_day_of(month), end_day = first_day_of(month + 1);
+    const int64_t after_ms = instant_at(e, first_day * DAY_MS) - 1, end_ms = instant_at(e, end_day * DAY_MS) - 1;
+    const int64_t local_ms = count_days(e, counted, first_day, (int)(end_day - first_day), e->rules.exclude_count > 1);
+    const int64_t expected_ms = local_ms != 0 ? instant_at(e, local_ms) : 0;
+
+    int64_t found_ms = 0, other_ms = 0;
+    if (!schedule_next(e->moved, after_ms, &found_ms) || found_ms > end_ms)
+        found_ms = 0;
+    if (found_ms != expected_ms)
+        fail_msg("seed %d: %lld instead of %lld", seed, (long long)found_ms, (long long)expected_ms);
+    assert_int_equal(schedule_find_missing_day(e->moved, after_ms, end_ms, &other_ms), local_ms == 0);
+    if (found_ms == 0)
+        return end_ms;
+
+    assert_true(schedule_previous_allowed(e->moved, &e->rules, end_ms + 1, &other_ms));
+    assert_int_equal(other_ms, found_ms);
+    assert_int_equal(schedule_moved_from(e->moved, found_ms), 0);
+    return end_ms;
+}
+
+static void test_business_days_agree_with_a_count_by_days(void **state)
+{
+    static const struct counted_day days[] = {{"0 7 1B * *", 1, 420},     {"30 2 4B * *", 4, 150},
+                                              {"0 0 21B * *", 21, 0},     {"30 23 LB * *", -1, 1410},
+                                              {"30 2 LB-2 * *", -3, 150}, {"0 7 LB-20 * *", -21, 420}};
+    (void)state;
+    for (int seed = 1; seed <= SEEDS; seed++) {
+        numbers = (uint64_t)seed;
+        const int first_month = draw(24);
+        const struct counted_day *counted = &DRAW(days);
+        struct example e = draw_example(counted->text);
+        struct calendar *calendars[] = {
+            draw_calendar(first_day_of(first_month) * DAY_MS, 20, true),
+            calendar_of("{\"weekly\":[{\"days\":\"WED\",\"from\":\"00:00\",\"to\":\"24:00\"}]}", NULL)};
+        e.rules = (struct calendar_rules){(const struct calendar *const *)calendars, NULL, 1 + (uint32_t)draw(2), 0};
+        assert_true(schedule_set_moves(&e.moved, ON_EXCLUDED_SKIP, &e.rules));
+
+        for (int month = first_month; month < first_month + 4; month++) {
+            const struct move_marks marks = schedule_move_marks_at(e.moved, compare_month(&e, counted, month, seed));
+            schedule_set_move_marks(e.moved, seed % 2 == 0 ? &marks : &(struct move_marks){.at_ms = 0});
+        }
+        schedule_free(e.plain);
+        schedule_free(e.moved);
+        calendar_free(calendars[0]);
+        calendar_free(calendars[1]);
+    }
+}
+
+static void test_business_days_mix_with_other_schedules_and_move_out_of_excluded_hours(void **state)
+{
+    static const char *const texts[] = {"0 7 1B,LB * *", "0 7 15 * *"};
+    static const char *const expected[] = {"2027-05-03T07:00:00Z", "2027-05-17T07:00:00Z", "2027-05-31T07:00:00Z",
+                                           "2027-06-02T07:00:00Z"};
+    (void)state;
+    struct calendar *calendar = calendar_of("{\"days\":[\"2027-05-15/2027-05-16\"],\"periods\":[{\"from\":"
+                                            "\"2027-06-01T06:00:00Z\",\"to\":\"2027-06-01T08:00:00Z\"}]}",
+                                            NULL);
+    const struct calendar_rules rules = {(const struct calendar *const *)&calendar, NULL, 1, 0};
+    struct schedule *schedule = NULL;
+    struct error err;
+    assert_int_equal(schedule_parse(texts, 2, zone_of("UTC"), defaults, 0, &schedule, &err), STATUS_OK);
+    assert_true(schedule_set_moves(&schedule, ON_EXCLUDED_NEXT, &rules));
+
+    int64_t at_ms = instant_of("2027-05-01T00:00:00Z");
+    for (size_t i = 0; i < sizeof expected / sizeof *expected; i++) {
+        assert_true(schedule_next(schedule, at_ms, &at_ms));
+        assert_int_equal(at_ms, instant_of(expected[i]));
+    }
+    assert_int_equal(schedule_moved_from(schedule, at_ms), instant_of("2027-06-01T07:00:00Z"));
+    schedule_free(schedule);
+    calendar_free(calendar);
+}
+
 /* --- edits --- */
 
 /* The calendar is replaced twice a day. Each original time is then due exactly once. */
 static void test_edits_neither_repeat_nor_drop_a_time(void **state)
 {
-    static const char *const texts[] = {"0 7 1 * *", "0 7 L * *", "0 6,18 15 * *"};
+    static const char *const texts[] = {"0 7 1 * *", "0 7 L * *", "0 6,18 15 * *", "0 7 4B * *", "0 7 LB-1 * *"};
     (void)state;
     for (int seed = 1; seed <= SEEDS / 3; seed++) {
         numbers = (uint64_t)seed;
@@ -268,6 +371,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_moves_agree_with_a_walk_by_days),
+        cmocka_unit_test(test_business_days_agree_with_a_count_by_days),
+        cmocka_unit_test(test_business_days_mix_with_other_schedules_and_move_out_of_excluded_hours),
         cmocka_unit_test(test_edits_neither_repeat_nor_drop_a_time),
         cmocka_unit_test(test_only_sparse_schedules_move),
         cmocka_unit_test(test_only_hours_hold_a_start),

@@ -94,6 +94,9 @@ static void test_days(void **state)
         {"0 9 L * *", "at 09:00, on the last day of the month"},
         {"0 9 L-1,L-3 * *",
          "at 09:00, 1 day before the last day of the month or 3 days before the last day of the month"},
+        {"0 7 4B * *", "at 07:00, on business day 4 of the month"},
+        {"0 18 lb,LB-2 DEC *",
+         "at 18:00, on the last business day of the month or 2 business days before the last business day of the month, in December"},
         {"0 9 1W,15,LW * *", "at 09:00, on day 15 of the month or on the last weekday of the month or on the weekday "
                              "nearest to day 1"},
         {"0 9 * * 5L", "at 09:00, on the last Friday of the month"},

@@ -39,6 +39,7 @@
 #include "node/views/managed.h"
 #include "state/homes/homes.h"
 #include "state/hosts/match.h"
+#include "state/jobs/business_days.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
 #include "state/scheduler/calls.h"
@@ -462,9 +463,10 @@ static bool keeps_mark(const struct job_spec *before, const struct job_spec *aft
 {
     const bool stays_enabled = before->enabled && after->enabled;
     const bool has_same_times = before->rules.end_ms == after->rules.end_ms && specs_have_same_schedule(before, after);
-    return stays_enabled && has_same_times &&
-           policy_moves_keep_mark((enum on_excluded)before->rules.on_excluded,
-                                  (enum on_excluded)after->rules.on_excluded);
+    if (!stays_enabled || !has_same_times)
+        return false;
+    return spec_has_business_days(after) || policy_moves_keep_mark((enum on_excluded)before->rules.on_excluded,
+                                                                   (enum on_excluded)after->rules.on_excluded);
 }
 
 /* `present` NULL: a new job. */

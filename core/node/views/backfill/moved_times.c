@@ -19,7 +19,7 @@ enum status moved_times_add(struct buffer *times, const struct schedule *schedul
     if (times->size / BACKFILL_TIME_SIZE == BACKFILL_MOVED_TIMES_MAX)
         return error_set_field(
             err, STATUS_INVALID, "/to",
-            "a backfill of a job with on_excluded takes at most %d due times; choose a shorter range",
+            "a backfill of a job with on_excluded or business days takes at most %d due times; choose a shorter range",
             BACKFILL_MOVED_TIMES_MAX);
 
     backfill_time_put(times, (struct backfill_time){due_ms, schedule_moved_from(schedule, due_ms)});
@@ -31,7 +31,8 @@ int64_t moved_times_current(const struct schedule *schedule, struct backfill_tim
     if (!schedule_has_moves(schedule))
         return time.due_ms;
 
-    int64_t original_ms = time.moved_from_ms != 0 ? time.moved_from_ms : time.due_ms;
+    int64_t original_ms =
+        schedule_present_original(schedule, time.moved_from_ms != 0 ? time.moved_from_ms : time.due_ms);
     int64_t current_ms = 0;
     if (!schedule_find_move(schedule, original_ms, original_ms + 1, &original_ms, &current_ms))
         return original_ms;

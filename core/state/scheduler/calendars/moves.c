@@ -1,4 +1,4 @@
-/* The leader's part of `on_excluded` (lib/schedule/moves.h).
+/* The leader's part of `on_excluded` and of business days (lib/schedule/moves.h).
  *
  * Each decision stores the job's move marks in its tally. If anything else moves the job's mark, the leader makes a
  * decision without due times, so that the move marks are current before the next edit of a calendar. */
@@ -21,6 +21,25 @@ void job_follow_moves(struct scheduler *s, struct job *job)
     rules->searched = (struct long_search){.from_ms = INT64_MAX};
     if (s->walk.job == job)
         s->walk.job = NULL;
+}
+
+bool job_find_missing_day(const struct job *job, int64_t after_ms, int64_t until_ms, int64_t *ret_ms)
+{
+    if (!job_moves_due_times(job))
+        return false;
+
+    const struct job_rules *rules = &job->rules->given;
+    const int64_t last_ms = rules->end_ms != 0 ? earlier(until_ms, rules->end_ms - 1) : until_ms;
+    return schedule_find_missing_day(job->schedule, later(after_ms, rules->start_ms - 1), last_ms, ret_ms);
+}
+
+int64_t job_next_decision_ms(const struct job *job, int64_t due_ms)
+{
+    if (job->rules->moves.at_ms != job->mark_ms)
+        return job->mark_ms;
+
+    int64_t missing_ms = 0;
+    return job_find_missing_day(job, job->mark_ms, due_ms, &missing_ms) ? missing_ms : due_ms;
 }
 
 /* Lists the original times that the decision merges with others, if each due time of the job counts. */

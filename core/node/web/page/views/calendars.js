@@ -19,7 +19,7 @@ export const Calendars = ({now}) =>
   h(List, {
     list: "calendars",
     noun: "calendar",
-    lead: "Jobs choose calendars among their settings: to exclude these times, or to run only in them.",
+    lead: "Jobs choose calendars among their settings: to exclude these times, or to run only in them. A schedule such as 0 7 4B * * counts the days that are left, and runs on the fourth business day.",
     answer: useApi(`calendars?limit=${LISTED}`, {topics: []}),
     columns: ["Calendar", "Dates", "Last date", "Time zone", "Jobs", "Changed"],
     toRow: (one) => ({
