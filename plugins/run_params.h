@@ -55,6 +55,23 @@ static inline const char *run_param_text(const struct chronos_run *run, const ch
     return param != NULL ? param_text(param) : NULL;
 }
 
+/* The period that the run covers. All bundled executors get it as variables, but only where the job may read it. */
+enum { PERIOD_VALUE_COUNT = 4 };
+
+/* Returns the original date, the original time, the previous date or the previous time; "" if the run has none. */
+static inline const char *run_period_text(const struct chronos_run *run, int which)
+{
+    static const char *const names[PERIOD_VALUE_COUNT] = {"CHRONOS_ORIGINAL_DATE", "CHRONOS_ORIGINAL_TIME",
+                                                          "CHRONOS_PREVIOUS_DATE", "CHRONOS_PREVIOUS_TIME"};
+
+    for (uint32_t i = 0; i < run->n_params; i++) {
+        if (param_is_run_variable(&run->params[i]) && strcmp(run->params[i].key, names[which]) == 0) {
+            return param_text(&run->params[i]);
+        }
+    }
+    return "";
+}
+
 /* Whether a text of the host, in which a blank follows each word, has this word in any case. `words` may be NULL. */
 static inline bool words_have(const char *words, const char *word)
 {

@@ -20,7 +20,8 @@ enum placeholder {
     SCHEDULED_TIME,
     ATTEMPT,
     FENCING_NUMBER,
-    OF_EVENTS, /* from here on: of notifications */
+    OF_PERIOD,                                  /* in the order of run_period_text */
+    OF_EVENTS = OF_PERIOD + PERIOD_VALUE_COUNT, /* from here on: of notifications */
     PLACEHOLDER_COUNT = OF_EVENTS + 14
 };
 
@@ -31,6 +32,10 @@ static const char *const names[PLACEHOLDER_COUNT] = {
     [SCHEDULED_TIME] = ".ScheduledTime",
     [ATTEMPT] = ".Attempt",
     [FENCING_NUMBER] = ".FencingNumber",
+    [OF_PERIOD] = ".OriginalDate",
+    ".OriginalTime",
+    ".PreviousDate",
+    ".PreviousTime",
     [OF_EVENTS] = ".Event",
     ".EventJob",
     ".EventStatus",
@@ -173,10 +178,11 @@ int32_t template_check(const char *option, const char *text, size_t size, struct
                                 e.size > 40 ? 40 : (int)e.size, e.text);
         }
         if (e.kind == NEARLY) {
-            return plugin_error(err, CHRONOS_INVALID, 0,
-                                "%s: {{%.*s}} is not known; there are {{.JobID}}, {{.JobName}}, {{.ExecutionID}}, "
-                                "{{.ScheduledTime}} and {{.Attempt}}, for notifiers also {{.Event}}; {{'{{'}} sends {{",
-                                option, e.size > 40 ? 40 : (int)e.size, e.text);
+            return plugin_error(
+                err, CHRONOS_INVALID, 0,
+                "%s: {{%.*s}} is not known; there are {{.JobID}}, {{.JobName}}, {{.ExecutionID}}, "
+                "{{.ScheduledTime}}, {{.OriginalDate}}, {{.PreviousDate}} and {{.Attempt}}, for notifiers also {{.Event}}; {{'{{'}} sends {{",
+                option, e.size > 40 ? 40 : (int)e.size, e.text);
         }
         at = e.next;
     }
@@ -272,6 +278,9 @@ static void read_values(struct values *values, const struct chronos_run *run)
     values->text[SCHEDULED_TIME] = values->time;
     values->text[ATTEMPT] = values->attempt;
     values->text[FENCING_NUMBER] = run_fencing_text(run, values->fencing);
+    for (int i = OF_PERIOD; i < OF_EVENTS; i++) {
+        values->text[i] = run_period_text(run, i - OF_PERIOD);
+    }
     for (int i = OF_EVENTS; i < PLACEHOLDER_COUNT; i++) {
         const char *text = plugin_context_get(run, event_keys[i - OF_EVENTS]);
         values->text[i] = text == NULL ? "" : text;

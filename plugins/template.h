@@ -1,4 +1,5 @@
 /* For executors: placeholders in the texts of a job. {{.JobID}} {{.JobName}} {{.ExecutionID}} {{.ScheduledTime}}
+ * {{.OriginalDate}} {{.OriginalTime}} {{.PreviousDate}} {{.PreviousTime}}
  * {{.Attempt}}, {{.FencingNumber}} (empty without a lock), and {{.Event}} and its like for notifications, which are
  * empty in other runs. {{'{{'}} (any quotation mark) gives "{{". Every other
  * {{...}} stays unchanged for the receiver. */

@@ -109,6 +109,11 @@ static bool copy_all(struct sql_job *job, const struct chronos_run *run)
 {
     char scheduled[TIME_SIZE], fencing[FENCING_TEXT_SIZE];
 
+    for (int i = 0; i < PERIOD_VALUE_COUNT; i++) {
+        if (!text_copy(&job->period[i], run_period_text(run, i))) {
+            return false;
+        }
+    }
     plugin_format_time(run->scheduled_unix_ns, scheduled, sizeof(scheduled));
     return text_copy(&job->url, run_param_text(run, "url")) &&
            text_copy(&job->password, run_param_text(run, "password")) &&
@@ -156,6 +161,9 @@ void sql_job_free(void *given)
     free(job->idempotency_key);
     free(job->scheduled_time);
     free(job->fencing_number);
+    for (int i = 0; i < PERIOD_VALUE_COUNT; i++) {
+        free(job->period[i]);
+    }
     free(job->accepted_warnings);
     free(job);
 }

@@ -4,6 +4,7 @@
 
 #include <chronos/plugin.h>
 
+#include "../run_params.h"
 #include "../run_threads.h"
 
 struct sql_job {
@@ -11,7 +12,8 @@ struct sql_job {
     char **values;                    /* of $1, $2 ...; NULL ends the list */
     int value_count, connect_timeout_ms;
     char *name, *execution_id, *idempotency_key, *scheduled_time, *fencing_number;
-    char *accepted_warnings; /* NULL: none */
+    char *period[PERIOD_VALUE_COUNT]; /* as run_period_text gives them */
+    char *accepted_warnings;          /* NULL: none */
 };
 
 /* Checks the parameters of a job that is being saved, when references to secrets are not resolved yet. Pure. */

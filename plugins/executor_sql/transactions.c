@@ -10,17 +10,22 @@
 #include "../run_params.h"
 #include "session.h"
 
-enum { VALUES = 4 };
+enum { VALUES = 8 };
 
 /* Statements read these with current_setting(). */
-static const char *const value_names[VALUES] = {"chronos.execution_id", "chronos.idempotency_key",
-                                                "chronos.scheduled_time", "chronos.fencing_number"};
-#define VALUES_OF(job) (job)->execution_id, (job)->idempotency_key, (job)->scheduled_time, (job)->fencing_number
+static const char *const value_names[VALUES] = {
+    "chronos.execution_id",  "chronos.idempotency_key", "chronos.scheduled_time", "chronos.fencing_number",
+    "chronos.original_date", "chronos.original_time",   "chronos.previous_date",  "chronos.previous_time"};
+#define VALUES_OF(job)                                                                                                 \
+    (job)->execution_id, (job)->idempotency_key, (job)->scheduled_time, (job)->fencing_number, (job)->period[0],       \
+        (job)->period[1], (job)->period[2], (job)->period[3]
 
 /* For the session, so that they outlast a COMMIT or ROLLBACK of the job. NULL removes a value. */
 #define SET_VALUES                                                                                                     \
     "SELECT set_config('chronos.execution_id', $1, false), set_config('chronos.idempotency_key', $2, false), "         \
-    "set_config('chronos.scheduled_time', $3, false), set_config('chronos.fencing_number', $4, false)"
+    "set_config('chronos.scheduled_time', $3, false), set_config('chronos.fencing_number', $4, false), "               \
+    "set_config('chronos.original_date', $5, false), set_config('chronos.original_time', $6, false), "                 \
+    "set_config('chronos.previous_date', $7, false), set_config('chronos.previous_time', $8, false)"
 
 /* A session numbers its transactions. No response says that a routine has committed, but a gap in the numbers does. */
 #define TRANSACTION_NUMBER                                                                                             \
@@ -89,7 +94,7 @@ static bool set_values_unless_pooled(struct session *s)
     const char *const values[] = {VALUES_OF(s->job), process};
 
     (void)snprintf(process, sizeof(process), "%d", PQbackendPID(s->connection));
-    bool is_good = run_hidden(s, SET_VALUES " WHERE pg_backend_pid() = $5", VALUES + 1, values);
+    bool is_good = run_hidden(s, SET_VALUES " WHERE pg_backend_pid() = $9", VALUES + 1, values);
     s->is_pooled = s->hidden_rows == 0;
     return is_good;
 }
@@ -249,7 +254,8 @@ static bool run_single(struct session *s)
 static bool reads_no_values(struct session *s)
 {
     static const char query[] = "SELECT FROM (SELECT prosrc FROM pg_proc UNION ALL SELECT $1) texts WHERE prosrc ~* "
-                                "'chronos[.](execution_id|idempotency_key|scheduled_time|fencing_number)' LIMIT 1";
+                                "'chronos[.](execution_id|idempotency_key|scheduled_time|fencing_number|"
+                                "(original|previous)_(date|time))' LIMIT 1";
 
     return run_hidden(s, query, 1, (const char *const[]){s->job->statement}) &&
            (s->hidden_rows == 0 ||

@@ -1,5 +1,5 @@
 # ctest: tier=main
-"""`on_excluded` moves a due time to the next or the previous allowed day. 1 January 2035 is a Monday."""
+"""`on_excluded` moves a due time to the next or the previous allowed day, and `4B` counts business days. 1 January 2035 is a Monday."""
 import datetime
 import json
 import random
@@ -8,9 +8,8 @@ import unittest
 from support.world import CtlCase
 
 from support.harness import instant
-from support.world_cases.calendars import PLACES, CalendarCase
+from support.world_cases.calendars import PLACES, WEEKEND, CalendarCase
 
-WEEKEND = [{"days": "SAT,SUN", "from": "00:00", "to": "24:00"}]
 DAY_S = 86400
 BOTH = ("node", "autonomous")
 
@@ -19,7 +18,7 @@ def at(day, time="07:00"):
     return f"2035-{day}T{time}:00.000Z"
 
 
-class BusinessDays(CalendarCase):
+class DaysCase(CalendarCase):
     def holidays(self, *days):
         self.api("PUT", "/calendars/closed", {"days": list(days), "weekly": WEEKEND})
         self.node.clock.step(2)
@@ -36,6 +35,8 @@ class BusinessDays(CalendarCase):
     def assert_starts(self, *days, names=BOTH):
         self.assertEqual({name: self.starts(name) for name in names}, {name: [at(day) for day in days] for name in names})
 
+
+class BusinessDays(DaysCase):
     def test_each_view_has_the_moved_time(self):
         self.holidays("01-01")
         self.jobs("0 7 1 * *", "next", PLACES)
@@ -276,6 +277,107 @@ class BusinessDays(CalendarCase):
                 self.holidays(*(f"{month:02}-{number:02}" for number in range(1, 5) if numbers.random() < 0.6))
         for name in BOTH:
             self.assertEqual([time[5:7] for time in self.starts(name)], [f"{month:02}" for month in range(1, 13)], name)
+
+
+class Counting(DaysCase):
+    def upcoming(self, name, count):
+        return [time[5:10] for time in self.api("GET", f"/jobs/{name}/upcoming?count={count}")["upcoming"]]
+
+    def test_each_view_has_the_fourth_business_day(self):
+        self.holidays("01-01")
+        self.jobs("0 7 4B * *", "skip", PLACES)
+        self.assertEqual(self.upcoming("node", 3), ["01-05", "02-06", "03-06"])
+        self.assertEqual(self.api("GET", "/jobs/node")["next_run"], at("01-05"))
+        self.assertEqual([run["due"] for run in self.api("GET", f"/forecast?job=node&until={at('01-07')}")["runs"]], [at("01-05")])
+        self.assertIn("leaves out this day", self.explain("node", at("01-04"))["detail"])
+        self.assertEqual(self.explain("node", at("01-05"))["result"], "future")
+
+        for day in "01-04", "01-05", "02-06":
+            self.go_to(at(day))
+        self.assert_starts("01-05", "02-06", names=PLACES)
+        for name in PLACES:
+            self.assertEqual(self.periods(name), [("2034-12-06", "2035-01-05"), ("2035-01-05", "2035-02-06")], name)
+            self.assertFalse(any("moved_from" in run for run in self.node.executions(name)), name)
+        self.assertEqual((self.api("GET", "/jobs/node/missed")["missed"], self.problems()), ([], []))
+
+    def test_the_weekend_is_closed_unless_the_calendars_define_the_week(self):
+        self.api("PUT", "/calendars/holidays", {"days": ["01-01"], "periods": [{"from": at("01-02", "06:00"), "to": at("01-02", "08:00")}]})
+        self.api("PUT", "/calendars/gulf", {"weekly": [{**WEEKEND[0], "days": "FRI,SAT"}]})
+        self.api("PUT", "/calendars/open", {"days": ["2035-01-02/2035-01-06"]})
+        for name, fields, day in (("none", {}, "01-05"), ("holidays", {"exclude": ["holidays"]}, "01-08"), ("gulf", {"exclude": ["gulf"]}, "01-07"),
+                                  ("open", {"only": ["open"]}, "01-06")):
+            self.job(name, schedule="0 7 5B * *", **fields)
+            self.assertEqual(self.upcoming(name, 1), [day], name)
+
+    def test_an_edit_of_the_calendar_or_of_the_job_neither_doubles_nor_loses_a_month(self):
+        def set_exclude(*names):
+            for name in BOTH:
+                self.api("PATCH", f"/jobs/{name}", {"exclude": list(names)})
+            self.node.clock.step(2)
+
+        self.holidays("01-02", "02-01", "02-02")
+        for name in BOTH:
+            self.job(name, schedule="0 7 4B * *", **PLACES[name])
+        self.go_to(at("01-04"))
+        set_exclude("closed")  # 5 January would now be the day
+        self.go_to(at("01-05"))
+        self.go_to(at("02-07", "12:00"))
+        self.holidays("01-02", "02-01", "03-01")  # 8 February becomes the 7th, which is over
+        self.go_to(at("02-08"))
+        self.go_to(at("03-06", "12:00"))
+        set_exclude()
+        self.go_to(at("03-07"))
+        self.assert_starts("01-04", "02-07", "03-06")
+
+        set_exclude("closed")
+        self.go_to(at("03-20"))
+        for name in BOTH:
+            self.node.post(f"/api/v1/jobs/{name}/backfill", {"from": at("01-01"), "to": at("03-19")})
+        self.node.clock.step(30)
+        self.assert_starts("01-04", "02-07", "03-06")
+
+    def test_a_month_without_the_day_is_a_problem_that_a_retry_closes(self):
+        self.holidays()
+        answer = self.node.post("/api/v1/jobs?dry_run=true", {"name": "a", "command": "true", "schedule": "0 7 22B * *"}).json
+        self.assertEqual([(one["code"], "2035-02" in one["message"]) for one in answer["warning_details"]], [("month_without_run", True)])
+        self.jobs("0 7 22B * *", "skip", PLACES)
+        self.assertEqual(self.upcoming("node", 2), ["01-30", "03-30"])
+        self.go_to(at("01-30"))
+        self.go_to(at("02-28"))
+        self.node.clock.step(60)
+        self.assertEqual(sorted((one["job_name"], "business days" in one["cause"]) for one in self.problems()), [(name, True) for name in sorted(PLACES)])
+        self.assertEqual([self.events(name) for name in PLACES], [["missed"]] * len(PLACES))
+        self.assertIn("fewer business days", self.explain("node", at("02-28"))["detail"])
+
+        for name in "node", "all-hosts":
+            self.api("POST", f"/problems/{self.problems(name)[0]['id']}/retry", {})
+        self.node.clock.step(15)
+        self.assertEqual(len(self.problems()), len(PLACES) - 2)
+        self.go_to(at("03-30"))
+        self.assertEqual(self.problems(), [])
+        self.assertEqual({name: self.periods(name)[-1][0] for name in BOTH}, {"node": "2035-02-28", "autonomous": "2035-01-30"})
+
+    def test_a_job_that_counts_owes_the_month_without_the_day(self):
+        self.holidays()
+        self.jobs("0 7 LB-21 * *", "skip", ["node"], every_run_counts=True)
+        for day in "01-02", "02-01", "03-01":
+            self.go_to(at(day))
+        for problem in self.problems():
+            self.api("POST", f"/problems/{problem['id']}/retry", {})
+        self.node.clock.step(15)
+        self.assertEqual(self.problems(), [])
+        self.assertEqual(self.periods("node")[1:], [("2035-02-01", "2035-03-01"), ("2035-01-02", "2035-02-01")])
+
+    def test_a_day_that_no_month_has_is_refused(self):
+        answer = self.node.post("/api/v1/jobs", {"name": "a", "command": "true", "schedule": "0 7 24B * *"})
+        self.assertIn("has so many business days", answer.json["errors"][0]["message"])
+
+    def test_the_suggested_expression_works(self):
+        for text, first in (("4th business day of the month", "01-04T07:00"), ("last business day of the month at 18:00", "01-31T18:00"),
+                            ("two business days before the end at 6:30pm", "01-29T18:30"), ("second last working day", "01-30T07:00")):
+            message = self.node.post("/api/v1/jobs", {"name": "a", "command": "true", "schedule": text}).json["errors"][0]["message"]
+            job = self.api("POST", "/jobs", {"name": f"at-{first[:5]}", "command": "true", "schedule": message.split('"')[3]})
+            self.assertEqual(job["next_run"], f"2035-{first}:00.000Z", message)
 
 
 class Advice(CtlCase):

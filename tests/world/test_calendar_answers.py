@@ -144,8 +144,8 @@ class Answers(CtlCase):
 
         self.out("calendar", "set", "closed", "SAT,SUN", "01-01", "01-31")
         for name, day in ("first", "01-02"), ("last", "01-30"):
-            schedule, direction = re.search(r'write "(.*)",.*`on_excluded: (\w+)`', refusal(f"{name} business day of the month")).groups()
-            self.create(name, schedule, "--exclude", "closed", "--on-excluded", direction)
+            [schedule] = re.findall(r'write "(.*)", and exclude', refusal(f"{name} business day of the month"))
+            self.create(name, schedule, "--exclude", "closed")
             self.assertEqual(self.job(name)["next_run"], f"2035-{day}T07:00:00.000Z")
 
 

@@ -2,6 +2,7 @@
 """The forecast is true: random jobs with calendars, pauses, locks, steps and fixed durations start when it has said, also over a clock change.
 CHRONOS_TEST_SEED is the first seed and CHRONOS_TEST_SEEDS their number. Even seeds have the spring, and odd ones the autumn."""
 import collections
+import datetime
 import os
 import random
 import re
@@ -45,6 +46,18 @@ class Story:
             if re.fullmatch(r"\d+ [\d,]+ (2|1,2,3) \* \* \*", job.get("schedule", "")):
                 day, direction = numbers.choice((("FRI", "next"), ("SAT", "next"), ("MON", "previous")))
                 job |= {"schedule": job["schedule"][:-1] + day, "on_excluded": direction, "exclude": [*job.get("exclude", ()), "closed"]}
+        return self
+
+    def count_business_days(self, seed):
+        """Names the story's Sunday as a business day, from either end of its month."""
+        numbers = random.Random(f"business days {seed}")
+        sunday = datetime.date.fromisoformat(rfc3339(self.change)[:10])
+        days = [day for day in range(1, 32) if sunday.replace(day=day).strftime("%a") not in ("Fri", "Sat", "Mon")]
+        position = days.index(sunday.day)
+        for job in self.jobs.values():
+            if re.fullmatch(r"\d+ [\d,]+ (2|1,2,3) \* \* \*", job.get("schedule", "")):
+                day = numbers.choice((f"{position + 1}B", f"LB-{len(days) - position - 1}"))
+                job |= {"schedule": f"{job['schedule'][:-6]} {day} * *", "exclude": ["closed"], "only": []}
         return self
 
     def separate_deferred_jobs(self):
@@ -155,6 +168,14 @@ class Law(TestCase):
             with self.subTest(seed=seed):
                 runs += self.check(Story(seed).move_due_times(seed))
         self.assertTrue(any("moved_from" in run for run in runs) or "CHRONOS_TEST_SEED" in os.environ)
+
+    def test_the_same_starts_on_business_days(self):
+        runs = []
+        for seed in SEEDS:
+            with self.subTest(seed=seed):
+                story = Story(seed).count_business_days(seed)
+                runs += [run for run in self.check(story) if run["trigger"] == "schedule" and "B" in story.jobs[run["job_name"]]["schedule"]]
+        self.assertTrue(runs or "CHRONOS_TEST_SEED" in os.environ)
 
 
 if __name__ == "__main__":

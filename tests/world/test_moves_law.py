@@ -2,7 +2,7 @@
 """The law of moved due times: weekly jobs, and holidays that change from day to day, with outages. It has no rule for where a time moves after an edit.
 
 Each original time gets one run or one report. A run is on an allowed day, and the forecast has said so. Each view names the original time, and
-a backfill repeats no work. 1 January 2035 is a Monday."""
+a backfill repeats no work. The same holds for each month of a job that counts business days, and its periods have no gaps. 1 January 2035 is a Monday."""
 import os
 import random
 import unittest
@@ -90,7 +90,55 @@ class Story(CalendarCase):
         return sum(self.check(name, fields) for name, fields in jobs.items())
 
 
+class BusinessStory(Story):
+    """January and February, up to the day on which the third business day has come for certain."""
+    MONTHS, DAYS = (0, 31), 12
+
+    def edit(self, numbers):
+        self.holidays = {first + day for first in self.MONTHS for day in range(6) if numbers.random() < 0.4}
+        self.api("PUT", "/calendars/closed", {"days": ["12-25", *(at(day)[:10] for day in sorted(self.holidays))]})
+        self.edits.append((rfc3339(self.node.clock.now())[5:16], sorted(self.holidays)))
+        self.node.clock.step(3)
+
+    def check(self, name, fields):
+        done = [original[:7] for _, original in self.periods(name)]
+        dropped = [gap["first"] for gap in self.api("GET", f"/jobs/{name}/missed")["missed"]]
+        skipped = [run["scheduled_time"] for run in self.node.executions(name) if run["status"] == "skipped"]
+        missed = {time[:7] for time in dropped + skipped}
+        self.assertEqual(sorted(done + list(missed)), ["2035-01", "2035-02"], f"{name} with {fields}: {self.edits}")
+        self.assertEqual("missed" in self.events(name), bool(missed), name)
+        self.assertEqual([previous[:7] for previous, _ in self.periods(name)], ["2034-12", *done][:-1], name)
+
+        self.api("POST", f"/jobs/{name}/backfill", {"from": rfc3339(START), "to": at(self.MONTHS[-1] + self.DAYS - 1, 1)})
+        self.node.clock.step(30)
+        self.assertEqual(sorted(original[:7] for _, original in self.periods(name)), ["2035-01", "2035-02"], f"{name} with {fields}: {self.edits}")
+
+    def play(self, numbers):
+        self.edits = []
+        self.edit(numbers)
+        jobs = {name: numbers.choice(({}, {"catchup_window": "1h"})) for name in PLACES}
+        for name, fields in jobs.items():
+            self.job(name, schedule="0 7 3B * *", exclude=["closed"], **fields, **PLACES[name])
+        for day in (first + day for first in self.MONTHS for day in range(self.DAYS)):
+            self.pass_day(day, jobs, is_down=numbers.random() < 0.2)
+            if numbers.random() < 0.4:
+                self.edit(numbers)
+        for name, fields in jobs.items():
+            self.check(name, fields)
+
+
 class MovesLaw(unittest.TestCase):
+    def test_each_month_gets_one_run_or_one_report(self):
+        first = int(os.environ.get("CHRONOS_TEST_SEED", 1))
+        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS // 2))):
+            simulation.SEED, story = seed, BusinessStory()
+            with self.subTest(seed=seed):
+                try:
+                    story.setUp()
+                    story.play(random.Random(seed))
+                finally:
+                    story.doCleanups()
+
     def test_each_original_time_gets_one_run_or_one_report(self):
         first, moved = int(os.environ.get("CHRONOS_TEST_SEED", 1)), 0
         for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))):

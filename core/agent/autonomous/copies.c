@@ -7,6 +7,7 @@
 #include "agent/text.h"
 #include "lib/base/array.h"
 #include "lib/base/logging.h"
+#include "state/jobs/business_days.h"
 #include "state/policy/owed_work.h"
 
 /* No timer follows a step of the wall clock or a suspend, so the keeper looks at the clock this often. */
@@ -181,6 +182,7 @@ void copy_begin(struct copies *copies, struct copy *copy, int64_t after_ms)
     copy_set_text(&copy->kept.text, "");
     copy->awaits_reboot_run = copy->awaits_runs = false;
     memcpy(copy->boot_id, copies->host.boot_id, sizeof copy->boot_id);
+    copy->covered_ms = 0;
     copy->moves = copy->job->moves;
     copy->moves_key = timetable_key(&copy->job->spec);
     take_facts(copy);
@@ -199,8 +201,9 @@ static bool counts_from_edit(const struct copy *copy, const struct job_copy *job
 static bool keeps_mark(const struct copy *copy, const struct job_copy *job)
 {
     const bool has_same_schedule = !copy->kept.is_adopted && copy->moves_key == timetable_key(&job->spec);
+    const enum on_excluded on_excluded = (enum on_excluded)job->spec.rules.on_excluded;
     return has_same_schedule &&
-           policy_moves_keep_mark(copy->on_excluded, (enum on_excluded)job->spec.rules.on_excluded);
+           (spec_has_business_days(&job->spec) || policy_moves_keep_mark(copy->on_excluded, on_excluded));
 }
 
 /* Any other edit that arrives late counts from its arrival, so that no work is done by both schedules. */

@@ -37,8 +37,9 @@ struct output_flow {
 struct due_run {
     int64_t due_ms, after_ms; /* `after_ms`: the due time before it */
     int64_t at_ms;
-    uint32_t version;       /* of a line: its number among the runs of that due time */
-    uint32_t attempt, slot; /* attempt 0: none yet */
+    int64_t original_ms, previous_ms; /* of its period; 0: not chosen yet */
+    uint32_t version;                 /* of a line: its number among the runs of that due time */
+    uint32_t attempt, slot;           /* attempt 0: none yet */
     uint8_t phase;
     uint8_t cancel;  /* enum reason */
     uint8_t failure; /* BACKOFF: enum run_status of the last attempt */
@@ -111,7 +112,8 @@ struct copy {
     int64_t seen_ms;         /* the clock when the record was written */
     int64_t accepted_ms;     /* of a line: its undecided due time that the agent has accepted; 0: none */
     int64_t success_ms;      /* of a job: the due time of the last success here; 0: none */
-    struct move_marks moves; /* of a job with `on_excluded` */
+    int64_t covered_ms;      /* of a job: the original time at which the next period begins; 0: unknown */
+    struct move_marks moves; /* of a job with `on_excluded` or business days */
     uint64_t moves_key;      /* a hash of the schedule that they are about */
     uint8_t boot_id[BOOT_ID_SIZE];
     bool awaits_reboot_run; /* @reboot has not been decided in this boot */
@@ -220,6 +222,15 @@ enum reason timetable_holds(const struct copies *copies, const struct copy *copy
 /* Whether the host is drained, and such a due time waits for the end of the drain. */
 bool timetable_defers(const struct copy *copy, bool is_boot);
 void timetables_refresh(struct copies *copies); /* once a minute */
+
+/* --- period.c: not for lines --- */
+enum { NO_PREVIOUS_TIME = -1 };
+/* Call it at the decision, before the move marks advance. */
+void period_note_run(const struct copy *copy, struct due_run *run);
+/* The run has ended without doing its work, so the next run covers its period too. */
+void period_give_back(struct copy *copy, const struct due_run *run);
+/* Each attempt gets the period of the first one. Store the record before the attempt starts. */
+struct run_period period_of_attempt(struct copy *copy, struct due_run *run);
 
 /* --- decide.c --- */
 bool decide_follow_clock(struct copies *copies); /* false: it waits for the clock */

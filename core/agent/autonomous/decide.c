@@ -173,17 +173,19 @@ static void take_part(struct copies *copies, struct copy *copy, const struct par
         return;
     }
     const int64_t at_ms = start_of(copies, copy, range->first_ms, part->is_missed);
-    const struct due_run run = {.due_ms = range->first_ms,
-                                .after_ms = after_ms,
-                                .at_ms = part->is_missed ? time_max(at_ms, copies->now_ms) : at_ms,
-                                .version = copy->version,
-                                .is_catchup = part->is_missed,
-                                .watch = -1};
+    struct due_run run = {.due_ms = range->first_ms,
+                          .after_ms = after_ms,
+                          .at_ms = part->is_missed ? time_max(at_ms, copies->now_ms) : at_ms,
+                          .version = copy->version,
+                          .is_catchup = part->is_missed,
+                          .watch = -1};
     copy->ran_ms = range->first_ms;
-    if (copy->line != NULL)
+    if (copy->line != NULL) {
         line_add_runs(copies, copy, run);
-    else
-        runs_add(copies, copy, &run);
+        return;
+    }
+    period_note_run(copy, &run);
+    runs_add(copies, copy, &run);
 }
 
 /* How many runs a decision may add. While many missed due times wait for their turn, the later ones stay undecided. */

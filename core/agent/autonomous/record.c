@@ -5,7 +5,7 @@
 #include "agent/autonomous/copies_internal.h"
 #include "lib/base/codec.h"
 
-enum { HEADER_SIZE = 8, RECORD_VERSION = 1, FIXED_MAX = 1152, RUN_SIZE = 36, RESULT_MAX = 61 };
+enum { HEADER_SIZE = 8, RECORD_VERSION = 1, FIXED_MAX = 1160, RUN_SIZE = 52, RESULT_MAX = 61 };
 static_assert(FIXED_MAX + COPY_RUNS_MAX * RUN_SIZE + BACKLOG_RESULTS_MAX * RESULT_MAX <= RECORD_SIZE, "a record fits");
 
 static void put_run(struct buffer *out, const struct due_run *run)
@@ -46,6 +46,15 @@ static void put_result(struct buffer *out, const struct due_result *result)
     put_u32(out, result->detail_bytes);
 }
 
+static void put_periods(struct buffer *out, const struct copy *copy)
+{
+    put_i64(out, copy->covered_ms);
+    for (uint32_t i = 0; i < copy->run_count; i++) {
+        put_i64(out, copy->runs[i].original_ms);
+        put_i64(out, copy->runs[i].previous_ms);
+    }
+}
+
 void record_encode(const struct copy *copy, uint64_t sequence, struct buffer *out)
 {
     put_u64(out, 0);
@@ -74,7 +83,8 @@ void record_encode(const struct copy *copy, uint64_t sequence, struct buffer *ou
         put_run(out, &copy->runs[i]);
     for (uint32_t i = 0; i < copy->result_count; i++)
         put_result(out, &copy->results[i]);
-    const bool has_moves = copy->moves.at_ms != 0;
+    const bool has_periods = copy->line == NULL;
+    const bool has_moves = copy->moves.at_ms != 0 || has_periods;
     if (copy->accepted_ms != 0 || copy->success_ms != 0 || has_moves)
         put_i64(out, copy->accepted_ms);
     if (copy->success_ms != 0 || has_moves)
@@ -83,6 +93,8 @@ void record_encode(const struct copy *copy, uint64_t sequence, struct buffer *ou
         put_u64(out, copy->moves_key);
         put_move_marks(out, &copy->moves);
     }
+    if (has_periods)
+        put_periods(out, copy);
     if (out->failed)
         return;
     store_le32(out->data, (uint32_t)(out->size - HEADER_SIZE));
@@ -167,6 +179,20 @@ static void take_result(struct reader *r, struct due_result *result)
     result->failed = run_status_is_failure(result->outcome) ? result->count : 0;
 }
 
+/* The record of an agent before 0.10.0 has none. */
+static void take_periods(struct reader *r, struct copy *copy)
+{
+    copy->covered_ms = copy->ran_ms;
+    if (reader_done(r))
+        return;
+
+    copy->covered_ms = take_time(r);
+    for (uint32_t i = 0; i < copy->run_count; i++) {
+        copy->runs[i].original_ms = take_time(r);
+        copy->runs[i].previous_ms = take_time(r);
+    }
+}
+
 static enum status take_lists(struct reader *r, struct copy *copy)
 {
     const uint32_t run_count = take_u32(r), result_count = take_u32(r);
@@ -185,6 +211,7 @@ static enum status take_lists(struct reader *r, struct copy *copy)
         copy->moves_key = take_u64(r);
         take_move_marks(r, &copy->moves);
     }
+    take_periods(r, copy);
     return r->failed ? STATUS_INVALID : STATUS_OK;
 }
 

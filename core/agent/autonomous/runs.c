@@ -73,6 +73,8 @@ static enum run_status last_outcome(const struct due_run *run)
 /* Ends a run that has no supervisor. */
 static void end_run(struct copies *copies, struct copy *copy, uint32_t index, struct run_result result)
 {
+    if (copy->runs[index].attempt == 0 || result.reason == REASON_REPLACED)
+        period_give_back(copy, &copy->runs[index]);
     backlog_add(copies, copy, result_of(&copy->runs[index], result.status, result.reason));
     runs_remove(copy, index);
 }
@@ -161,6 +163,8 @@ static void end_attempt(struct copies *copies, struct copy *copy, uint32_t index
     result.count = result.retry_at_ms == 0;
     if (report->outcome == RUN_SUCCESS && copy->line == NULL)
         copy->success_ms = run->due_ms;
+    if (report->outcome == RUN_CANCELLED && run->cancel == REASON_REPLACED)
+        period_give_back(copy, run);
     if (copy->line != NULL)
         line_note_end(copy->line, run->due_ms, report);
     if (!leaves_result_to_twin(copy, run, report)) {
@@ -617,6 +621,7 @@ static void launch(struct copies *copies, struct copy *copy, uint32_t index)
         assignment.job_version = run->version % copy->line->twins;
     } else {
         complete_facts(copy, run->due_ms, &assignment.facts);
+        assignment.facts.period = period_of_attempt(copy, run);
     }
     due_run_move(run, DUE_RUNNING);
     run->is_start_sent = false;

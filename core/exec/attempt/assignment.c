@@ -45,6 +45,20 @@ static void take_facts(struct reader *r, struct run_facts *facts)
     facts->failed_exit_code = (int32_t)take_u32(r);
 }
 
+static void put_local_time(struct buffer *out, struct local_time time)
+{
+    put_i64(out, time.at_ms);
+    put_u32(out, (uint32_t)time.utc_offset_s);
+}
+
+static struct local_time take_local_time(struct reader *r)
+{
+    struct local_time time = {.at_ms = take_i64(r)};
+    time.utc_offset_s = (int32_t)take_u32(r);
+    r->failed |= time.at_ms < -TIME_MAX_MS || time.at_ms > TIME_MAX_MS;
+    return time;
+}
+
 void run_assignment_encode(const struct run_assignment *a, struct buffer *out)
 {
     buffer_append(out, a->execution.bytes, sizeof a->execution.bytes);
@@ -76,10 +90,16 @@ void run_assignment_encode(const struct run_assignment *a, struct buffer *out)
     buffer_append(out, a->round.bytes, sizeof a->round.bytes);
 
     /* Without these, an assignment has the same bytes as in 0.4.0. */
-    if (has_facts(&a->facts) || !id_is_zero(&a->saved_job))
+    const struct run_period *period = &a->facts.period;
+    const bool has_period = period->original.at_ms != 0 || period->previous.at_ms != 0;
+    if (has_facts(&a->facts) || has_period || !id_is_zero(&a->saved_job))
         put_facts(out, &a->facts);
     if (!id_is_zero(&a->saved_job))
         buffer_append(out, a->saved_job.bytes, sizeof a->saved_job.bytes);
+    if (has_period) {
+        put_local_time(out, period->original);
+        put_local_time(out, period->previous);
+    }
 }
 
 static bool are_variables(struct bytes variables)
@@ -143,6 +163,10 @@ enum status run_assignment_decode(struct bytes encoded, struct run_assignment *r
         take_facts(&r, &a.facts);
     if ((flags & FLAG_SAVED_JOB) != 0)
         take_raw(&r, a.saved_job.bytes, sizeof a.saved_job.bytes);
+    if (!reader_done(&r)) {
+        a.facts.period.original = take_local_time(&r);
+        a.facts.period.previous = take_local_time(&r);
+    }
     if (r.failed || encoded.size > RUN_ASSIGNMENT_MAX || !is_valid(&a))
         return error_set(err, STATUS_INVALID, "the assignment of a run is damaged");
     *ret = a;

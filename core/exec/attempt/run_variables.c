@@ -24,7 +24,7 @@
 #define PARAM_ACCEPTED_WARNINGS "$accepted_warnings"
 #define PARAM_LISTS "$lists"
 
-enum { FACTS_MAX = 5, MARKS_MAX = 2, RULES_MAX = 2 };
+enum { FACTS_MAX = 5, PERIOD_FACTS_MAX = 4, MARKS_MAX = 2, RULES_MAX = 2 };
 
 bool executor_takes_run_variables(const char *executor)
 {
@@ -34,6 +34,11 @@ bool executor_takes_run_variables(const char *executor)
         if (executor[0] == names[i][0] && strcmp(executor, names[i]) == 0)
             return true;
     return false;
+}
+
+bool executor_has_placeholders(const char *executor)
+{
+    return command_is_among(executor, " http smtp mqtt sql ");
 }
 
 static struct chronos_param make_param(const char *name, const char *key, const char *value)
@@ -96,11 +101,34 @@ static void add_fact(struct run_variables *variables, const char *name, const ch
     variables->params[variables->count++] = make_param(PARAM_VARIABLE, name, value);
 }
 
+static void format_date(struct local_time time, char out[TIME_TEXT_SIZE])
+{
+    time_format(time.at_ms + time.utc_offset_s * INT64_C(1000), out);
+    out[strlen("YYYY-MM-DD")] = '\0';
+}
+
+/* plugins/run_params.h knows these names. */
+static void add_period(struct run_variables *variables, const struct run_period *period)
+{
+    if (period->original.at_ms == 0)
+        return;
+    format_date(period->original, variables->original.date);
+    time_format(period->original.at_ms, variables->original.time);
+    add_fact(variables, "CHRONOS_ORIGINAL_DATE", variables->original.date);
+    add_fact(variables, "CHRONOS_ORIGINAL_TIME", variables->original.time);
+
+    if (period->previous.at_ms == 0)
+        return;
+    format_date(period->previous, variables->previous.date);
+    time_format(period->previous.at_ms, variables->previous.time);
+    add_fact(variables, "CHRONOS_PREVIOUS_DATE", variables->previous.date);
+    add_fact(variables, "CHRONOS_PREVIOUS_TIME", variables->previous.time);
+}
+
 static void add_facts(struct run_variables *variables, const struct run_facts *facts, int64_t due_ms)
 {
     if (facts->timezone[0] != '\0') {
-        time_format(due_ms + facts->utc_offset_s * INT64_C(1000), variables->date);
-        variables->date[strlen("YYYY-MM-DD")] = '\0';
+        format_date((struct local_time){due_ms, facts->utc_offset_s}, variables->date);
         add_fact(variables, "CHRONOS_TIMEZONE", facts->timezone);
         add_fact(variables, "CHRONOS_SCHEDULED_DATE", variables->date);
     }
@@ -165,14 +193,22 @@ static bool begin_list(struct run_variables *variables, const struct attempt *at
 bool run_variables_give_rules(struct run_variables *variables, const struct attempt *attempt, struct chronos_run *run)
 {
     const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
-    if (values.accepted_warnings == NULL && values.lists == NULL)
+    const bool takes_period = attempt->facts.period.original.at_ms != 0 &&
+                              executor_has_placeholders(dispatcher_component(attempt->dispatcher)->id);
+    if (values.accepted_warnings == NULL && values.lists == NULL && !takes_period)
         return true;
-    return begin_list(variables, attempt, 0, run);
+    if (!begin_list(variables, attempt, PERIOD_FACTS_MAX, run))
+        return false;
+
+    if (takes_period)
+        add_period(variables, &attempt->facts.period);
+    run->n_params = variables->count;
+    return true;
 }
 
 bool run_variables_give(struct run_variables *variables, const struct attempt *attempt, struct chronos_run *run)
 {
-    size_t more = (size_t)FACTS_MAX + MARKS_MAX + inherited_of(attempt->job)->count + 1;
+    size_t more = (size_t)FACTS_MAX + PERIOD_FACTS_MAX + MARKS_MAX + inherited_of(attempt->job)->count + 1;
     if (variables->file != NULL)
         more += variables->file->count;
     if (!begin_list(variables, attempt, more, run))
@@ -184,6 +220,7 @@ bool run_variables_give(struct run_variables *variables, const struct attempt *a
     if (attempt->job->is_of_jobs_file && strcmp(attempt->job->executor, "shell") == 0)
         line_user_allow(line_user_of(attempt->job->tags, attempt->job->config), variables->params, variables->count);
     add_facts(variables, &attempt->facts, attempt->scheduled_ms);
+    add_period(variables, &attempt->facts.period);
     if (attempt->outside_user[0] != '\0')
         add_marks(variables, attempt);
 

@@ -75,7 +75,8 @@ static const char *const optional_variables[] = {
     "CHRONOS_EVENT_ERROR",       "CHRONOS_EVENT_REASON", "CHRONOS_EVENT_EXECUTION",
     "CHRONOS_EVENT_ATTEMPTS",    "CHRONOS_EVENT_COUNT",  "CHRONOS_EVENT_TIME",
     "CHRONOS_EVENT_TOTAL",       "CHRONOS_EVENT_URL",    "CHRONOS_EVENT_OUTPUT",
-    "CHRONOS_EVENT_JSON",        "CHRONOS_OUTPUTS",      "TRACEPARENT"};
+    "CHRONOS_EVENT_JSON",        "CHRONOS_OUTPUTS",      "TRACEPARENT",
+    "CHRONOS_PREVIOUS_DATE",     "CHRONOS_PREVIOUS_TIME"};
 
 /* Whether the command names the variable without asking whether it is set, as ${NAME-default} does. */
 static bool expects_variable(const char *command, const char *name)

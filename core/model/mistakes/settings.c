@@ -30,7 +30,8 @@ static bool gives_text(const char *placeholder)
 {
     const char *name = placeholder + 2 + strspn(placeholder + 2, " ");
     return strncmp(name, ".ScheduledTime", 14) == 0 || strncmp(name, ".JobID", 6) == 0 ||
-           strncmp(name, ".ExecutionID", 12) == 0;
+           strncmp(name, ".ExecutionID", 12) == 0 || strncmp(name, ".Original", 9) == 0 ||
+           strncmp(name, ".Previous", 9) == 0;
 }
 
 /* Writes 1 for each template and reference, because that is valid both within a string and as a value. Returns whether

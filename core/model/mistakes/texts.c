@@ -73,11 +73,18 @@ const char *mistake_find_run_value(const char *text)
 
 const char *mistake_placeholder_for(const char *run_value)
 {
-    static const char *const pairs[][2] = {
-        {"date", "{{.ScheduledTime}}"},      {"CHRONOS_SCHEDULED_", "{{.ScheduledTime}}"},
-        {"CHRONOS_PARAM_", "${param:NAME}"}, {"CHRONOS_JOB_NAME", "{{.JobName}}"},
-        {"CHRONOS_JOB_ID", "{{.JobID}}"},    {"CHRONOS_EXECUTION_ID", "{{.ExecutionID}}"},
-        {"CHRONOS_ATTEMPT", "{{.Attempt}}"}, {"CHRONOS_FENCING_NUMBER", "{{.FencingNumber}}"}};
+    static const char *const pairs[][2] = {{"date", "{{.ScheduledTime}}"},
+                                           {"CHRONOS_SCHEDULED_", "{{.ScheduledTime}}"},
+                                           {"CHRONOS_PARAM_", "${param:NAME}"},
+                                           {"CHRONOS_JOB_NAME", "{{.JobName}}"},
+                                           {"CHRONOS_JOB_ID", "{{.JobID}}"},
+                                           {"CHRONOS_EXECUTION_ID", "{{.ExecutionID}}"},
+                                           {"CHRONOS_ATTEMPT", "{{.Attempt}}"},
+                                           {"CHRONOS_FENCING_NUMBER", "{{.FencingNumber}}"},
+                                           {"CHRONOS_ORIGINAL_DATE", "{{.OriginalDate}}"},
+                                           {"CHRONOS_ORIGINAL_TIME", "{{.OriginalTime}}"},
+                                           {"CHRONOS_PREVIOUS_DATE", "{{.PreviousDate}}"},
+                                           {"CHRONOS_PREVIOUS_TIME", "{{.PreviousTime}}"}};
 
     const char *name = run_value + strspn(run_value, "$`({");
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
@@ -174,8 +181,9 @@ static const char *find_foreign_template(const char *text)
 /* Of Chronos. Other templates of Go, such as the {{.Names}} of Docker, are meant as text. */
 static const char *find_placeholder(const char *text)
 {
-    static const char *const names[] = {".ScheduledTime", ".JobID",         ".JobName", ".ExecutionID",
-                                        ".Attempt",       ".FencingNumber", NULL};
+    static const char *const names[] = {
+        ".ScheduledTime", ".JobID",        ".JobName",      ".ExecutionID",  ".Attempt", ".FencingNumber",
+        ".OriginalDate",  ".OriginalTime", ".PreviousDate", ".PreviousTime", NULL};
     return find_template(text, names);
 }
 

@@ -40,10 +40,11 @@ static bool is_service_link(const char *name, const char *value)
 static bool is_of_a_run(const char *name)
 {
     static const char *const names[] = {
-        "CHRONOS_JOB_ID",          "CHRONOS_JOB_NAME",        "CHRONOS_EXECUTION_ID",      "CHRONOS_SCHEDULED_TIME",
-        "CHRONOS_ATTEMPT",         "CHRONOS_IDEMPOTENCY_KEY", "CHRONOS_NODE_ID",           "CHRONOS_FENCING_NUMBER",
-        "CHRONOS_TIMEZONE",        "CHRONOS_SCHEDULED_DATE",  "CHRONOS_LAST_SUCCESS_TIME", "CHRONOS_FAILED_STEP",
-        "CHRONOS_FAILED_EXIT_CODE"};
+        "CHRONOS_JOB_ID",           "CHRONOS_JOB_NAME",        "CHRONOS_EXECUTION_ID",      "CHRONOS_SCHEDULED_TIME",
+        "CHRONOS_ATTEMPT",          "CHRONOS_IDEMPOTENCY_KEY", "CHRONOS_NODE_ID",           "CHRONOS_FENCING_NUMBER",
+        "CHRONOS_TIMEZONE",         "CHRONOS_SCHEDULED_DATE",  "CHRONOS_LAST_SUCCESS_TIME", "CHRONOS_FAILED_STEP",
+        "CHRONOS_FAILED_EXIT_CODE", "CHRONOS_ORIGINAL_DATE",   "CHRONOS_ORIGINAL_TIME",     "CHRONOS_PREVIOUS_DATE",
+        "CHRONOS_PREVIOUS_TIME"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(name, names[i]) == 0)
             return true;

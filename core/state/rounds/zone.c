@@ -52,20 +52,37 @@ static enum status move_to_parent(struct state_view *view, struct job_spec *spec
     return STATUS_OK;
 }
 
-enum status state_find_round_zone(struct state_view *view, const struct job_spec *step, const struct id *round,
-                                  char out[ZONE_TEXT_SIZE], struct error *err)
+/* Of the result, only the members that borrow no texts are valid. */
+static enum status find_source(struct state_view *view, const struct job_spec *step, const struct id *round,
+                               struct job_spec *ret, struct error *err)
 {
-    struct job_spec first = *step;
+    *ret = *step;
     if (round != NULL)
-        TRY(or_absent(move_to_first_job(view, round, &first, err)));
+        TRY(or_absent(move_to_first_job(view, round, ret, err)));
 
     /* A person may have begun the round at a step. */
     enum status status = STATUS_OK;
-    for (int i = 0; i < PARENTS_FOLLOWED_MAX && status == STATUS_OK && spec_is_step(&first); i++)
-        status = move_to_parent(view, &first, err);
-
-    memcpy(out, first.timezone, ZONE_TEXT_SIZE);
+    for (int i = 0; i < PARENTS_FOLLOWED_MAX && status == STATUS_OK && spec_is_step(ret); i++)
+        status = move_to_parent(view, ret, err);
     return or_absent(status);
+}
+
+enum status state_find_round_source(struct state_view *view, const struct job_spec *step, const struct id *round,
+                                    uint64_t *ret, struct error *err)
+{
+    struct job_spec source;
+    TRY(find_source(view, step, round, &source, err));
+    *ret = source.serial;
+    return STATUS_OK;
+}
+
+enum status state_find_round_zone(struct state_view *view, const struct job_spec *step, const struct id *round,
+                                  char out[ZONE_TEXT_SIZE], struct error *err)
+{
+    struct job_spec source;
+    TRY(find_source(view, step, round, &source, err));
+    memcpy(out, source.timezone, ZONE_TEXT_SIZE);
+    return STATUS_OK;
 }
 
 enum status state_find_job_zone(struct state_view *view, const struct job_spec *spec, const struct id *round,

@@ -14,8 +14,12 @@ bool spec_is_step(const struct job_spec *spec);
 must_use enum status state_uses_round_zone(struct state_view *view, const struct job_spec *spec, bool *ret,
                                            struct error *err);
 
-/* Finds the zone of the round for this step. If `round` is NULL or has no such step, that is the zone of the job at the
- * top of the step's first parents. */
+/* Finds the serial of the job whose schedule causes this round of the step. If `round` is NULL or has no such step,
+ * that is the job at the top of the step's first parents. */
+must_use enum status state_find_round_source(struct state_view *view, const struct job_spec *step,
+                                             const struct id *round, uint64_t *ret, struct error *err);
+
+/* Finds the zone of that job. */
 must_use enum status state_find_round_zone(struct state_view *view, const struct job_spec *step, const struct id *round,
                                            char out[ZONE_TEXT_SIZE], struct error *err);
 

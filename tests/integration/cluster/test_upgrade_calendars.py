@@ -10,6 +10,7 @@ from support.releases import RELEASE_0_8, programs_of
 
 JOBS = {"moved": {"schedule": "0 7 1 * *", "exclude": ["closed"], "on_excluded": "next"},
         "local": {"schedule": "R/2027-03-15T18:00/P2W"},
+        "counted": {"schedule": "0 7 4B * *"},
         "offset": {"schedule": "R/2027-03-15T18:00:00Z/P2W"}}
 
 
@@ -27,7 +28,7 @@ class OldAgent(TestCase):
             copies = {name: node.get(f"/api/v1/jobs/{name}/hosts").json["copies"] for name in JOBS}
             return {name: (copy["stage"], "upgrade it" in str(copy)) for name in JOBS for copy in copies[name]}
 
-        refused = {"moved": ("failed", True), "local": ("failed", True), "offset": ("active", False)}
+        refused = {"moved": ("failed", True), "local": ("failed", True), "counted": ("failed", True), "offset": ("active", False)}
         wait_for(lambda: states() == refused, "the copies to be refused")
 
         agent.stop()

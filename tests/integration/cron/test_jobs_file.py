@@ -177,6 +177,18 @@ jobs:
         node.reload("jobs: []\n")
         self.assertEqual([job["enabled"] for job in node.jobs()], [False])
 
+    def test_a_calendar_follows_its_file_of_holidays(self):
+        node = self.make(None, arguments=["--jobs", "jobs"])
+        directory = node.work / "jobs"
+        directory.mkdir()
+        (directory / "holidays.csv").write_text("date,name\n2090-05-01,Labour Day\n2090-02-14,Valentine\n")
+        (directory / "jobs.yaml").write_text("calendars: [{name: closed, file: holidays.csv, omit: Valentine}]\n"
+                                             "jobs: [{name: close, schedule: '0 7 4B * *', exclude: [closed], command: 'true'}]\n")
+        self.assertEqual(node.start().get("/api/v1/calendars/closed").json["days"], ["2090-05-01"])
+        (directory / ".new").write_text("date,name\n2090-12-25,Christmas Day\n")
+        (directory / ".new").rename(directory / "holidays.csv")
+        wait_for(lambda: node.get("/api/v1/calendars/closed").json["days"] == ["2090-12-25"], "the reload")
+
     def test_a_config_map_with_a_notifier(self):
         receiver = self.enterContext(Receiver())
         node = self.make(None, arguments=["--jobs", "map"], environment={"HOOK": receiver.url})

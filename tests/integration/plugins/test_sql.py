@@ -191,6 +191,14 @@ class SqlTest(TestCase):
         _, output = self.run_job("key", "SELECT length(current_setting('chronos.idempotency_key')) > 10 AS has_key")
         self.assertEqual(output, "has_key\nt\n")
 
+    def test_the_statement_knows_its_period(self):
+        config = {"url": self.database.url, "password": "${env:DATABASE_PASSWORD}", "parameters": ["{{.PreviousDate}}"],
+                  "statement": "SELECT $1::date, current_setting('chronos.previous_date')::date, current_setting('chronos.original_date')::date"}
+        self.node.create(name="yearly", schedule="@yearly", executor="sql", config=config)
+        self.node.post("/api/v1/jobs/yearly/backfill", {"from": "2020-01-01T00:00:00Z", "to": "2020-06-01T00:00:00Z"})
+        [run] = wait_for(lambda: self.node.executions("yearly"), "the run of the backfill")
+        self.assertEqual(self.node.ended(run["id"])["output"].splitlines()[1], "2019-01-01,2019-01-01,2020-01-01")
+
     def test_the_statement_knows_its_fencing_number(self):
         config = {"url": self.database.url, "password": "${env:DATABASE_PASSWORD}", "parameters": ["{{.FencingNumber}}"],
                   "statement": "SELECT current_setting('chronos.fencing_number'), $1::bigint"}

@@ -185,7 +185,8 @@ class ShellTest(RunCase):
         self.assertEqual({k: v for k, v in env.items() if k.startswith("CHRONOS_")}, {
             "CHRONOS_JOB_ID": job["id"], "CHRONOS_JOB_NAME": "environment", "CHRONOS_EXECUTION_ID": run["id"],
             "CHRONOS_ATTEMPT": "1", "CHRONOS_SCHEDULED_TIME": run["scheduled_time"], "CHRONOS_IDEMPOTENCY_KEY": run["id"],
-            "CHRONOS_NODE_ID": "node-1", "CHRONOS_TIMEZONE": "UTC", "CHRONOS_SCHEDULED_DATE": run["scheduled_time"][:10]
+            "CHRONOS_NODE_ID": "node-1", "CHRONOS_TIMEZONE": "UTC", "CHRONOS_SCHEDULED_DATE": run["scheduled_time"][:10],
+            "CHRONOS_ORIGINAL_DATE": run["scheduled_time"][:10], "CHRONOS_ORIGINAL_TIME": run["scheduled_time"]
         }, "nothing of the daemon's own environment")
         self.assertEqual((env["MINE"], env["PATH"], env["SHELL"]), ("a b\"c", "/usr/bin:/bin", "/bin/sh"))
         self.assertNotIn("PYTHONPATH", env)

@@ -12,7 +12,7 @@ Add a field in laws/features.py, an operation in laws/operations.py. laws/search
 Seeds that are multiples of 3 have a job on all hosts, and many operations on hosts. Seeds 2, 8, 14 and so on have an autonomous job.
 From 100 on, seeds 101, 105, 107, 111 and so on have a job with `@after`.
 From 300 on, jobs are created on the machines of nodes. That needs real nodes, and root for their host names.
-From 500 on, `on_excluded` moves the due times of most hourly jobs.
+From 500 on, `on_excluded` moves the due times of most hourly jobs. From 600 on, some of these count business days.
 Seeds 406, 418, 430 and so on have a pipeline with `each` and `gather`: laws/items.py. From 502 on, it gets edits and a team.
 Of the others, 1, 4, 7 and so on have a pipeline with values, resumes, approvals and calls: laws/pipeline_operations.py.
 """

@@ -25,7 +25,7 @@ from support.laws.pipeline_operations import draw_pipeline, region
 from support.laws.pipelines import check_pipeline
 from support.laws.records import check_records
 from support.laws.sandbox import check_sandbox
-from support.laws.world import AFTER, MOVED, Violation
+from support.laws.world import AFTER, BUSINESS_DAY, MOVED, Violation
 
 # In the order of checking: the last two send changes.
 LAWS = {10: check_detached, 9: check_pipeline, 5: check_rename, 4: check_joins, 8: check_fields, 1: check_health, 3: check_explain, 2: check_alerts,
@@ -37,6 +37,7 @@ AGREEMENTS_FROM_SEED = 200
 FIRST_HOMES_FROM_SEED = 300
 ITEMS_FROM_SEED = 400
 MOVES_FROM_SEED = 500
+BUSINESS_DAYS_FROM_SEED = 600
 ITEM_CHANGES_FROM_SEED = 500
 SHRINKING_PATIENCE_S = 4  # only for guesses: what is reported has failed with the whole deadline
 
@@ -69,14 +70,15 @@ def draw_sequence(seed):
         steps = [{**step, "on": numbers.choice((None, "chronos-1", "chronos-2", "chronos-3"))} if step["do"] == "create" else step for step in steps]
     if seed >= MOVES_FROM_SEED:
         numbers = random.Random(f"moves {seed}")
-        steps = [with_moves(numbers, step) for step in steps]
+        steps = [with_moves(numbers, step, seed >= BUSINESS_DAYS_FROM_SEED) for step in steps]
     numbers = random.Random(f"waits {seed}")
     return [{**step, "fields": draw_wait(numbers, step["fields"]) | step["fields"]} if step["do"] == "create" else step for step in steps]
 
 
-def with_moves(numbers, step):
+def with_moves(numbers, step, has_business_days):
     """Gives most hourly jobs a schedule whose times move to the same hours."""
-    schedule = numbers.choice((*MOVED, *MOVED, "0 * * * *"))
+    moved = [schedule for schedule in MOVED if has_business_days or schedule != BUSINESS_DAY]
+    schedule = numbers.choice((*moved, *moved, "0 * * * *"))
     if step["do"] == "create" and step["fields"].get("schedule") == "0 * * * *":
         return {**step, "fields": {**step["fields"], "schedule": schedule}}
     return {**step, "value": schedule} if step.get("value") == "0 * * * *" else step

@@ -19,6 +19,8 @@ DUE_MINUTES = (0, 10, 30)  # all schedules keep to these minutes of each hour
 SCHEDULES = {"0 * * * *": (0,), "10 * * * *": (10,), "0,30 * * * *": (0, 30)}
 # A calendar excludes these days, so each due time of the story's Monday has moved there. The values are `on_excluded` and the original day.
 MOVED = {"0 * * * SUN": ("next", -1), "0 * * * TUE": ("previous", 1)}
+BUSINESS_DAY = "0 * 1B * *"  # the same Monday
+MOVED[BUSINESS_DAY] = (None, 0)
 NEIGHBOURS = "sundays-and-tuesdays"
 ONCE = f"@at {rfc3339(MONDAY + HOUR_S)}"
 LAST_NODE = {"node": "last"}  # the document has its name

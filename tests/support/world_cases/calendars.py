@@ -7,6 +7,7 @@ from support.laws.inbox import Inbox
 HOSTS = ("db-1", "db-2")
 PLACES = {"node": {}, "all-nodes": {"placement": "all"}, "one-host": {"placement": {"hosts": ["db-1"]}}, "any-host": {"placement": {"hosts": ["db-*"]}},
           "all-hosts": {"placement": {"hosts": ["db-1*"], "all": True}}, "autonomous": {"placement": {"hosts": ["db-1"]}, "autonomous": True}}
+WEEKEND = [{"days": "SAT,SUN", "from": "00:00", "to": "24:00"}]
 
 
 class CalendarCase(TestCase):
@@ -28,12 +29,16 @@ class CalendarCase(TestCase):
 
     def job(self, name, rest="", **fields):
         """Its command fails while the file `broken` exists."""
-        command = f'echo "$CHRONOS_JOB_NAME $CHRONOS_SCHEDULED_TIME" >>{self.notes}; {rest or f"test ! -e {self.broken}"}'
+        command = f'echo "$CHRONOS_JOB_NAME $CHRONOS_SCHEDULED_TIME ${{CHRONOS_PREVIOUS_DATE:-none}} $CHRONOS_ORIGINAL_DATE" >>{self.notes}; {rest or f"test ! -e {self.broken}"}'
         return self.node.create(name=name, command=command, preflight=False, **fields)
 
     def starts(self, name):
         """The due time of each attempt."""
         return [line.split()[1] for line in self.notes.read_text().splitlines() if line.split()[0] == name]
+
+    def periods(self, name):
+        """The previous and the original date of each attempt."""
+        return [tuple(line.split()[2:]) for line in self.notes.read_text().splitlines() if line.split()[0] == name]
 
     def seconds(self, name):
         return [round(instant(time) - START) for time in self.starts(name)]

@@ -10,28 +10,29 @@ static struct error err;
 
 static struct run_assignment sample(void)
 {
-    return (struct run_assignment){.execution = {{1}},
-                                   .job_id = {{2}},
-                                   .attempt = 3,
-                                   .max_attempts = 4,
-                                   .job_version = 5,
-                                   .trigger = TRIGGER_BACKFILL,
-                                   .scheduled_ms = 6,
-                                   .fencing_number = 7,
-                                   .is_on_all = true,
-                                   .job_name = "job",
-                                   .executor = "shell",
-                                   .team = "web",
-                                   .team_user = "www",
-                                   .timeout_ms = 8,
-                                   .grace_ms = 9,
-                                   .lease_grace_ms = 10,
-                                   .replicated_output_bytes = 11,
-                                   .captured_output_bytes = 12,
-                                   .trace_sample_rate = 13,
-                                   .facts = {"America/Lima", -18000, 14, "dump", -1, false},
-                                   .config = {"{}", 2},
-                                   .variables = {"A\0sx", 5}};
+    return (struct run_assignment){
+        .execution = {{1}},
+        .job_id = {{2}},
+        .attempt = 3,
+        .max_attempts = 4,
+        .job_version = 5,
+        .trigger = TRIGGER_BACKFILL,
+        .scheduled_ms = 6,
+        .fencing_number = 7,
+        .is_on_all = true,
+        .job_name = "job",
+        .executor = "shell",
+        .team = "web",
+        .team_user = "www",
+        .timeout_ms = 8,
+        .grace_ms = 9,
+        .lease_grace_ms = 10,
+        .replicated_output_bytes = 11,
+        .captured_output_bytes = 12,
+        .trace_sample_rate = 13,
+        .facts = {{{16, -18000}, {15, -14400}}, "America/Lima", -18000, 14, "dump", -1, false},
+        .config = {"{}", 2},
+        .variables = {"A\0sx", 5}};
 }
 
 static void a_decoded_assignment_has_the_same_bytes(void **state)
@@ -52,12 +53,12 @@ static void a_decoded_assignment_has_the_same_bytes(void **state)
     assert_memory_equal(first.data, second.data, size);
     assert_string_equal(read.facts.failed_step, "dump");
 
-    /* The assignment of an older node ends before the facts. */
+    /* The assignment of an older node ends before the facts, or before the period. */
     int accepted = 0;
     for (size_t cut = 0; cut < size; cut++)
         accepted += run_assignment_decode((struct bytes){first.data, cut}, &read, &err) == STATUS_OK;
-    assert_int_equal(accepted, 1);
-    assert_string_equal(read.facts.timezone, "");
+    assert_int_equal(accepted, 2);
+    assert_int_equal(read.facts.period.original.at_ms, 0);
     buffer_deinit(&first);
     buffer_deinit(&second);
 }

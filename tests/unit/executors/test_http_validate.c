@@ -147,7 +147,7 @@ static void test_validate_placeholders(void **state)
     job_set(&job, "body", "{{.JobId}}");
     expect_refused(
         w, &job,
-        "{{.JobID}}, {{.JobName}}, {{.ExecutionID}}, {{.ScheduledTime}} and {{.Attempt}}, for notifiers also {{.Event}}; {{'{{'}} sends {{");
+        "{{.JobID}}, {{.JobName}}, {{.ExecutionID}}, {{.ScheduledTime}}, {{.OriginalDate}}, {{.PreviousDate}} and {{.Attempt}}, for notifiers also {{.Event}}; {{'{{'}} sends {{");
 }
 
 /* Whoever saves a job must know which server gets its credentials. */
