@@ -6,6 +6,7 @@
 #include "node/forecast/forecast_internal.h"
 #include "model/lookup.h"
 #include "state/hosts/match.h"
+#include "state/jobs/business_days.h"
 #include "state/jobs/missed.h"
 #include "state/jobs/selection.h"
 #include "state/policy/policy.h"
@@ -233,7 +234,7 @@ static enum status take_spec(struct forecast_group *g, struct forecast_job *job,
     job->calendars = (struct calendar_rules){job->calendar_list, job->calendar_list + excluded, excluded, 0};
     TRY(status);
     TRY(add_calendars(g, job, spec->rules.only, &job->calendars.only_count));
-    return spec->rules.on_excluded != ON_EXCLUDED_SKIP ? take_moves(g, job, spec) : STATUS_OK;
+    return spec_has_moves(spec) ? take_moves(g, job, spec) : STATUS_OK;
 }
 
 /* Pauses and scopes choose jobs by name and tags. A rename takes the job's pauses along. */

@@ -10,6 +10,7 @@
 #include "lib/base/json_get.h"
 #include "lib/plugin/descriptions.h"
 #include "lib/plugin/program.h"
+#include "node/runner/dates/period.h"
 #include "node/runner/runner_internal.h"
 #include "state/hosts/read.h"
 #include "state/jobs/selection.h"
@@ -232,7 +233,9 @@ static bool may_take_facts(const struct runner *runner, const char *executor)
 enum status facts_collect(struct runner *runner, const struct job *job, const struct open_run *run,
                           struct run_facts *facts, struct error *err)
 {
-    if (!may_take_facts(runner, job->executor) || run->trigger == TRIGGER_NOTIFICATION)
+    const bool runs_command = may_take_facts(runner, job->executor);
+    TRY(period_collect(runner, job, run, runs_command, &facts->period, err));
+    if (!runs_command || run->trigger == TRIGGER_NOTIFICATION)
         return STATUS_OK;
     memcpy(facts->timezone, job->timezone, sizeof facts->timezone);
 

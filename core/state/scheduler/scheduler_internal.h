@@ -662,11 +662,10 @@ must_use bool spec_add_moves(const struct scheduler *s, const struct job_spec *s
 /* expiry.c: returns when the run's catchup_window ends. */
 int64_t run_expires_ms(struct scheduler *s, const struct run *run, int64_t now_ms);
 
-/* calendars/moves.c: `on_excluded` */
+/* calendars/moves.c: `on_excluded` and business days */
 static inline bool job_moves_due_times(const struct job *job)
 {
-    return job->rules != NULL && job->rules->given.on_excluded != ON_EXCLUDED_SKIP && job->schedule != NULL &&
-           schedule_has_moves(job->schedule);
+    return job->rules != NULL && job->schedule != NULL && schedule_has_moves(job->schedule);
 }
 /* Gives the job's schedule the present calendars and move marks. Call job_aim afterwards. */
 void job_follow_moves(struct scheduler *s, struct job *job);

@@ -217,7 +217,8 @@ static enum status store_range(struct apply *a, uint64_t serial, const struct de
 static enum status drop_range(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                               const struct decision *decision, const struct decided_range *dropped)
 {
-    if (spec->rules.is_autonomous && reason_class(dropped->reason) == CLASS_PROBLEM && has_rule(a, RULE_PROBLEMS))
+    const bool is_reported_by_hosts = spec->rules.is_autonomous && dropped->reason != REASON_NO_BUSINESS_DAY;
+    if (is_reported_by_hosts && reason_class(dropped->reason) == CLASS_PROBLEM && has_rule(a, RULE_PROBLEMS))
         return problems_miss_below(a, spec->serial, dropped);
     enum status status = note_missed(a, spec, dropped);
     if (!status && has_rule(a, RULE_ROUNDS))

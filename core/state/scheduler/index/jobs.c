@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/jobs/business_days.h"
 #include "state/policy/policy.h"
+#include "state/scheduler/calendars/moves.h"
 #include "state/scheduler/compile.h"
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/index/index_internal.h"
@@ -25,8 +27,8 @@ void scheduler_queue_job(struct scheduler *s, struct job *job)
     bool may_decide = job->enabled && !job->deleted && job->schedule != NULL && !job->in_flight &&
                       !job->awaits_handover && !job_awaits_end(job);
     int64_t due_ms = job->next_ms != INT64_MAX || !may_decide || !job_has_ended(job) ? job->next_ms : job->mark_ms;
-    if (job_moves_due_times(job) && job->rules->moves.at_ms != job->mark_ms)
-        due_ms = job->mark_ms; /* see calendars/moves.c */
+    if (job_moves_due_times(job))
+        due_ms = job_next_decision_ms(job, due_ms);
     if (job->is_in_line && may_decide && due_ms <= s->wall_ms)
         return; /* it keeps its place */
     if (job->is_in_line)
@@ -107,7 +109,7 @@ enum status scheduler_compile(const struct scheduler *s, const struct job_spec *
                               struct error *err)
 {
     TRY(spec_compile(s->zones, spec, ret, err));
-    if (spec->rules.on_excluded == ON_EXCLUDED_SKIP || spec_add_moves(s, spec, ret))
+    if (!spec_has_moves(spec) || spec_add_moves(s, spec, ret))
         return STATUS_OK;
 
     schedule_free(*ret);

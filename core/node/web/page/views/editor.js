@@ -31,6 +31,7 @@ const EXAMPLES = [
   ["every night at 04:00", "0 4 * * *"],
   ["weekdays at 09:00", "0 9 * * 1-5"],
   ["the 1st of the month", "0 6 1 * *"],
+  ["the 4th business day", "0 7 4B * *"],
   ["only by hand", "@manually"],
 ];
 const OVERLAP = [
