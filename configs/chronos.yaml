@@ -175,9 +175,18 @@ auth:
     #client_secret: change-me
     #groups_claim: groups
     #scopes: profile email groups
-    #roles: {ops: administrator, staff: viewer}
+    #roles: {ops: administrator, staff: viewer, web-devs: {role: editor, tags: {team: web}}}
     #people: {ana@example.org: editor}
     #redirect_uri: https://chronos.example.org/api/v1/session/oidc/callback
+  # People whom an authenticating proxy names, as for LDAP. It needs server.http.trusted_proxies, a secret from
+  # `openssl rand -hex 32`, and `roles` or `people`. With a secret in it, this file must not be readable by jobs.
+  #proxy:
+    #secret: ""
+    #user_header: Remote-User
+    #groups_header: Remote-Groups
+    #groups_separator: ","
+    #roles: {}
+    #people: {}
 
 backup:
   # The leader makes a backup of the cluster at these times, in `directory`, through a command that gets it on standard input, or

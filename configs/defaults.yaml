@@ -3,7 +3,7 @@
 #
 # These defaults depend on the machine or on other keys: cluster.node_id (the host's name), cluster.raft.advertise (its address),
 # cluster.raft.bootstrap (true without peers), storage.log_dir (in data_dir), plugins.directory and agents.install_directory
-# (beside the program), auth.enabled (true with tokens_file, users or oidc), auth.oidc.redirect_uri (the address in the browser).
+# (beside the program), auth.enabled (true with tokens_file, users, oidc or proxy), auth.oidc.redirect_uri (the address in the browser).
 
 cluster:
   data_dir: ./chronos-data
@@ -109,6 +109,13 @@ auth:
     client_secret: ""
     groups_claim: groups
     scopes: ""              # by what the provider offers
+    roles: {}
+    people: {}
+  proxy:
+    secret: ""              # none: no proxy signs people in
+    user_header: Remote-User
+    groups_header: Remote-Groups
+    groups_separator: ","
     roles: {}
     people: {}
 

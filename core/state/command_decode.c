@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "state/audit/grant.h"
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
 #include "state/rounds/values.h"
@@ -72,6 +73,8 @@ bool take_command_fields(struct reader *body, enum command_type type, struct com
             take_credential(&fields, value, &ret->credential);
         else if (tag == COMMAND_FIELD_DEPLOYMENT)
             ret->deployment = value;
+        else if (tag == COMMAND_FIELD_GRANT)
+            continue; /* audit_grant_of reads it */
         else if (audit_value(&ret->audit, tag) != NULL)
             *audit_value(&ret->audit, tag) = value;
         else if (ret_own != NULL && tag >= COMMAND_FIELD_OWN &&

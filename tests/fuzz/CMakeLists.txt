@@ -57,6 +57,7 @@ chronos_fuzz_target(fuzz_error_words CORPUS error_words RUNS 3000 USES chronos_a
 chronos_fuzz_target(fuzz_program CORPUS program RUNS 2000 USES chronos_program)
 chronos_fuzz_target(fuzz_snapshot CORPUS snapshot RUNS 800 USES chronos_state)
 chronos_fuzz_target(fuzz_tokens CORPUS tokens RUNS 3000 USES chronos_auth)
+chronos_fuzz_target(fuzz_proxy_account CORPUS proxy_account RUNS 3000 USES chronos_auth)
 chronos_fuzz_target(fuzz_proxies CORPUS proxies RUNS 3000 USES chronos_http)
 chronos_fuzz_target(fuzz_oidc CORPUS oidc USES chronos_oidc)
 chronos_fuzz_target(fuzz_secret CORPUS secret USES chronos_plugin)

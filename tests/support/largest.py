@@ -485,8 +485,9 @@ def tokens_and_sessions(c, admin):
     c.ask("DELETE", "sessions/" + admin.ask("GET", "sessions").json["sessions"][0]["id"])
     person = Caller(c.node, c.name, sign_in(c, "person-0"))
     person.reached = c.reached
+    person.ask("PATCH", "session", {"grant": "g" * 4000}, status=(422,))  # a person with a password has no grants
     person.ask("DELETE", "session")
-    for path in ("session/oidc", "session/oidc/callback?code=" + "c" * 8000):
+    for path in ("session/proxy", "session/oidc", "session/oidc/callback?code=" + "c" * 8000):
         c.ask("GET", path, status=(303, 400, 404, 409))  # the node has no provider
 
 

@@ -7,7 +7,7 @@ TAGS = {"team": "other"}
 LISTS = {"job": "jobs", "execution": "executions", "round": "rounds", "problem": "problems", "host": "hosts", "calendar": "calendars",
          "lock": "locks", "notifier": "notifiers", "variable": "variables", "pause": "pauses", "mute": "mutes", "team": "teams", "token": "tokens"}
 QUERIES = {"/api/v1/search": "?q=e"}
-NO_READS = re.compile(r"/ping/|/events|/oidc|openapi|/job-fields|/executors")  # a write, an endless stream, a sign-in, and fixed texts
+NO_READS = re.compile(r"/ping/|/events|/session/|openapi|/job-fields|/executors")  # a write, an endless stream, a sign-in, and fixed texts
 
 
 class OtherTeam:

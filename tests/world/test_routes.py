@@ -26,6 +26,7 @@ OWN_HANDLER = {
     "POST /plans:apply": "each change is a request of its own; a repetition changes nothing",
     "POST /host-jobs/import": "it fetches the job from the host, and then sends a request of its own",
     "POST /session": "nobody has signed in yet, so a key has no owner",
+    "PATCH /session": "a repetition chooses the same grant",
     "DELETE /session": "the session ends, so a repetition is 401",
 }
 # Apply stores a key with the change, and these changes are no commands of the log.

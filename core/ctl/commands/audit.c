@@ -195,6 +195,7 @@ static int show_entries(struct invocation *invocation, const cJSON *entries)
     static const struct column columns[] = {
         {"TIME", .member = "at", .write = cell_time},
         {"WHO", .member = "principal"},
+        {"GRANT", .member = "grant", .shown = SHOWN_IF_WANTED},
         {"FROM", .header_for_people = "CLIENT", .member = "address"},
         {"ACTION", .member = "action"},
         {"TARGET", .write = cell_target},
@@ -202,8 +203,15 @@ static int show_entries(struct invocation *invocation, const cJSON *entries)
         END_OF_COLUMNS,
     };
     const struct job_names names = {invocation, entries, cJSON_CreateObject()};
-    const int code = listing_show(
-        invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX, .arg = &names}, entries);
+    struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX, .arg = &names};
+
+    /* Scripts keep their columns, unless they ask for all. */
+    const bool may_add_column = invocation->for_people || arguments_has(&invocation->arguments, "wide");
+    const cJSON *entry;
+    cJSON_ArrayForEach(entry, entries)
+        layout.wants_optional |= may_add_column && json_get(entry, "grant") != NULL;
+
+    const int code = listing_show(invocation, layout, entries);
     cJSON_Delete(names.known);
     return code;
 }

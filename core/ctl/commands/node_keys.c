@@ -86,7 +86,8 @@ void node_keys_tell_removed(const cJSON *keys, const char *name)
     tell_names("the variables", secrets, "chronosctl variable set NAME");
     tell_names("the API tokens", json_get(pin, "tokens"), "chronosctl token delete NAME");
     complain(NULL, "  the key with which nodes identify themselves to agents: chronosctl host key rotate");
-    complain(NULL, "  passwords and URLs in jobs and notifiers, and the secrets of auth.users and auth.oidc");
+    complain(NULL,
+             "  passwords and URLs in jobs and notifiers, and the secrets of auth.users, auth.oidc and auth.proxy");
 }
 
 void node_keys_tell_to_save(struct invocation *invocation)

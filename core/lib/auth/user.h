@@ -1,4 +1,4 @@
-/* The configured users: people with a password, and groups of an identity provider. */
+/* The configured users: people with a password, and groups of an identity provider or a proxy. */
 #ifndef CHRONOS_LIB_AUTH_USER_H
 #define CHRONOS_LIB_AUTH_USER_H
 
@@ -15,6 +15,10 @@ struct user {
 struct group_role {
     char *group;
     enum role role;
+    struct scope scope;
 };
+
+/* The header in which an authenticating proxy sends auth.proxy.secret. */
+#define PROXY_SECRET_HEADER "X-Chronos-Proxy-Secret"
 
 #endif

@@ -242,6 +242,7 @@ static void describe_peer(struct connection *connection, struct request_head *he
     request->has_user = connection->has_user;
     request->user = connection->user;
     request->peer = connection->is_pipe ? NULL : connection->address;
+    request->is_from_proxy = trusted_proxies_have(&connection->server->proxies, request->peer);
     request->peer = trusted_proxies_find_client(&connection->server->proxies, request, connection->forwarded_for);
 }
 

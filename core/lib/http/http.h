@@ -43,6 +43,7 @@ struct http_request {
     enum http_method method; /* HEAD arrives as GET with `is_head`; the server removes the body from the response */
     bool is_head;
     bool is_loopback_peer; /* 127/8, ::1, or a Unix socket */
+    bool is_from_proxy;    /* the direct peer is a trusted proxy, so `peer` may be that proxy's client */
     const uint8_t *peer;   /* 16 bytes, IPv4 as ::ffff:a.b.c.d; NULL: a Unix socket */
     /* `user` is set: the numeric id of the client on this machine. A proxy or a webhook speaks for somebody else, so it
      * has no user. Over TCP this needs `finds_tcp_users`. */

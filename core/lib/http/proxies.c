@@ -16,8 +16,7 @@ void trusted_proxies_add(struct trusted_proxies *proxies, const char *text)
         proxies->count += ip_network_parse(text, &proxies->networks[proxies->count]);
 }
 
-/* `address` NULL: the caller on a Unix socket. */
-static bool is_trusted(const struct trusted_proxies *proxies, const uint8_t *address)
+bool trusted_proxies_have(const struct trusted_proxies *proxies, const uint8_t *address)
 {
     if (address == NULL)
         return proxies->has_unix;
@@ -67,7 +66,7 @@ const uint8_t *trusted_proxies_find_client(const struct trusted_proxies *proxies
 {
     static const char name[] = "X-Forwarded-For";
     const uint8_t *client = request->peer;
-    if (!is_trusted(proxies, client))
+    if (!trusted_proxies_have(proxies, client))
         return client;
 
     /* Several headers are one list: HAProxy adds its own header after that of the client. */
@@ -81,7 +80,7 @@ const uint8_t *trusted_proxies_find_client(const struct trusted_proxies *proxies
             if (!parse_entry(take_last_entry(&list), storage))
                 return client;
             client = storage;
-            if (!is_trusted(proxies, client))
+            if (!trusted_proxies_have(proxies, client))
                 return client;
         } while (list.size > 0);
     }

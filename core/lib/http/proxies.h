@@ -15,6 +15,8 @@ struct trusted_proxies {
 
 /* Adds an address, a network or "unix". Ignores any other text, and networks beyond the limit. */
 void trusted_proxies_add(struct trusted_proxies *proxies, const char *text);
+/* `address` NULL: the caller on a Unix socket. */
+bool trusted_proxies_have(const struct trusted_proxies *proxies, const uint8_t *address);
 /* True if a header shows that the sender speaks for somebody else: it is a proxy, or a webhook of Chronos. */
 bool request_is_relayed(const struct http_request *request);
 

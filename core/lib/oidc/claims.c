@@ -66,18 +66,22 @@ static void write_name(const cJSON *claims, const cJSON *more, char out[TOKEN_NA
             *at = '_';
 }
 
-/* Some providers send a single group as a text. */
+/* Some providers send a single group as a text. Zitadel sends an object, whose keys are the groups. */
 static cJSON *copy_groups(const cJSON *value)
 {
     cJSON *groups = cJSON_CreateArray();
-    const cJSON *one;
     bool is_copied = groups != NULL;
-    if (cJSON_IsString(value))
-        is_copied = is_copied && cJSON_AddItemToArray(groups, cJSON_CreateString(value->valuestring));
-    else if (cJSON_IsArray(value))
-        cJSON_ArrayForEach(one, value)
-            if (cJSON_IsString(one))
-                is_copied = is_copied && cJSON_AddItemToArray(groups, cJSON_CreateString(one->valuestring));
+    if (is_copied && cJSON_IsString(value))
+        is_copied = cJSON_AddItemToArray(groups, cJSON_CreateString(value->valuestring));
+
+    const cJSON *one;
+    cJSON_ArrayForEach(one, value) {
+        const char *name = cJSON_IsObject(value) ? one->string : cJSON_GetStringValue(one);
+        const bool is_member = name != NULL && !cJSON_IsFalse(one) && !cJSON_IsNull(one);
+        if (is_copied && is_member)
+            is_copied = cJSON_AddItemToArray(groups, cJSON_CreateString(name));
+    }
+
     if (is_copied)
         return groups;
     cJSON_Delete(groups);

@@ -211,7 +211,7 @@ static bool authenticate(struct api *api, const struct http_request *request)
     if (api->caller.is_issued)
         token_note_use(api);
     else if (api->caller.is_session)
-        session_note_use(api, request);
+        session_note_use(api);
     return true;
 }
 

@@ -50,7 +50,7 @@ uint32_t api_body_factor(const struct http_request *request); /* `body_factor` o
 void api_set_tokens(struct api *api, struct tokens *tokens);
 /* Accepts this token as an administrator's until the node stops: see lib/auth/owner_token.h. */
 must_use enum status api_set_owner_token(struct api *api, const char *token, struct error *err);
-/* From this call on, auth.users and auth.oidc of this configuration count. Borrowed. */
+/* From this call on, auth.users, auth.oidc and auth.proxy of this configuration count. Borrowed. */
 void api_set_users(struct api *api, const struct config *config);
 void api_problem(void *api, enum status code, int http_status, const char *detail, const char *request_id,
                  struct buffer *out);

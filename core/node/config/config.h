@@ -111,7 +111,7 @@ struct config {
         char *output; /* "stderr", "stdout" or a file's path */
     } logging;
     struct {
-        bool enabled;      /* default: true if a tokens_file, users or oidc are set, and `true` requires one of them */
+        bool enabled;      /* default: true with a tokens_file or people who sign in; `true` requires one of them */
         char *tokens_file; /* NULL: not used */
         enum auth_anonymous anonymous;
         bool local_administrator;
@@ -136,6 +136,12 @@ struct config {
         struct group_role *roles, *people; /* in `people` the group is an e-mail address */
         uint32_t role_count, people_count;
     } oidc;
+    struct {          /* auth.proxy */
+        char *secret; /* NULL: no proxy signs people in */
+        char *user_header, *groups_header, *groups_separator;
+        struct group_role *roles, *people; /* in `people` the group is the name of a person */
+        uint32_t role_count, people_count;
+    } proxy;
     struct {
         char *key_file;    /* NULL: no secret variables */
         char **references; /* reference_count absolute paths and names of variables; none: no limit */
@@ -198,6 +204,8 @@ void config_show(const struct config *config, struct json_writer *w);
 
 /* server.public_url without slashes at its end; empty if it is not set. Borrowed. */
 struct bytes config_public_url(const struct config *config);
+/* True if auth.users, auth.oidc or auth.proxy lets somebody sign in. */
+bool config_has_people(const struct config *config);
 /* True if auth.first_sign_in is set, and the node has no peers. */
 bool config_has_first_sign_in(const struct config *config);
 /* True if the node requires no tokens, and gives full access only to its own user and root. */

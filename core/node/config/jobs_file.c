@@ -94,9 +94,7 @@ void apply_jobs_option(struct loader *loader)
 void inherit_local_socket(struct loader *loader)
 {
     const struct config *config = loader->config;
-    const bool has_callers =
-        config->auth.tokens_file != NULL || config->auth.user_count > 0 || config->oidc.issuer != NULL;
-    if (has_callers)
+    if (config->auth.tokens_file != NULL || config_has_people(config))
         return;
     loader->config->jobs.has_socket = true;
     set_default(loader, "auth.local_administrator", "true");

@@ -2,7 +2,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
 
+#include "lib/auth/proxy_account.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/limits.h"
@@ -189,7 +192,7 @@ static void settle_auth(struct loader *loader)
     static const char enabled[] = "auth.enabled", file[] = "auth.tokens_file", anonymous[] = "auth.anonymous";
     struct config *config = loader->config;
     bool is_said = origin_of(loader, enabled)->place.label != NULL;
-    bool has_callers = config->auth.tokens_file != NULL || config->auth.user_count > 0 || config->oidc.issuer != NULL;
+    bool has_callers = config->auth.tokens_file != NULL || config_has_people(config);
     has_callers |= config->auth.first_sign_in && (is_said || origin_of(loader, file)->place.label == NULL);
     if (!is_said)
         config->auth.enabled = has_callers;
@@ -228,6 +231,73 @@ static void check_oidc(struct loader *loader)
     else if (config->oidc.issuer != NULL && config->oidc.role_count == 0 && config->oidc.people_count == 0)
         refuse_pair(loader, issuer, roles,
                     "needs auth.oidc.roles or auth.oidc.people: without a role, no user can sign in");
+}
+
+/* The name must be valid in HTTP. The secret's header would put the secret into the log, as a name or a group. */
+static void check_proxy_header(struct loader *loader, const char *path, const char *name)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
+    if (name[strspn(name, allowed)] != '\0')
+        refuse_pair(loader, path, path, "must be the name of a header, such as Remote-User");
+    else if (strcasecmp(name, PROXY_SECRET_HEADER) == 0)
+        refuse_pair(loader, path, path, "is the header of the secret; choose another one");
+}
+
+static void check_proxy_groups(struct loader *loader)
+{
+    static const char roles[] = "auth.proxy.roles", separator[] = "auth.proxy.groups_separator";
+    const struct config *config = loader->config;
+    for (uint32_t i = 0; i < config->proxy.role_count && both_known(loader, roles, separator); i++) {
+        const char *group = config->proxy.roles[i].group;
+        if (proxy_group_size((struct bytes){group, strlen(group)}, config->proxy.groups_separator) == strlen(group))
+            continue;
+        refuse_pair(loader, roles, separator,
+                    "the group \"%s\" contains the separator \"%s\", so it can never match; set %s to the text that "
+                    "the proxy puts between groups",
+                    text_shown(group, strlen(group)).text, config->proxy.groups_separator, separator);
+        return;
+    }
+}
+
+static void warn_of_readable_secret(struct loader *loader, const struct origin *secret)
+{
+    struct stat file;
+    if (secret->is_text || stat(secret->place.label, &file) != 0 || (file.st_mode & S_IROTH) == 0)
+        return;
+    loader->label = secret->place.label;
+    loader_warn(loader, secret->place.line,
+                "each user and job of this machine may read auth.proxy.secret, and sign in as anybody; give this file "
+                "the node's group and the mode 640");
+}
+
+static void check_proxy(struct loader *loader)
+{
+    static const char secret[] = "auth.proxy.secret", roles[] = "auth.proxy.roles", people[] = "auth.proxy.people",
+                      proxies[] = "server.http.trusted_proxies";
+    const struct config *config = loader->config;
+    const bool has_entries = config->proxy.role_count > 0 || config->proxy.people_count > 0;
+    if (!both_known(loader, secret, proxies) || !both_known(loader, roles, people))
+        return;
+    if (config->proxy.secret == NULL) {
+        if (has_entries)
+            refuse_pair(loader, roles, people,
+                        "needs auth.proxy.secret or CHRONOS_AUTH_PROXY_SECRET, because jobs can use the proxy's "
+                        "address too; `openssl rand -hex 32` makes a secret");
+        return;
+    }
+
+    if (strlen(config->proxy.secret) < TOKEN_MIN)
+        refuse_pair(loader, secret, secret, "needs at least %d characters; `openssl rand -hex 32` makes a secret",
+                    TOKEN_MIN);
+    if (config->server.trusted_proxy_count == 0)
+        refuse_pair(loader, secret, proxies, "needs %s, with the address of the proxy", proxies);
+    if (!has_entries)
+        refuse_pair(loader, secret, roles, "needs %s or %s: without a role, no user can sign in", roles, people);
+
+    check_proxy_header(loader, "auth.proxy.user_header", config->proxy.user_header);
+    check_proxy_header(loader, "auth.proxy.groups_header", config->proxy.groups_header);
+    check_proxy_groups(loader);
+    warn_of_readable_secret(loader, origin_of(loader, secret));
 }
 
 static void check_local_administrator(struct loader *loader)
@@ -316,6 +386,7 @@ void check_config(struct loader *loader)
     check_bootstrap_expect(loader);
     settle_auth(loader);
     check_oidc(loader);
+    check_proxy(loader);
     check_local_administrator(loader);
     check_backup(loader);
     check_retry(loader);

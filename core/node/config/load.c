@@ -411,6 +411,11 @@ cJSON *config_backend_options(const struct config *config, const char *backend)
     return cJSON_GetObjectItemCaseSensitive(loaded_of(config)->backends, backend);
 }
 
+bool config_has_people(const struct config *config)
+{
+    return config->auth.user_count > 0 || config->oidc.issuer != NULL || config->proxy.secret != NULL;
+}
+
 bool config_has_first_sign_in(const struct config *config)
 {
     return config->auth.first_sign_in && (config->cluster_raft.peer_count == 0 || config->cluster_raft.is_pinned);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "lib/auth/grants.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
@@ -89,23 +90,19 @@ static void write_text(struct json_writer *w, const char *key, const char *text)
         json_member_string(w, key, text);
 }
 
+static void write_rights(struct json_writer *w, enum role role, const struct scope *scope)
+{
+    write_text(w, "role", role_name(role));
+    write_text(w, "name_prefix", scope->name_prefix);
+    grant_write_tags(scope, w);
+}
+
 static void write_user(struct json_writer *w, const struct user *user)
 {
     json_key(w, user->name);
     json_object_begin(w);
     write_text(w, "password_hash", user->password_hash);
-    write_text(w, "role", role_name(user->role));
-    write_text(w, "name_prefix", user->scope.name_prefix);
-
-    json_key(w, "tags");
-    json_object_begin(w);
-    for (const char *tag = user->scope.tags; tag < user->scope.tags + user->scope.tags_size; tag += strlen(tag) + 1) {
-        char key[SCOPE_TAGS_MAX];
-        const size_t size = strcspn(tag, "=");
-        (void)snprintf(key, sizeof key, "%.*s", (int)size, tag); /* a part of the tags fits */
-        json_member_string(w, key, tag + size + 1);
-    }
-    json_object_end(w);
+    write_rights(w, user->role, &user->scope);
     json_object_end(w);
 }
 
@@ -113,8 +110,16 @@ static void write_roles(struct json_writer *w, const char *key, const struct gro
 {
     json_key(w, key);
     json_object_begin(w);
-    for (uint32_t i = 0; i < count; i++)
-        json_member_string(w, roles[i].group, role_name(roles[i].role));
+    for (uint32_t i = 0; i < count; i++) {
+        json_key(w, roles[i].group);
+        if (scope_is_all(&roles[i].scope)) {
+            json_string(w, role_name(roles[i].role));
+            continue;
+        }
+        json_object_begin(w);
+        write_rights(w, roles[i].role, &roles[i].scope);
+        json_object_end(w);
+    }
     json_object_end(w);
 }
 
@@ -133,9 +138,22 @@ static void write_provider(struct json_writer *w, const struct config *config)
     json_object_end(w);
 }
 
+static void write_proxy(struct json_writer *w, const struct config *config)
+{
+    json_key(w, "proxy");
+    json_object_begin(w);
+    write_text(w, "secret", config->proxy.secret);
+    write_text(w, "user_header", config->proxy.user_header);
+    write_text(w, "groups_header", config->proxy.groups_header);
+    write_text(w, "groups_separator", config->proxy.groups_separator);
+    write_roles(w, "roles", config->proxy.roles, config->proxy.role_count);
+    write_roles(w, "people", config->proxy.people, config->proxy.people_count);
+    json_object_end(w);
+}
+
 void config_write_sign_in(const struct config *config, struct buffer *out)
 {
-    if (config->auth.user_count == 0 && config->oidc.issuer == NULL)
+    if (!config_has_people(config))
         return;
 
     struct json_writer w = json_writer_on(out);
@@ -149,6 +167,8 @@ void config_write_sign_in(const struct config *config, struct buffer *out)
     json_object_end(&w);
 
     write_provider(&w, config);
+    if (config->proxy.secret != NULL)
+        write_proxy(&w, config);
     json_object_end(&w);
     json_object_end(&w);
 }
@@ -161,6 +181,9 @@ static void ignore_report(void *arg, const char *message)
 
 enum status config_read_sign_in(struct bytes text, struct config **ret, struct error *err)
 {
-    const struct config_sources sources = {.file = "the sign-in settings of the cluster"};
+    /* auth.proxy is valid only with a trusted proxy. Each node has its own list, and ignores this one. */
+    static const struct config_override proxies = {"server.http.trusted_proxies", "unix", "the node"};
+    const struct config_sources sources = {
+        .file = "the sign-in settings of the cluster", .overrides = &proxies, .override_count = 1};
     return config_load_text(&sources, text.data, text.size, ignore_report, NULL, ret, err);
 }

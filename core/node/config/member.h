@@ -10,7 +10,7 @@
 #define MEMBER_FILE KEYS_DIRECTORY "/member.json"
 enum { SIGN_IN_SIZE_MAX = 1 << 20, MEMBER_FILE_MAX = 4 << 20 };
 
-/* Appends auth.users and auth.oidc as a configuration, with their secrets; nothing if neither is set. */
+/* Appends auth.users, auth.oidc and auth.proxy as a configuration, with their secrets; nothing if none is set. */
 void config_write_sign_in(const struct config *config, struct buffer *out);
 /* Reads such a text. All other keys of *ret have their defaults. */
 must_use enum status config_read_sign_in(struct bytes text, struct config **ret, struct error *err);

@@ -157,7 +157,16 @@ static bool set_text(struct loader *loader, const struct config_key *key, const 
     return value_take_string(loader, value_member(loader->config, key), text);
 }
 const struct config_type config_type_text = {"text", set_text, clear_string};
-const struct config_type config_type_secret = {"secret text", set_text, clear_string}; /* config_show hides it */
+
+/* The message of value_text would quote a secret that ends with a line break. */
+static bool set_secret(struct loader *loader, const struct config_key *key, const struct tree *value)
+{
+    for (const char *at = value->kind == TREE_SCALAR ? value->text : ""; *at; at++)
+        if ((unsigned char)*at < 0x20 || *at == 0x7f)
+            return loader_refuse(loader, key->path, value->line, "holds a line break or another control character");
+    return set_text(loader, key, value);
+}
+const struct config_type config_type_secret = {"secret text", set_secret, clear_string}; /* config_show hides it */
 /* The daemon checks the syntax, because this module knows no schedules. */
 const struct config_type config_type_schedule = {"schedule", set_text, clear_string};
 const struct config_type config_type_command = {"command", set_text, clear_string}; /* may have a secret */

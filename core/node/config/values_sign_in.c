@@ -1,7 +1,8 @@
-/* The people who may sign in: auth.users, and the roles in auth.oidc.roles and auth.oidc.people. */
+/* The people who may sign in: auth.users, and the `roles` and `people` of auth.oidc and auth.proxy. */
 #include <stddef.h>
 #include <stdlib.h>
 
+#include "lib/auth/proxy_account.h"
 #include "lib/auth/token.h"
 #include "node/config/values.h"
 
@@ -25,9 +26,9 @@ static bool report_member(const struct user_reader *reader, const char *member, 
     return loader_refuse(reader->loader, path.text, line, "%s", what);
 }
 
-static bool check_members(const struct user_reader *reader)
+/* `hint` ends the message about an unknown key that resembles no known one. */
+static bool check_members(const struct user_reader *reader, const char *const *known, const char *hint)
 {
-    static const char *const known[] = {"password_hash", "role", "tags", "name_prefix", NULL};
     bool good = true;
     for (const struct tree *member = reader->value->first; member != NULL; member = member->next) {
         bool is_known = false;
@@ -36,9 +37,8 @@ static bool check_members(const struct user_reader *reader)
         struct key_path path = path_of(reader, member->key);
         struct suggestion nearest = suggest(member->key, known);
         if (!is_known)
-            (void)loader_refuse(
-                reader->loader, path.text, member->line, "unknown key%s",
-                nearest.text[0] != '\0' ? nearest.text : "; a user has password_hash, role, tags and name_prefix");
+            (void)loader_refuse(reader->loader, path.text, member->line, "unknown key%s",
+                                nearest.text[0] != '\0' ? nearest.text : hint);
         good = good && is_known && !member->refused;
     }
     return good;
@@ -53,14 +53,14 @@ static bool take_role(struct loader *loader, const char *path, const struct tree
                           text_shown(text, strlen(text)).text));
 }
 
-static bool take_role_member(const struct user_reader *reader, struct user *ret)
+static bool take_role_member(const struct user_reader *reader, enum role *ret)
 {
     const struct tree *value = tree_member(reader->value, "role");
     struct key_path path = path_of(reader, "role");
     if (value == NULL)
         return report_member(reader, "role", reader->value->line,
                              "is missing; write viewer, operator, editor or administrator");
-    return take_role(reader->loader, path.text, value, &ret->role);
+    return take_role(reader->loader, path.text, value, ret);
 }
 
 static bool take_hash(const struct user_reader *reader, struct user *ret)
@@ -79,7 +79,7 @@ static bool take_hash(const struct user_reader *reader, struct user *ret)
     return text != NULL;
 }
 
-static bool take_prefix(const struct user_reader *reader, struct user *ret)
+static bool take_prefix(const struct user_reader *reader, struct scope *ret)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
     const struct tree *value = tree_member(reader->value, "name_prefix");
@@ -90,11 +90,11 @@ static bool take_prefix(const struct user_reader *reader, struct user *ret)
     if (strlen(text) > JOB_NAME_MAX || text[strspn(text, allowed)] != '\0')
         return report_member(reader, "name_prefix", value->line,
                              "has 1 to 128 letters, digits, \".\", \"_\" and \"-\", as names of jobs do");
-    memcpy(ret->scope.name_prefix, text, strlen(text) + 1);
+    memcpy(ret->name_prefix, text, strlen(text) + 1);
     return true;
 }
 
-static bool take_tags(const struct user_reader *reader, struct user *ret)
+static bool take_tags(const struct user_reader *reader, struct scope *ret)
 {
     const struct tree *value = tree_member(reader->value, "tags");
     struct key_path path = path_of(reader, "tags");
@@ -106,14 +106,27 @@ static bool take_tags(const struct user_reader *reader, struct user *ret)
         const char *text = value_text(reader->loader, path.text, tag);
         if (text == NULL)
             return false;
-        if (!scope_add_tag(&ret->scope, tag->key, text))
+        if (!scope_add_tag(ret, tag->key, text))
             return report_member(reader, "tags", tag->line, "has more than 512 bytes");
     }
     return true;
 }
 
+/* Reads role, name_prefix and tags, and reports every problem. */
+static bool take_rights(const struct user_reader *reader, enum role *ret_role, struct scope *ret_scope)
+{
+    bool good = take_role_member(reader, ret_role);
+    good = take_prefix(reader, ret_scope) && good;
+    good = take_tags(reader, ret_scope) && good;
+    if (good && *ret_role == ROLE_ADMINISTRATOR && !scope_is_all(ret_scope))
+        return report_member(reader, "role", reader->value->line,
+                             "an administrator has no scope; leave out tags and name_prefix");
+    return good;
+}
+
 static bool take_user(struct loader *loader, const struct config_key *key, const struct tree *value, struct user *ret)
 {
+    static const char *const known[] = {"password_hash", "role", "tags", "name_prefix", NULL};
     struct user_reader reader = {.loader = loader, .path = {.size = 0}, .value = value};
     (void)key_path_push(&reader.path, key->path);
     (void)key_path_push(&reader.path, value->key);
@@ -128,15 +141,9 @@ static bool take_user(struct loader *loader, const struct config_key *key, const
         return loader_refuse(loader, reader.path.text, value->line,
                              "must be a group with password_hash and role, not %s", tree_kind_name(value));
     memcpy(ret->name, value->key, strlen(value->key) + 1);
-    bool good = check_members(&reader);
+    bool good = check_members(&reader, known, "; a user has password_hash, role, tags and name_prefix");
     good = take_hash(&reader, ret) && good;
-    good = take_role_member(&reader, ret) && good;
-    good = take_prefix(&reader, ret) && good;
-    good = take_tags(&reader, ret) && good;
-    if (good && ret->role == ROLE_ADMINISTRATOR && !scope_is_all(&ret->scope))
-        return report_member(&reader, "role", value->line,
-                             "an administrator has no scope; leave out tags and name_prefix");
-    return good;
+    return take_rights(&reader, &ret->role, &ret->scope) && good;
 }
 
 static void clear_users(struct config *config, const struct config_key *key)
@@ -205,7 +212,7 @@ static void clear_roles(struct config *config, const struct config_key *key)
     replace_roles(config, key, NULL, 0);
 }
 
-static bool is_of_people(const struct config_key *key)
+static bool has_emails(const struct config_key *key)
 {
     return key->offset == offsetof(struct config, oidc.people);
 }
@@ -218,17 +225,31 @@ static bool is_email(const char *text)
            strlen(text) <= GROUP_NAME_MAX;
 }
 
+/* Reads "editor" or {role: editor, tags: {team: web}}. */
+static bool take_grant(const struct user_reader *reader, struct group_role *ret)
+{
+    static const char *const known[] = {"role", "tags", "name_prefix", NULL};
+    if (reader->value->kind != TREE_MAPPING)
+        return take_role(reader->loader, reader->path.text, reader->value, &ret->role);
+
+    const bool good = check_members(reader, known, "; a grant has role, tags and name_prefix");
+    return take_rights(reader, &ret->role, &ret->scope) && good;
+}
+
 static bool take_group(struct loader *loader, const struct config_key *key, const struct tree *value,
                        struct group_role *ret)
 {
     struct key_path path = {.size = 0};
     (void)key_path_push(&path, key->path);
     (void)key_path_push(&path, value->key);
-    if (value->refused || !take_role(loader, path.text, value, &ret->role))
+    if (value->refused || !take_grant(&(struct user_reader){loader, path, value}, ret))
         return false;
-    if (is_of_people(key) && !is_email(value->key))
+    if (has_emails(key) && !is_email(value->key))
         return loader_refuse(loader, path.text, value->line,
                              "write the e-mail address of one person, such as ana@example.org");
+    const char *flaw = proxy_name_check((struct bytes){value->key, strlen(value->key)});
+    if (key->offset == offsetof(struct config, proxy.people) && flaw != NULL)
+        return loader_refuse(loader, path.text, value->line, "the name %s", flaw);
     if (value->key[0] == '\0' || strlen(value->key) > GROUP_NAME_MAX)
         return loader_refuse(loader, path.text, value->line, "the name of a group has 1 to %d bytes", GROUP_NAME_MAX);
     ret->group = strdup(value->key);
@@ -240,7 +261,7 @@ static bool set_roles(struct loader *loader, const struct config_key *key, const
     bool good = true;
     uint32_t count = 0;
     if (!check_map(loader, key, value,
-                   is_of_people(key) ? "{ana@example.org: editor}" : "{ops: administrator, staff: viewer}"))
+                   has_emails(key) ? "{ana@example.org: editor}" : "{ops: administrator, staff: viewer}"))
         return false;
     struct group_role *roles = calloc((size_t)value->count + 1, sizeof *roles);
     if (roles == NULL)

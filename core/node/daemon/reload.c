@@ -36,7 +36,7 @@ static void apply_log_level(enum log_level level)
     log_write(LOG_LEVEL_INFO, fields); /* also at a higher level: the log continues with other lines */
 }
 
-/* logging.level, auth.users, auth.oidc and the settings of the cluster take effect, the other keys at the next start. A
+/* logging.level, the sign-in settings and the settings of the cluster take effect, the other keys at the next start. A
  * file that was edited since must be valid as a whole. Blocks while it reads that file. */
 static void reload_config(struct node *node)
 {

@@ -3,13 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/auth/grants.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "state/resources/rows.h"
 #include "state/tables.h"
 
-static const char *const kind_names[SESSION_KIND_COUNT] = {"password", "oidc", "code", "first"};
+static const char *const kind_names[SESSION_KIND_COUNT] = {"password", "oidc", "code", "first", "proxy"};
 
 void session_table_init(struct session_table *table)
 {
@@ -45,6 +46,13 @@ void session_write(const struct session *session, struct buffer *out)
     if (session->account != NULL) {
         json_key(&w, "account");
         json_tree(&w, session->account);
+    }
+    if (session->has_choice) {
+        json_key(&w, "choice");
+        json_object_begin(&w);
+        grant_write_tags(&session->choice, &w);
+        json_member_string(&w, "name_prefix", session->choice.name_prefix);
+        json_object_end(&w);
     }
     json_member_time(&w, "created_at", session->created_ms);
     json_member_time(&w, "expires_at", session->end_ms);
@@ -87,6 +95,9 @@ static bool read_document(cJSON *document, struct session *ret)
     ret->end_ms = time_of(document, "expires_at");
     ret->used_ms = time_of(document, "last_used_at");
     ret->account = cJSON_DetachItemFromObjectCaseSensitive(document, "account");
+    ret->has_choice = json_get(document, "choice") != NULL;
+    if (!scope_read(json_get(document, "choice"), &ret->choice))
+        return false;
     return found < SESSION_KIND_COUNT && copy_text(json_get_text(document, "name"), ret->name, sizeof ret->name) &&
            copy_text(json_get_text(document, "mark"), ret->mark, sizeof ret->mark);
 }

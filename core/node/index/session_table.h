@@ -1,5 +1,5 @@
-/* The sessions of people who signed in, and the one-time codes that an identity provider's answer gives a page. Rows of
- * the replicated state; each node keeps them in memory and follows the changes. Loop thread. */
+/* The sessions of people who signed in, and the one-time codes that an identity provider or a proxy gives a page. Rows
+ * of the replicated state; each node keeps them in memory and follows the changes. Loop thread. */
 #ifndef CHRONOS_NODE_INDEX_SESSION_TABLE_H
 #define CHRONOS_NODE_INDEX_SESSION_TABLE_H
 
@@ -8,6 +8,7 @@
 #include "lib/auth/token.h"
 #include "lib/base/limits.h"
 #include "lib/base/map.h"
+#include "lib/base/scope.h"
 #include "state/state.h"
 
 enum session_kind {
@@ -15,6 +16,7 @@ enum session_kind {
     SESSION_PROVIDER, /* of an account of auth.oidc.issuer */
     SESSION_CODE,     /* a one-time code, which becomes such a session */
     SESSION_FIRST,    /* from the link of auth.first_sign_in */
+    SESSION_PROXY,    /* of a person whom auth.proxy has named; from LEVEL_GRANTS on */
     SESSION_KIND_COUNT
 };
 
@@ -28,8 +30,10 @@ struct session {
     uint8_t digest[TOKEN_DIGEST_SIZE]; /* of the token or the code; as text it is the name of the row */
     enum session_kind kind;
     char name[TOKEN_NAME_MAX + 1];
-    char mark[SESSION_MARK_SIZE]; /* PASSWORD: a digest of the hash; a new password ends the session */
-    cJSON *account;               /* others: {"subject": "...", "groups": [...]}; NULL: none */
+    char mark[SESSION_MARK_SIZE]; /* a digest of the password's hash or of the proxy's secret, whose change ends it */
+    cJSON *account;               /* as in lib/auth/grants.h; NULL: none */
+    bool has_choice;
+    struct scope choice; /* of the grant with which the person works */
     int64_t version, created_ms, end_ms;
     int64_t used_ms;   /* last use that the state knows */
     uint64_t noted_ms; /* monotonic: when this node last proposed to write the use, or the end; 0: never */

@@ -1,4 +1,4 @@
-/* Shares auth.users and auth.oidc among nodes with pinned keys, outside the log.
+/* Shares auth.users, auth.oidc and auth.proxy among nodes with pinned keys, outside the log.
  *
  * A node publishes what its file has changed against its previous file (sign_in_entries.h). Each node lays all those
  * changes over its base: its own file, if that had such settings at its join or upgrade, and otherwise `file.sign_in`,
@@ -9,6 +9,7 @@
 #include "lib/base/logging.h"
 #include "node/trust/sign_in_entries.h"
 #include "node/trust/trust_internal.h"
+#include "state/audit/grant.h"
 
 void sign_in_digest(const struct config *config, uint8_t out[ROSTER_DIGEST_SIZE])
 {
@@ -28,7 +29,7 @@ static enum status parse_object(struct bytes text, cJSON **ret, struct error *er
 static enum status replace(struct buffer *stored, struct buffer *text, struct error *err)
 {
     if (text->failed)
-        return error_set(err, STATUS_TOO_LARGE, "auth.users and auth.oidc are too large for the other nodes");
+        return error_set(err, STATUS_TOO_LARGE, "the sign-in settings are too large for the other nodes");
 
     const struct buffer before = *stored;
     *stored = *text;
@@ -46,7 +47,7 @@ static enum status store_object(struct buffer *stored, const cJSON *object, stru
 static enum status store_whole(struct trust *trust, const cJSON *entries, int64_t version, struct error *err)
 {
     auto_buffer struct buffer text = {.limit = SIGN_IN_SIZE_MAX};
-    sign_in_entries_write(entries, &text);
+    TRY(sign_in_entries_share(entries, &text, err));
     TRY(replace(&trust->file.sign_in, &text, err));
     trust->file.sign_in_version = version;
     return STATUS_OK;
@@ -70,6 +71,8 @@ static enum status publish_change(struct trust *trust, const cJSON *own, struct 
         return store_whole(trust, own, version, err);
 
     TRY(sign_in_changes_record(changes, previous, own, version, false, err));
+    if (cluster_feature_level(trust->cluster) < LEVEL_GRANTS)
+        TRY(sign_in_changes_keep_provider(changes, own, err));
     TRY(store_object(&file->sign_in_changes, changes, err));
     if (file->sign_in_version == 0) /* it has not received the cluster's settings, and must not replace them */
         return STATUS_OK;
@@ -160,8 +163,6 @@ static enum status merge(const struct trust *trust, struct config **ret, struct 
 
     auto_buffer struct buffer text = {.limit = SIGN_IN_SIZE_MAX};
     sign_in_entries_write(entries, &text);
-    if (text.size == 0)
-        buffer_append_string(&text, "{}");
     if (text.failed)
         return error_no_memory(err);
     return config_read_sign_in(buffer_bytes(&text), ret, err);
@@ -171,8 +172,7 @@ void sign_in_use(struct trust *trust)
 {
     struct config *shared = NULL;
     struct error err;
-    const bool has_own = trust->own->auth.user_count > 0 || trust->own->oidc.issuer != NULL;
-    const bool inherits = trust->is_pinned || !has_own;
+    const bool inherits = trust->is_pinned || !config_has_people(trust->own);
     if (inherits && merge(trust, &shared, &err) != STATUS_OK)
         LOG_ERROR("this node cannot use the sign-in settings of the cluster", LOG_ERROR_FIELD(&err));
 
@@ -181,6 +181,7 @@ void sign_in_use(struct trust *trust)
         trust->sign_in.auth.users = shared->auth.users;
         trust->sign_in.auth.user_count = shared->auth.user_count;
         trust->sign_in.oidc = shared->oidc;
+        trust->sign_in.proxy = shared->proxy;
         if (trust->own->oidc.redirect_uri != NULL) /* it may name this very node */
             trust->sign_in.oidc.redirect_uri = trust->own->oidc.redirect_uri;
     }

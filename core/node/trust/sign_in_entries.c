@@ -8,8 +8,33 @@
 
 #define USERS "auth.users."
 #define PROVIDER "auth.oidc"
-#define GROUPS "auth.oidc.roles."
-#define PEOPLE "auth.oidc.people."
+#define PROXY "auth.proxy"
+#define NEWER "level_10" /* the key of what version 0.9.0 must not read */
+
+/* A source of accounts: its key below "auth", the key that turns it on, and the names of its entries. */
+struct source {
+    const char *key, *required, *entry, *groups, *people;
+};
+static const struct source sources[] = {
+    {"oidc", "issuer", PROVIDER, PROVIDER ".roles.", PROVIDER ".people."},
+    {"proxy", "secret", PROXY, PROXY ".roles.", PROXY ".people."},
+};
+enum { SOURCE_COUNT = sizeof sources / sizeof *sources };
+
+static bool begins_with(const char *name, const char *prefix)
+{
+    return name != NULL && strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+static bool is_scoped_grant(const char *name, const cJSON *value)
+{
+    return begins_with(name, PROVIDER ".") && cJSON_IsObject(value);
+}
+
+static bool is_of_level_10(const char *name, const cJSON *value)
+{
+    return is_scoped_grant(name, value) || begins_with(name, PROXY);
+}
 
 /* Puts a copy of `value` into the object; NULL removes the member. */
 static enum status put(cJSON *object, const char *name, const cJSON *value, struct error *err)
@@ -41,6 +66,19 @@ static enum status put_each(cJSON *entries, const char *prefix, const cJSON *val
     return STATUS_OK;
 }
 
+/* Removes the roles and the people from `settings`. */
+static enum status put_source(cJSON *entries, const struct source *source, cJSON *settings, struct error *err)
+{
+    if (json_get(settings, source->required) == NULL)
+        return STATUS_OK;
+
+    TRY(put_each(entries, source->groups, json_get(settings, "roles"), err));
+    TRY(put_each(entries, source->people, json_get(settings, "people"), err));
+    cJSON_DeleteItemFromObjectCaseSensitive(settings, "roles");
+    cJSON_DeleteItemFromObjectCaseSensitive(settings, "people");
+    return put(entries, source->entry, settings, err);
+}
+
 enum status sign_in_entries_read(struct bytes text, cJSON **ret, struct error *err)
 {
     *ret = cJSON_CreateObject();
@@ -51,16 +89,11 @@ enum status sign_in_entries_read(struct bytes text, cJSON **ret, struct error *e
 
     auto_json cJSON *settings = NULL;
     TRY(json_parse(text.data, text.size, &settings, err));
-    cJSON *provider = json_get(json_get(settings, "auth"), "oidc");
-    TRY(put_each(*ret, USERS, json_get(json_get(settings, "auth"), "users"), err));
-    if (json_get(provider, "issuer") == NULL)
-        return STATUS_OK;
-
-    TRY(put_each(*ret, GROUPS, json_get(provider, "roles"), err));
-    TRY(put_each(*ret, PEOPLE, json_get(provider, "people"), err));
-    cJSON_DeleteItemFromObjectCaseSensitive(provider, "roles");
-    cJSON_DeleteItemFromObjectCaseSensitive(provider, "people");
-    return put(*ret, PROVIDER, provider, err);
+    const cJSON *auth = json_get(settings, "auth");
+    TRY(put_each(*ret, USERS, json_get(auth, "users"), err));
+    for (size_t i = 0; i < SOURCE_COUNT; i++)
+        TRY(put_source(*ret, &sources[i], json_get(auth, sources[i].key), err));
+    return put_each(*ret, "", json_get(settings, NEWER), err);
 }
 
 enum status sign_in_entries_of(const struct config *config, cJSON **ret, struct error *err)
@@ -68,20 +101,15 @@ enum status sign_in_entries_of(const struct config *config, cJSON **ret, struct 
     auto_buffer struct buffer text = {.limit = SIGN_IN_SIZE_MAX};
     config_write_sign_in(config, &text);
     if (text.failed)
-        return error_set(err, STATUS_TOO_LARGE, "auth.users and auth.oidc are too large for the other nodes");
+        return error_set(err, STATUS_TOO_LARGE, "the sign-in settings are too large for the other nodes");
     return sign_in_entries_read(buffer_bytes(&text), ret, err);
-}
-
-static bool has_prefix(const cJSON *entry, const char *prefix)
-{
-    return entry->string != NULL && strncmp(entry->string, prefix, strlen(prefix)) == 0;
 }
 
 static bool has_any(const cJSON *entries, const char *prefix)
 {
     const cJSON *entry;
     cJSON_ArrayForEach(entry, entries)
-        if (has_prefix(entry, prefix))
+        if (begins_with(entry->string, prefix))
             return true;
     return false;
 }
@@ -90,7 +118,7 @@ static void write_members(struct json_writer *w, const cJSON *entries, const cha
 {
     const cJSON *entry;
     cJSON_ArrayForEach(entry, entries) {
-        if (!has_prefix(entry, prefix))
+        if (!begins_with(entry->string, prefix))
             continue;
         json_key(w, entry->string + strlen(prefix));
         json_tree(w, entry);
@@ -105,35 +133,82 @@ static void write_group(struct json_writer *w, const char *key, const cJSON *ent
     json_object_end(w);
 }
 
+/* Returns the settings of the source, or NULL if it lets nobody sign in. */
+static const cJSON *find_source(const cJSON *entries, const struct source *source)
+{
+    const bool has_roles = has_any(entries, source->groups) || has_any(entries, source->people);
+    return has_roles ? json_get(entries, source->entry) : NULL;
+}
+
+static bool has_people(const cJSON *entries)
+{
+    bool has_some = has_any(entries, USERS);
+    for (size_t i = 0; i < SOURCE_COUNT; i++)
+        has_some |= find_source(entries, &sources[i]) != NULL;
+    return has_some;
+}
+
+/* Writes the member "auth" with the people of `entries`, and with the sources that have people in `all`. */
+static void write_auth(struct json_writer *w, const cJSON *entries, const cJSON *all)
+{
+    json_key(w, "auth");
+    json_object_begin(w);
+    write_group(w, "users", entries, USERS);
+    for (const struct source *source = sources; source < sources + SOURCE_COUNT; source++) {
+        const cJSON *settings = json_get(entries, source->entry);
+        if (settings == NULL || find_source(all, source) == NULL)
+            continue;
+
+        json_key(w, source->key);
+        json_object_begin(w);
+        write_members(w, settings, "");
+        write_group(w, "roles", entries, source->groups);
+        write_group(w, "people", entries, source->people);
+        json_object_end(w);
+    }
+    json_object_end(w);
+}
+
 void sign_in_entries_write(const cJSON *entries, struct buffer *out)
 {
-    const bool has_roles = has_any(entries, GROUPS) || has_any(entries, PEOPLE);
-    const cJSON *provider = has_roles ? json_get(entries, PROVIDER) : NULL;
-    if (provider == NULL && !has_any(entries, USERS))
-        return;
+    struct json_writer w = json_writer_on(out);
+    json_object_begin(&w);
+    write_auth(&w, entries, entries);
+    json_object_end(&w);
+}
+
+enum status sign_in_entries_share(const cJSON *entries, struct buffer *out, struct error *err)
+{
+    if (!has_people(entries))
+        return STATUS_OK;
+
+    auto_json cJSON *older = cJSON_CreateObject();
+    auto_json cJSON *newer = cJSON_CreateObject();
+    const cJSON *entry;
+    cJSON_ArrayForEach(entry, entries)
+        TRY(put(is_of_level_10(entry->string, entry) ? newer : older, entry->string, entry, err));
 
     struct json_writer w = json_writer_on(out);
     json_object_begin(&w);
-    json_key(&w, "auth");
-    json_object_begin(&w);
-    write_group(&w, "users", entries, USERS);
-    if (provider != NULL) {
-        json_key(&w, "oidc");
-        json_object_begin(&w);
-        write_members(&w, provider, "");
-        write_group(&w, "roles", entries, GROUPS);
-        write_group(&w, "people", entries, PEOPLE);
-        json_object_end(&w);
-    }
+    write_auth(&w, older, entries);
+    if (cJSON_GetArraySize(newer) > 0)
+        write_group(&w, NEWER, newer, "");
     json_object_end(&w);
-    json_object_end(&w);
+    return STATUS_OK;
+}
+
+/* Returns the new value of a change; NULL: it is a removal. */
+static const cJSON *value_of(const cJSON *change)
+{
+    const cJSON *value = json_get(change, "value");
+    return value != NULL ? value : json_get(change, NEWER);
 }
 
 enum status sign_in_entries_change(cJSON *entries, const cJSON *changes, struct error *err)
 {
     const cJSON *change;
     cJSON_ArrayForEach(change, changes)
-        TRY(put(entries, change->string, json_get(change, "value"), err));
+        TRY(put(entries, change->string, value_of(change), err));
     return STATUS_OK;
 }
 
@@ -146,7 +221,7 @@ static enum status record(cJSON *changes, const char *name, const cJSON *value, 
     if (cJSON_AddNumberToObject(change, "version", now_ms > known ? (double)now_ms : (double)known + 1) == NULL)
         return error_no_memory(err);
 
-    TRY(put(change, "value", value, err));
+    TRY(put(change, is_of_level_10(name, value) ? NEWER : "value", value, err));
     return put(changes, name, change, err);
 }
 
@@ -168,13 +243,25 @@ enum status sign_in_changes_record(cJSON *changes, const cJSON *before, const cJ
     return STATUS_OK;
 }
 
+enum status sign_in_changes_keep_provider(cJSON *changes, const cJSON *entries, struct error *err)
+{
+    if (json_get(changes, PROVIDER) != NULL)
+        return STATUS_OK;
+
+    const cJSON *entry;
+    cJSON_ArrayForEach(entry, entries)
+        if (is_scoped_grant(entry->string, entry)) /* with the oldest version, so that each real change wins */
+            return record(changes, PROVIDER, json_get(entries, PROVIDER), 1, err);
+    return STATUS_OK;
+}
+
 /* Of two changes in one millisecond, a removal wins. Other ties stay, and become a problem. */
 static bool is_newer(const cJSON *change, const cJSON *known)
 {
     const int64_t version = json_get_int(change, "version", 0), known_version = json_get_int(known, "version", 0);
     if (version != known_version)
         return version > known_version;
-    return json_get(change, "value") == NULL && json_get(known, "value") != NULL;
+    return value_of(change) == NULL && value_of(known) != NULL;
 }
 
 enum status sign_in_changes_merge(cJSON *changes, const cJSON *other, bool *ret_has_news, struct error *err)
@@ -198,7 +285,10 @@ static void describe_right(const cJSON *entry, struct buffer *out)
         return;
     }
 
-    buffer_append_string(out, json_get_text(entry, has_prefix(entry, USERS) ? "role" : "issuer"));
+    /* Each entry has one of these three. */
+    buffer_append_string(out, json_get_text(entry, "role"));
+    buffer_append_string(out, json_get_text(entry, "issuer"));
+    buffer_append_string(out, json_get_text(entry, "user_header"));
     if (json_get_string(entry, "name_prefix") != NULL)
         buffer_appendf(out, " for %s*", json_get_string(entry, "name_prefix"));
 

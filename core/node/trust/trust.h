@@ -45,7 +45,7 @@ must_use enum status trust_old_data_is_gone(struct trust *trust, struct error *e
 void trust_attach(struct trust *trust, struct cluster *cluster);          /* before cluster_start */
 void trust_set_own_keys(struct trust *trust, const struct keyring *keys); /* secrets.key_file was read again */
 void trust_reload(struct trust *trust, const struct config *config);      /* borrowed until the next call */
-/* This node's configuration; with auth.users and auth.oidc of the cluster, if it sets neither. */
+/* This node's configuration; with auth.users, auth.oidc and auth.proxy of the cluster, if it sets none. */
 const struct config *trust_sign_in(const struct trust *trust);
 
 /* --- the roster --- */

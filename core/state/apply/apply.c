@@ -6,6 +6,7 @@
 
 #include "state/apply/apply_internal.h"
 #include "state/audit/apply_internal.h"
+#include "state/audit/grant.h"
 #include "state/idempotency/apply_internal.h"
 #include "state/level.h"
 #include "state/sources/record.h"
@@ -135,7 +136,7 @@ static enum status apply_entry(struct apply *a, const struct state_entry *entry,
         status = command_is_idempotent(entry->command) ? carry_out_once(a, command_type_of(entry->command))
                                                        : carry_out(a, command_type_of(entry->command));
     if (!status && a->origin.audit.action.size > 0 && !result->status && result->replayed_status == 0)
-        status = write_audit(a);
+        status = write_audit_with_grant(a, audit_grant_of(entry->command));
     if (status)
         return status;
     work->applied = (struct state_position){entry->index, entry->term};

@@ -85,7 +85,7 @@ static struct bytes text_of(const char *text)
 }
 
 /* Docs and users rely on the order of the members; `previous` is the last one. */
-static void write_row(const struct apply *a, uint64_t id, const char *previous, struct buffer *out)
+static void write_row(const struct apply *a, uint64_t id, struct bytes grant, const char *previous, struct buffer *out)
 {
     const struct command_origin *origin = &a->origin;
     struct json_writer w = json_writer_on(out);
@@ -104,6 +104,8 @@ static void write_row(const struct apply *a, uint64_t id, const char *previous, 
         write_shown(&w, a->shown, a->is_shown_enabled);
     else
         write_object(&w, "after", origin->audit.after);
+    if (grant.size > 0)
+        write_text(&w, "grant", grant);
     write_text(&w, "previous", text_of(previous));
     json_object_end(&w);
 }
@@ -111,7 +113,7 @@ static void write_row(const struct apply *a, uint64_t id, const char *previous, 
 /* More than the rows that the largest one takes the place of. */
 enum { REPLACED_MAX = 1024 };
 
-enum status write_audit(struct apply *a)
+enum status write_audit_with_grant(struct apply *a, struct bytes grant)
 {
     struct buffer *json = &a->state->json;
     char previous[AUDIT_HASH_TEXT_SIZE] = "";
@@ -121,7 +123,7 @@ enum status write_audit(struct apply *a)
     if (status)
         return status;
     buffer_clear(json);
-    write_row(a, newest.id + 1, previous, json);
+    write_row(a, newest.id + 1, grant, previous, json);
     const struct audit_row written = {
         .stamp_ms = a->now_ms, .json = buffer_bytes(json), .end = newest.end + json->size};
     if (json->failed)
@@ -130,4 +132,9 @@ enum status write_audit(struct apply *a)
     if (status || (newest.id < AUDIT_ROWS_MAX && written.end <= AUDIT_BYTES_MAX))
         return status;
     return audit_expire(a, INT64_MIN, REPLACED_MAX, &ignored);
+}
+
+enum status write_audit(struct apply *a)
+{
+    return write_audit_with_grant(a, (struct bytes){NULL, 0});
 }

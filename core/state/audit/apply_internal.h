@@ -5,6 +5,8 @@
 #include "state/apply/apply_internal.h"
 
 /* The command took effect and names an action: writes its row. */
+must_use enum status write_audit_with_grant(struct apply *a, struct bytes grant);
+/* For a row that apply has described itself. It names no grant. */
 must_use enum status write_audit(struct apply *a);
 /* Deletes at most `max` rows, the oldest first: those from before `before_ms`, and those beyond AUDIT_ROWS_MAX and
  * AUDIT_BYTES_MAX. The newest one stays. *ret_more: there are more. */

@@ -1,4 +1,4 @@
-/* auth.users and auth.oidc: people, groups, and the rules between the keys. */
+/* auth.users, auth.oidc and auth.proxy: people, groups, and the rules between the keys. */
 #include "fixture.h"
 
 #include <stdio.h>
@@ -8,6 +8,9 @@
 
 #define HASH "\"$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW\""
 #define OIDC "issuer: https://id.example.org, client_id: chronos"
+#define SECRET "0123456789abcdef0123456789abcdef"
+#define TRUSTS "{server: {http: {trusted_proxies: [127.0.0.1]}}, "
+#define PROXY TRUSTS "auth: {proxy: {secret: " SECRET ", "
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 #define AT "chronos.yaml:1: auth."
 
@@ -107,6 +110,65 @@ static void test_wrong_provider(void **state)
     assert_all_refused(refusals, COUNT(refusals));
 }
 
+static void test_grants(void **state)
+{
+    static const struct refusal refusals[] = {
+        {"auth: {oidc: {" OIDC ", roles: {a: {role: administrator, tags: {team: web}}}}}",
+         AT "oidc.roles.a.role: an administrator has no scope; leave out tags and name_prefix"},
+        {"auth: {oidc: {" OIDC ", roles: {a: {role: editor, team: web}}}}",
+         AT "oidc.roles.a.team: unknown key; a grant has role, tags and name_prefix"},
+        {"auth: {oidc: {" OIDC ", roles: {a: {tags: {team: web}}}}}",
+         AT "oidc.roles.a.role: is missing; write viewer, operator, editor or administrator"},
+    };
+    struct outcome outcome = accepted("auth: {oidc: {" OIDC ", roles: {web: {role: editor, tags: {team: web}}}, "
+                                      "people: {ana@example.org: {role: viewer, name_prefix: etl-}}}}");
+    char scope[SCOPE_TEXT_SIZE];
+    (void)state;
+    assert_int_equal(outcome.config->oidc.roles[0].role, ROLE_EDITOR);
+    assert_string_equal(scope_text(&outcome.config->oidc.roles[0].scope, scope), "tags team=web");
+    assert_string_equal(scope_text(&outcome.config->oidc.people[0].scope, scope), "name prefix etl-");
+    outcome_deinit(&outcome);
+    assert_all_refused(refusals, COUNT(refusals));
+}
+
+static void test_proxy(void **state)
+{
+    static const struct refusal refusals[] = {
+        {TRUSTS "auth: {proxy: {people: {ana: viewer}}}}",
+         AT "proxy.people: needs auth.proxy.secret or CHRONOS_AUTH_PROXY_SECRET, because jobs can use the proxy's "
+            "address too; `openssl rand -hex 32` makes a secret"},
+        {"auth: {proxy: {secret: " SECRET ", roles: {a: viewer}}}",
+         AT "proxy.secret: needs server.http.trusted_proxies, with the address of the proxy"},
+        {TRUSTS "auth: {proxy: {secret: 0123456789abcdef0123456789abcde, roles: {a: viewer}}}}",
+         AT "proxy.secret: needs at least 32 characters; `openssl rand -hex 32` makes a secret"},
+        {TRUSTS "auth: {proxy: {secret: \"" SECRET "\\n\", roles: {a: viewer}}}}",
+         AT "proxy.secret: holds a line break or another control character"},
+        {PROXY "roles: {}}}}",
+         AT "proxy.secret: needs auth.proxy.roles or auth.proxy.people: without a role, no user can sign in"},
+        {PROXY "roles: {a: viewer}, user_header: \"Remote User\"}}}",
+         AT "proxy.user_header: must be the name of a header, such as Remote-User"},
+        {PROXY "roles: {a: viewer}, groups_header: x-chronos-proxy-secret}}}",
+         AT "proxy.groups_header: is the header of the secret; choose another one"},
+        {PROXY "roles: {\"cn=a,dc=b\": viewer}}}}",
+         AT "proxy.roles: the group \"cn=a,dc=b\" contains the separator \",\", so it can never match; set "
+            "auth.proxy.groups_separator to the text that the proxy puts between groups"},
+    };
+    struct outcome outcome = accepted(PROXY "groups_separator: \";\", roles: {\"cn=a,dc=b\": viewer}}}}");
+    struct buffer out;
+    (void)state;
+    assert_true(outcome.config->auth.enabled);
+    assert_string_equal(outcome.config->proxy.user_header, "Remote-User");
+    assert_string_equal(outcome.config->proxy.groups_header, "Remote-Groups");
+
+    buffer_init(&out, 1 << 20);
+    struct json_writer w = json_writer_on(&out);
+    config_show(outcome.config, &w);
+    assert_null(strstr(out.data, SECRET));
+    buffer_deinit(&out);
+    outcome_deinit(&outcome);
+    assert_all_refused(refusals, COUNT(refusals));
+}
+
 static struct outcome many_users(int count)
 {
     struct buffer text;
@@ -166,6 +228,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_users),          cmocka_unit_test(test_wrong_users), cmocka_unit_test(test_provider),
         cmocka_unit_test(test_wrong_provider), cmocka_unit_test(test_limits),      cmocka_unit_test(test_hidden),
+        cmocka_unit_test(test_grants),         cmocka_unit_test(test_proxy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -105,6 +105,8 @@ static void test_people(void **state)
          "{\"subject\":\"7\",\"groups\":[]}"},
         {"{\"sub\":\"7\",\"email\":\"a@b\"}", "{\"email\":\"c@d\",\"email_verified\":true}", "oidc:a@b",
          "{\"subject\":\"7\",\"groups\":[],\"email\":\"c@d\"}"},
+        {"{\"sub\":\"7\",\"groups\":{\"a\":{\"1\":\"example.org\"},\"b\":true,\"c\":false,\"d\":null}}", NULL, "oidc:7",
+         "{\"subject\":\"7\",\"groups\":[\"a\",\"b\"]}"},
         {"{\"sub\":\"7\",\"email\":\"\"}", NULL, "oidc:7", "{\"subject\":\"7\",\"groups\":[]}"},
         {"{\"sub\":\"7\",\"preferred_username\":\"a\\nb\"}", NULL, "oidc:a_b", "{\"subject\":\"7\",\"groups\":[]}"},
         {"{\"sub\":\"7\",\"preferred_username\":\"123456789012345678901234567890123456789012345678901234567890\"}",

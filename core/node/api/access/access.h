@@ -12,7 +12,7 @@ void access_users_changed(struct api *api); /* api->users has another configurat
 /* Writes the last use of the caller's token to the state, at most once an hour. */
 void token_note_use(struct api *api);
 /* Writes the last use of the caller's session to the state, at most every SESSION_NOTE_MS. */
-void session_note_use(struct api *api, const struct http_request *request);
+void session_note_use(struct api *api);
 /* Ends the sessions that the configuration has stopped to accept. Call it after changes of either. */
 void sessions_end_refused(struct api *api);
 

@@ -20,8 +20,7 @@ static bool has_administrator(const struct api *api)
 {
     const struct config *config = users_config(api);
     const struct issued_token *token;
-    const bool has_people = config->auth.user_count > 0 || config->oidc.issuer != NULL;
-    if (api->tokens != NULL && (tokens_count(api->tokens) > 0 || has_people))
+    if (api->tokens != NULL && (tokens_count(api->tokens) > 0 || config_has_people(config)))
         return true;
     for (uint32_t cursor = 0; (token = map_next(&api->indexes.issued.by_digest, &cursor)) != NULL;)
         if (token->caller.role == ROLE_ADMINISTRATOR && token->end_ms > cluster_wall_ms(api->config.cluster))

@@ -4,7 +4,7 @@
 #define CHRONOS_NODE_API_ACCESS_PROVIDER_CALLS_H
 
 #include "lib/oidc/sign_in.h"
-#include "node/api/request/operation.h"
+#include "node/api/access/browser_sign_in.h"
 
 /* The data of an operation that signs somebody in with auth.oidc. */
 struct provider_call {
@@ -20,7 +20,7 @@ struct provider_call {
     struct limiter_key address; /* whose codes the provider refuses or accepts */
     struct identity identity;   /* the result for a code */
     uint32_t tries;
-    char ticket[FLOW_TEXT_SIZE]; /* the one-time code for the page */
+    struct browser_sign_in browser;
     enum status status;
     struct error err;
 };

@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "node/api/request/answer.h"
-#include "node/api/request/audit_entry.h"
-#include "node/api/request/operation.h"
+#include "node/api/request/refusals.h"
 #include "node/api/request/share_use.h"
 #include "node/api/request/shares.h"
 #include "node/api/request/users.h"
@@ -25,28 +25,45 @@ void sign_in_free(void *data)
     free(sign_in);
 }
 
-/* --- answers --- */
-
-static void write_tags(const struct scope *scope, struct json_writer *w)
+struct session *session_of_caller(const struct api *api)
 {
-    char key[SCOPE_TAGS_MAX];
-    json_key(w, "tags");
-    json_object_begin(w);
-    for (uint32_t at = 0; at < scope->tags_size; at += (uint32_t)strlen(scope->tags + at) + 1) {
-        size_t size = strcspn(scope->tags + at, "=");
-        memcpy(key, scope->tags + at, size);
-        key[size] = '\0';
-        json_member_string(w, key, scope->tags + at + size + 1);
-    }
-    json_object_end(w);
+    return api->caller.is_session ? session_table_find(&api->indexes.sessions, api->caller.digest) : NULL;
 }
 
-void caller_write(const struct api *api, const struct caller *caller, int64_t end_ms, struct json_writer *w)
+void sign_in_refuse(struct operation *operation, const struct error *err)
+{
+    const struct sign_in *sign_in = operation->data;
+    memcpy(operation->origin.principal, sign_in->session.name, sizeof sign_in->session.name);
+    refusals_log_sign_in(operation->api, &operation->origin, err);
+    operation_refuse(operation, err);
+}
+
+/* --- answers --- */
+
+static void write_grants(const struct api *api, const struct caller *caller, const struct session *session,
+                         struct json_writer *w)
+{
+    char name[GRANT_NAME_SIZE];
+    json_member_string(w, "grant", grant_name(caller->role, &caller->scope, name));
+
+    struct grants grants;
+    users_grants(api, session, &grants);
+    json_key(w, "grants");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < grants.count; i++)
+        json_string(w, grant_name(grants.items[i]->role, &grants.items[i]->scope, name));
+    json_array_end(w);
+}
+
+void caller_write(const struct api *api, const struct caller *caller, const struct session *session, int64_t end_ms,
+                  struct json_writer *w)
 {
     json_member_string(w, "name", caller->name[0] != '\0' ? caller->name : NULL);
     json_member_string(w, "role", role_name(caller->role));
-    write_tags(&caller->scope, w);
+    grant_write_tags(&caller->scope, w);
     json_member_string(w, "name_prefix", caller->scope.name_prefix);
+    if (session != NULL && caller_has_grant(caller))
+        write_grants(api, caller, session, w);
     json_member_bool(w, "is_session", caller->is_session);
     json_member_time(w, "expires_at", end_ms == INT64_MAX ? 0 : end_ms);
     users_write_ways(api, w);
@@ -61,14 +78,14 @@ static void answer(struct operation *operation)
     struct error err;
     if (!users_caller(api, &sign_in->session, &caller)) { /* the configuration changed in between */
         (void)error_set(&err, STATUS_UNAUTHENTICATED, "this account may not sign in any more"); /* sent below */
-        operation_refuse(operation, &err);
+        sign_in_refuse(operation, &err);
         return;
     }
-    buffer_init(&body, SIGN_IN_BODY_MAX * 4);
+    buffer_init(&body, API_ANSWER_MAX);
     struct json_writer w = json_writer_on(&body);
     json_object_begin(&w);
     json_member_string(&w, "token", sign_in->token);
-    caller_write(api, &caller, sign_in->session.end_ms, &w);
+    caller_write(api, &caller, &sign_in->session, sign_in->session.end_ms, &w);
     json_object_end(&w);
     answer_json(api, operation->token, 201, &body, "Cache-Control: no-store\r\n");
     operation_end(operation);
@@ -99,19 +116,47 @@ bool session_propose(struct api *api, const struct session *session, struct byte
     return status == STATUS_OK;
 }
 
-void session_audit(struct operation *operation, const char *action, const struct session *session)
+enum status session_store(struct operation *operation, const struct session *session, int64_t expected_version,
+                          struct error *err)
 {
-    struct audit_side account = {NULL, NULL};
+    auto_buffer struct buffer document = {.limit = ENTRY_SIZE_MAX};
+    auto_buffer struct buffer command = {.limit = ENTRY_SIZE_MAX};
+    session_write(session, &document);
+    session_put(session, expected_version, buffer_bytes(&document), &command);
+    if (document.failed || command.failed)
+        return error_no_memory(err);
+    return operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(&command), err);
+}
+
+void session_end_excess(struct api *api, const char *name)
+{
+    const struct session *excess = session_table_excess(&api->indexes.sessions, name);
+    if (excess != NULL)
+        session_propose(api, excess, (struct bytes){NULL, 0});
+}
+
+void session_audit_change(struct operation *operation, const char *action, const struct session *session,
+                          const struct audit_side *before, const struct audit_side *after)
+{
     struct caller caller = {.role = ROLE_NONE};
     memcpy(operation->origin.principal, session->name, sizeof session->name);
-    if (users_caller(operation->api, session, &caller) &&
-        !share_takes_entry(operation->api, &caller, SHARE_AUDIT_BYTES, AUDIT_ENTRY_BYTES_MIN))
-        return;
-    if (session->account != NULL)
-        account = audit_side_of(cJSON_Duplicate(session->account, true));
-    operation->origin.audit =
-        audit_describe(operation->api, action, &(struct audit_target){"session", NULL, NULL, session->name}, NULL,
-                       session->account != NULL ? &account : NULL);
+    if (users_caller(operation->api, session, &caller)) {
+        if (!share_takes_entry(operation->api, &caller, SHARE_AUDIT_BYTES, AUDIT_ENTRY_BYTES_MIN))
+            return;
+
+        /* The entry names this caller's grant. The credential stays, because a sign-in has none yet. */
+        memcpy(caller.digest, operation->caller.digest, sizeof caller.digest);
+        operation->caller = caller;
+    }
+
+    const struct audit_target target = {.type = "session", .name = session->name};
+    operation->origin.audit = audit_describe(operation->api, action, &target, before, after);
+}
+
+void session_audit(struct operation *operation, const char *action, const struct session *session)
+{
+    struct audit_side account = audit_side_of(cJSON_Duplicate(session->account, true));
+    session_audit_change(operation, action, session, NULL, session->account != NULL ? &account : NULL);
     audit_side_deinit(&account);
 }
 
@@ -125,7 +170,7 @@ static void on_outcome(struct operation *operation, const struct outcome *outcom
     if (err.code == STATUS_TOO_MANY)
         (void)error_set(&err, STATUS_TOO_MANY, "%d people are signed in already, which is the limit",
                         SESSIONS_MAX); /* sent below */
-    operation_refuse(operation, &err);
+    sign_in_refuse(operation, &err);
 }
 
 static enum status make(struct sign_in *sign_in, int64_t now_ms, struct error *err)
@@ -137,29 +182,32 @@ static enum status make(struct sign_in *sign_in, int64_t now_ms, struct error *e
     return token_digest((struct bytes){sign_in->token, strlen(sign_in->token)}, session->digest, err);
 }
 
-void session_begin(struct operation *operation)
+/* Stores the first of several grants, so that a reload which changes their order does not move the person. */
+static void choose_first_grant(const struct api *api, struct session *session)
+{
+    struct grants grants;
+    users_grants(api, session, &grants);
+    session->has_choice = grants.count > 1;
+    if (session->has_choice)
+        session->choice = grants.items[0]->scope;
+}
+
+static enum status propose_new(struct operation *operation, struct error *err)
 {
     struct api *api = operation->api;
     struct sign_in *sign_in = operation->data;
-    const struct session *excess = session_table_excess(&api->indexes.sessions, sign_in->session.name);
-    struct buffer document, command;
+    session_end_excess(api, sign_in->session.name);
+    TRY(make(sign_in, cluster_wall_ms(api->config.cluster), err));
+    choose_first_grant(api, &sign_in->session);
+
+    session_audit(operation, "session.create", &sign_in->session);
+    operation->step = on_outcome;
+    return session_store(operation, &sign_in->session, RESOURCE_VERSION_NONE, err);
+}
+
+void session_begin(struct operation *operation)
+{
     struct error err;
-    if (excess != NULL)
-        session_propose(api, excess, (struct bytes){NULL, 0});
-    buffer_init(&document, ENTRY_SIZE_MAX);
-    buffer_init(&command, ENTRY_SIZE_MAX);
-    enum status status = make(sign_in, cluster_wall_ms(api->config.cluster), &err);
-    if (status == STATUS_OK) {
-        session_write(&sign_in->session, &document);
-        session_put(&sign_in->session, RESOURCE_VERSION_NONE, buffer_bytes(&document), &command);
-        session_audit(operation, "session.create", &sign_in->session);
-        operation->step = on_outcome;
-        status = command.failed != STATUS_OK || document.failed != STATUS_OK
-                     ? error_no_memory(&err)
-                     : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(&command), &err);
-    }
-    buffer_deinit(&document);
-    buffer_deinit(&command);
-    if (status != STATUS_OK)
-        operation_refuse(operation, &err);
+    if (propose_new(operation, &err) != STATUS_OK)
+        sign_in_refuse(operation, &err);
 }

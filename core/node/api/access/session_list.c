@@ -19,7 +19,7 @@ static enum status build_end(struct resource_edit *edit, struct state_view *view
     return STATUS_OK;
 }
 
-/* Without the digest of the password's hash, and the time that the row adds itself. */
+/* Without the digest of the secret, the chosen scope, and the time that the row adds itself. */
 static enum status show_session(const struct api *api, struct bytes document, enum plugin_reader reader,
                                 struct buffer *out, struct error *err)
 {
@@ -30,6 +30,7 @@ static enum status show_session(const struct api *api, struct bytes document, en
     if (status != STATUS_OK)
         return error_wrap(err, "a stored session");
     cJSON_DeleteItemFromObjectCaseSensitive(json, "mark");
+    cJSON_DeleteItemFromObjectCaseSensitive(json, "choice");
     cJSON_DeleteItemFromObjectCaseSensitive(json, "created_at");
     json_print(out, json);
     cJSON_Delete(json);

@@ -6,16 +6,16 @@
 
 #include <openssl/crypto.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
-#include "lib/base/encoding.h"
 #include "lib/base/id.h"
 #include "lib/base/json_get.h"
 #include "node/api/access/provider_calls.h"
-#include "node/api/request/answer.h"
 #include "node/api/request/change.h"
 #include "node/api/request/operation.h"
 #include "node/api/request/route.h"
 #include "node/api/request/users.h"
+#include "state/audit/grant.h"
 
 #define FLOW_MS INT64_C(600000)
 #define COOKIE "chronos_sign_in"
@@ -30,6 +30,19 @@ static void call_free(void *data)
     cJSON_Delete(call->identity.account);
     explicit_bzero(call, sizeof *call);
     free(call);
+}
+
+static void refuse(struct operation *operation, const struct error *err)
+{
+    const struct provider_call *call = operation->data;
+    browser_sign_in_refuse(operation, &call->browser, err);
+}
+
+static void refuse_as(struct operation *operation, enum status code, const char *message)
+{
+    struct error err;
+    (void)error_set(&err, code, "%s", message); /* the next line sends it */
+    refuse(operation, &err);
 }
 
 /* --- the key of the cookies --- */
@@ -79,7 +92,7 @@ static void propose_key(struct operation *operation)
     explicit_bzero(document, sizeof document);
     buffer_deinit(&command);
     if (status != STATUS_OK)
-        operation_refuse(operation, &err);
+        refuse(operation, &err);
 }
 
 /* --- the address of the callback --- */
@@ -120,19 +133,6 @@ static void append_cookie(struct buffer *out, const char *redirect_uri, const ch
                    strncmp(redirect_uri, "https:", 6) == 0 ? "; Secure" : "");
 }
 
-static void answer_redirect(struct operation *operation, struct buffer *headers)
-{
-    struct api *api = operation->api;
-    buffer_append_string(headers, "\r\nCache-Control: no-store\r\nReferrer-Policy: no-referrer\r\n");
-    if (headers->failed != STATUS_OK) {
-        operation_refuse_as(operation, STATUS_NO_MEMORY, "out of memory");
-    } else {
-        answer_empty(api, operation->token, 303, headers->data);
-        operation_end(operation);
-    }
-    buffer_deinit(headers);
-}
-
 static struct provider_call *call_new(struct api *api, const struct http_request *request, struct error *err)
 {
     const struct config *config = users_config(api);
@@ -152,6 +152,7 @@ static struct provider_call *call_new(struct api *api, const struct http_request
     (void)snprintf(call->client.groups_claim, sizeof call->client.groups_claim, "%s", config->oidc.groups_claim);
     (void)snprintf(call->client.scopes, sizeof call->client.scopes, "%s", scopes != NULL ? scopes : "");
     call->client.needs_email = config->oidc.people_count > 0;
+    call->browser = browser_sign_in_of(request);
     provider_recall(api, call);
     if (find_redirect(api, request, call->redirect_uri, err) == STATUS_OK)
         return call;
@@ -169,14 +170,14 @@ static void send_away(struct operation *operation, const uint8_t key[FLOW_KEY_SI
     struct flow_texts texts;
     struct buffer headers;
     if (!flow_write(&flow, &texts) || !flow_seal(&flow, key, cookie)) {
-        operation_refuse_as(operation, STATUS_INTERNAL, "OpenSSL cannot encrypt the cookie of the sign-in");
+        refuse_as(operation, STATUS_INTERNAL, "OpenSSL cannot encrypt the cookie of the sign-in");
         return;
     }
     buffer_init(&headers, LOCATION_MAX);
     append_cookie(&headers, call->redirect_uri, cookie, FLOW_MS);
     buffer_append_string(&headers, "Location: ");
     oidc_authorization_url(&call->client, &call->metadata, call->redirect_uri, &texts, &headers);
-    answer_redirect(operation, &headers);
+    browser_sign_in_redirect(operation, &headers);
 }
 
 static void go_on(struct operation *operation);
@@ -186,7 +187,7 @@ static void on_discovered(struct operation *operation, enum status status, const
     if (status == STATUS_OK)
         go_on(operation);
     else
-        operation_refuse(operation, err);
+        refuse(operation, err);
 }
 
 static void on_key(struct operation *operation, const struct outcome *outcome)
@@ -197,7 +198,7 @@ static void on_key(struct operation *operation, const struct outcome *outcome)
     if (is_there || operation_check(outcome, "the key of sign-ins was refused", &err) == STATUS_OK)
         go_on(operation);
     else
-        operation_refuse(operation, &err);
+        refuse(operation, &err);
 }
 
 static void go_on(struct operation *operation)
@@ -210,20 +211,20 @@ static void go_on(struct operation *operation)
         call->called = on_discovered;
         status = provider_call_start(operation, &err);
         if (status != STATUS_OK)
-            operation_refuse(operation, &err);
+            refuse(operation, &err);
         return;
     }
     status = read_key(operation->api, key, &err);
     if (status == STATUS_OK)
         send_away(operation, key);
     else if (status != STATUS_NOT_FOUND)
-        operation_refuse(operation, &err);
+        refuse(operation, &err);
     else if (call->tries++ == 0)
         propose_key(operation);
     else if (call->tries < CHANGE_RETRIES_MAX) /* the key is committed, but not yet in this node's state */
         operation_retry_later(operation, go_on);
     else
-        operation_refuse_as(operation, STATUS_NOT_READY, "this node is still catching up");
+        refuse_as(operation, STATUS_NOT_READY, "this node is still catching up");
     explicit_bzero(key, sizeof key);
 }
 
@@ -242,7 +243,7 @@ static void handle_session_oidc(void *arg, const struct http_request *request, c
     struct provider_call *call = call_new(api, request, &err);
     (void)match;
     if (call == NULL)
-        answer_error(api, request->token, request->request_id, &err);
+        browser_sign_in_refuse_request(api, request, 0, &err);
     else
         begin_sign_in(api, request, call);
 }
@@ -327,12 +328,15 @@ static void take_refusal(struct api *api, const struct http_request *request, st
         return;
     }
     call_free(call);
-    if (is_known) /* otherwise a link could make the node show any text */
-        read_parameter(request, "error_description", words, sizeof words);
+    if (!is_known) { /* a link must not make the node show or log any text */
+        browser_sign_in_refuse_request(api, request, 0, &err);
+        return;
+    }
+    read_parameter(request, "error_description", words, sizeof words);
     (void)error_set(&err, STATUS_UNAUTHENTICATED, "the identity provider did not sign you in: %s%s%s%s", refusal,
                     is_scope ? " (set auth.oidc.scopes to scopes that it allows this client)" : "",
                     words[0] != '\0' ? ": " : "", words); /* sent below */
-    answer_error(api, request->token, request->request_id, &err);
+    browser_sign_in_refuse_request(api, request, 0, &err);
 }
 
 static void on_ticket(struct operation *operation, const struct outcome *outcome)
@@ -341,75 +345,18 @@ static void on_ticket(struct operation *operation, const struct outcome *outcome
     struct buffer headers;
     struct error err;
     if (operation_check(outcome, "the sign-in was refused", &err) != STATUS_OK) {
-        operation_refuse(operation, &err);
+        refuse(operation, &err);
         return;
     }
     buffer_init(&headers, LOCATION_MAX);
     append_cookie(&headers, call->redirect_uri, "", 0);
-    buffer_appendf(&headers, "Location: ../../../../#/sign-in/%s", call->ticket); /* also behind a proxy's path */
-    answer_redirect(operation, &headers);
-}
-
-static const char *email_of(const cJSON *account)
-{
-    return json_get_string(account, "email");
-}
-
-/* Groups and address are stored only if they have a role. */
-static bool trim_account(const struct api *api, cJSON *account)
-{
-    const cJSON *groups = json_get(account, "groups"), *group;
-    const struct config *config = users_config(api);
-    cJSON *kept = cJSON_CreateArray();
-    bool is_kept = kept != NULL;
-    if (users_role_of_email(api, email_of(account)) == ROLE_NONE)
-        cJSON_DeleteItemFromObjectCaseSensitive(account, "email");
-    cJSON_ArrayForEach(group, groups)
-        for (uint32_t i = 0; i < config->oidc.role_count && is_kept; i++)
-            if (strcmp(config->oidc.roles[i].group, group->valuestring) == 0)
-                is_kept = cJSON_AddItemToArray(kept, cJSON_CreateString(group->valuestring));
-    if (is_kept && cJSON_ReplaceItemInObjectCaseSensitive(account, "groups", kept))
-        return true;
-    cJSON_Delete(kept);
-    return false;
-}
-
-static void write_ticket(struct operation *operation)
-{
-    struct provider_call *call = operation->data;
-    int64_t now_ms = cluster_wall_ms(operation->api->config.cluster);
-    const struct flow random = flow_new(0);
-    struct session session = {.kind = SESSION_CODE,
-                              .account = call->identity.account,
-                              .created_ms = now_ms,
-                              .used_ms = now_ms,
-                              .end_ms = now_ms + SESSION_CODE_MS};
-    struct buffer document, command;
-    struct error err;
-    memcpy(session.name, call->identity.name, sizeof session.name);
-    buffer_init(&document, ENTRY_SIZE_MAX);
-    buffer_init(&command, ENTRY_SIZE_MAX);
-    base64_append(BASE64_URL, &document, random.secret, sizeof random.secret);
-    if (document.failed == STATUS_OK)
-        memcpy(call->ticket, document.data, sizeof call->ticket);
-    enum status status = token_digest((struct bytes){call->ticket, strlen(call->ticket)}, session.digest, &err);
-    buffer_clear(&document);
-    session_write(&session, &document);
-    session_put(&session, RESOURCE_VERSION_NONE, buffer_bytes(&document), &command);
-    operation->step = on_ticket;
-    if (status == STATUS_OK)
-        status = document.failed != STATUS_OK || command.failed != STATUS_OK
-                     ? error_no_memory(&err)
-                     : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(&command), &err);
-    buffer_deinit(&document);
-    buffer_deinit(&command);
-    if (status != STATUS_OK)
-        operation_refuse(operation, &err);
+    browser_sign_in_append_location(&call->browser, &headers);
+    browser_sign_in_redirect(operation, &headers);
 }
 
 static void explain_email(const struct provider_call *call, struct buffer *out)
 {
-    const char *email = email_of(call->identity.account);
+    const char *email = json_get_string(call->identity.account, "email");
     if (email != NULL)
         buffer_appendf(out, "auth.oidc.people has no role for %s", email);
     else
@@ -440,40 +387,60 @@ static void explain_groups(const struct provider_call *call, struct buffer *out)
     }
 }
 
-/* The list of groups comes last, because a long message is cut. */
-static void refuse_account(struct operation *operation)
+/* Returns FORBIDDEN. The list of groups comes last, because a long message is cut. */
+static enum status refuse_account(const struct api *api, const struct provider_call *call, struct error *err)
 {
-    const struct provider_call *call = operation->data;
-    const bool has_roles = users_config(operation->api)->oidc.role_count > 0;
-    struct buffer why;
-    struct error err;
-    buffer_init(&why, PROVIDER_ANSWER_MAX);
+    const bool has_roles = users_config(api)->oidc.role_count > 0;
+    auto_buffer struct buffer why = {.limit = PROVIDER_ANSWER_MAX};
     if (call->client.needs_email)
         explain_email(call, &why);
     if (call->client.needs_email && has_roles)
         buffer_append_string(&why, ", and ");
     if (has_roles)
         explain_groups(call, &why);
-    (void)error_set(&err, STATUS_FORBIDDEN, "%s",
-                    why.size > 0 ? why.data : "this account has no role"); /* sent below */
-    buffer_deinit(&why);
-    operation_refuse(operation, &err);
+    return error_set(err, STATUS_FORBIDDEN, "%s", why.size > 0 ? why.data : "this account has no role");
+}
+
+/* Keeps only the groups and the address that give a grant, and refuses an account without any. Below LEVEL_GRANTS a
+ * grant with a scope does not count, because a node of version 0.9.0 could have a plain role for the same group. */
+static enum status check_account(const struct api *api, struct provider_call *call, struct error *err)
+{
+    struct grants grants;
+    struct grant_table table = users_grant_table(api, SESSION_PROVIDER);
+    grants_find(&table, call->identity.account, &grants);
+    if (grants.count == 0)
+        return refuse_account(api, call, err);
+
+    table.ignores_scoped = cluster_feature_level(api->config.cluster) < LEVEL_GRANTS;
+    grants_find(&table, call->identity.account, &grants);
+    if (grants.count == 0)
+        return error_set(err, STATUS_CONFLICT,
+                         "each role of %s has a scope, which needs feature level %d; upgrade all nodes",
+                         call->identity.name, LEVEL_GRANTS);
+    return grants_trim_account(&table, call->identity.account) ? STATUS_OK : error_no_memory(err);
+}
+
+static enum status admit_person(struct operation *operation, struct error *err)
+{
+    struct provider_call *call = operation->data;
+    struct session person = {.account = call->identity.account};
+    memcpy(person.name, call->identity.name, sizeof person.name);
+    memcpy(operation->origin.principal, person.name, sizeof person.name);
+    TRY(check_account(operation->api, call, err));
+    return browser_sign_in_propose(operation, &call->browser, &person, on_ticket, err);
 }
 
 static void on_identified(struct operation *operation, enum status status, const struct error *err)
 {
     struct api *api = operation->api;
     struct provider_call *call = operation->data;
+    struct error refusal;
     if (status != STATUS_UNAUTHENTICATED)
         limiter_forgive(api->wrong_tokens, &call->address, api_monotonic_ns(api));
     if (status != STATUS_OK)
-        operation_refuse(operation, err);
-    else if (users_role(api, call->identity.account) == ROLE_NONE)
-        refuse_account(operation);
-    else if (!trim_account(api, call->identity.account))
-        operation_refuse_as(operation, STATUS_NO_MEMORY, "out of memory");
-    else
-        write_ticket(operation);
+        refuse(operation, err);
+    else if (admit_person(operation, &refusal) != STATUS_OK)
+        refuse(operation, &refusal);
 }
 
 static void handle_session_oidc_callback(void *arg, const struct http_request *request, const struct route_match *match)
@@ -491,7 +458,7 @@ static void handle_session_oidc_callback(void *arg, const struct http_request *r
     if (call == NULL || read_return(api, request, call, &err) != STATUS_OK) {
         if (call != NULL)
             call_free(call);
-        answer_error(api, request->token, request->request_id, &err);
+        browser_sign_in_refuse_request(api, request, 0, &err);
         return;
     }
     call->called = on_identified;
@@ -499,12 +466,13 @@ static void handle_session_oidc_callback(void *arg, const struct http_request *r
     uint64_t wait_ns = limiter_take_wrong(api->wrong_tokens, &call->address, api_monotonic_ns(api));
     if (wait_ns > 0) { /* made-up codes would keep others waiting for the provider */
         call_free(call);
-        answer_too_many(api, request, wait_ns, "the identity provider has refused too many codes from this address");
+        (void)error_set(&err, STATUS_TOO_MANY, "the identity provider has refused too many codes from this address");
+        browser_sign_in_refuse_request(api, request, wait_ns, &err);
         return;
     }
     struct operation *operation = operation_begin(api, request, NULL, call, call_free);
     if (operation != NULL && provider_call_start(operation, &err) != STATUS_OK)
-        operation_refuse(operation, &err);
+        refuse(operation, &err);
 }
 
 const struct route oidc_routes[] = {

@@ -9,9 +9,9 @@
 #include "node/api/access/passwords.h"
 #include "node/api/access/session_begin.h"
 #include "node/api/request/answer.h"
-#include "node/api/request/bearer.h"
 #include "node/api/request/operation.h"
 #include "node/api/request/query.h"
+#include "node/api/request/refusals.h"
 #include "node/api/request/route.h"
 #include "node/api/request/users.h"
 #include "lib/base/messages/field_errors.h"
@@ -31,6 +31,21 @@ static const char wrong[] = "the name or the password is wrong";
 
 /* --- with a password --- */
 
+/* Only the log says which of the two is wrong. It omits an unknown name, which may be a password in the wrong field. */
+static void refuse_password(struct operation *operation)
+{
+    const struct sign_in *sign_in = operation->data;
+    const char *name = sign_in->session.name;
+    struct error reason;
+    (void)error_set(&reason, STATUS_UNAUTHENTICATED, "%s",
+                    name[0] != '\0' ? "the password is wrong" : "the name is not in auth.users"); /* logged below */
+    memcpy(operation->origin.principal, name, sizeof sign_in->session.name);
+    refusals_log_sign_in(operation->api, &operation->origin, &reason);
+
+    operation->api->unauthenticated_count++;
+    operation_refuse_as(operation, STATUS_UNAUTHENTICATED, wrong);
+}
+
 static void on_password(struct operation *operation, enum status status, bool matches, const struct error *err)
 {
     struct api *api = operation->api;
@@ -43,10 +58,9 @@ static void on_password(struct operation *operation, enum status status, bool ma
         return;
     }
     if (user != NULL) /* a reload may have changed the hash that was checked */
-        users_mark(user, mark);
+        users_mark(user->password_hash, mark);
     if (!matches || mark[0] == '\0' || strcmp(mark, sign_in->session.mark) != 0) {
-        api->unauthenticated_count++;
-        operation_refuse_as(operation, STATUS_UNAUTHENTICATED, wrong);
+        refuse_password(operation);
         return;
     }
     limiter_forgive(api->wrong_tokens, &sign_in->guesses, api_monotonic_ns(api));
@@ -70,13 +84,20 @@ static void sign_in_with_password(struct api *api, const struct http_request *re
     const struct limiter_key guesses =
         limiter_assign_sign_in(api->wrong_tokens, request->peer, name, api_monotonic_ns(api));
     if (users_config(api)->auth.user_count == 0) {
-        answer_problem(api, request->token, request->request_id, STATUS_UNAUTHENTICATED,
-                       "nobody signs in with a password on this node: auth.users is empty", NULL);
+        (void)error_set(&err, STATUS_UNAUTHENTICATED,
+                        "nobody signs in with a password on this node: auth.users is empty%s",
+                        config_has_people(users_config(api))
+                            ? ". The account of your organisation works only on the web page; elsewhere, use a token"
+                            : ""); /* sent below */
+        refusals_log_sign_in_request(api, request, &err);
+        answer_error(api, request->token, request->request_id, &err);
         return;
     }
     uint64_t wait_ns = limiter_take_wrong(api->wrong_tokens, &guesses, api_monotonic_ns(api));
     if (wait_ns > 0) {
-        answer_too_many(api, request, wait_ns, "too many wrong passwords came from this address");
+        (void)error_set(&err, STATUS_TOO_MANY, "too many wrong passwords came from this address"); /* sent below */
+        refusals_log_sign_in_request(api, request, &err);
+        answer_too_many(api, request, wait_ns, err.message);
         return;
     }
     struct sign_in *sign_in = sign_in_new();
@@ -88,25 +109,27 @@ static void sign_in_with_password(struct api *api, const struct http_request *re
     sign_in->guesses = guesses;
     if (is_known) {
         memcpy(sign_in->session.name, user->name, sizeof user->name);
-        users_mark(user, sign_in->session.mark);
+        users_mark(user->password_hash, sign_in->session.mark);
     }
     struct operation *operation = operation_begin(api, request, NULL, sign_in, sign_in_free);
     if (operation != NULL && password_start(operation, password, user->password_hash, on_password, &err) != STATUS_OK)
         operation_refuse(operation, &err);
 }
 
-/* --- with the code of an identity provider's answer, or of the first link --- */
+/* --- with the code of an identity provider, a proxy or the first link --- */
 
 static void on_code_taken(struct operation *operation, const struct outcome *outcome)
 {
     struct sign_in *sign_in = operation->data;
     struct error err;
     if (outcome->status == STATUS_OK && outcome->result.status != STATUS_OK) {
-        operation_refuse_as(operation, STATUS_UNAUTHENTICATED, "the code was used already; sign in again");
+        (void)error_set(&err, STATUS_UNAUTHENTICATED, "the code was used already; sign in again"); /* sent below */
+        sign_in_refuse(operation, &err);
     } else if (operation_check(outcome, "", &err) != STATUS_OK) {
-        operation_refuse(operation, &err);
+        sign_in_refuse(operation, &err);
     } else {
-        sign_in->session.kind = SESSION_PROVIDER;
+        const bool has_secret = sign_in->session.mark[0] != '\0';
+        sign_in->session.kind = has_secret ? SESSION_PROXY : SESSION_PROVIDER;
         session_begin(operation);
     }
 }
@@ -121,11 +144,13 @@ static void take_code(struct operation *operation)
     struct error err;
     if (code == NULL || code->kind != SESSION_CODE || code->end_ms <= cluster_wall_ms(api->config.cluster)) {
         api->unauthenticated_count++;
-        operation_refuse_as(operation, STATUS_UNAUTHENTICATED,
-                            "the code is unknown, or older than a minute; sign in again");
+        (void)error_set(&err, STATUS_UNAUTHENTICATED,
+                        "the code is unknown, or older than a minute; sign in again"); /* sent below */
+        sign_in_refuse(operation, &err);
         return;
     }
     memcpy(sign_in->session.name, code->name, sizeof code->name);
+    memcpy(sign_in->session.mark, code->mark, sizeof code->mark);
     sign_in->session.account = cJSON_Duplicate(code->account, true);
     operation->step = on_code_taken;
     buffer_init(&command, ENTRY_SIZE_MAX);
@@ -249,20 +274,10 @@ static void handle_session_create(void *arg, const struct http_request *request,
     cJSON_Delete(body);
 }
 
-/* NULL: the request was sent with another token, or none. */
-static struct session *session_of(const struct api *api, const struct http_request *request)
-{
-    uint8_t digest[TOKEN_DIGEST_SIZE];
-    struct error ignored; /* the caller was found before */
-    if (!api->caller.is_session || bearer_digest(request, digest, &ignored) != STATUS_OK)
-        return NULL;
-    return session_table_find(&api->indexes.sessions, digest);
-}
-
 static void handle_session_get(void *arg, const struct http_request *request, const struct route_match *match)
 {
     struct api *api = arg;
-    const struct session *session = session_of(api, request);
+    const struct session *session = session_of_caller(api);
     const struct issued_token *token =
         api->caller.is_issued ? token_table_get(&api->indexes.issued, api->caller.name) : NULL;
     struct buffer body;
@@ -276,7 +291,7 @@ static void handle_session_get(void *arg, const struct http_request *request, co
     struct json_writer w = json_writer_on(&body);
     json_object_begin(&w);
     const int64_t token_end_ms = token != NULL ? token_secret_end_ms(token, api->caller.digest) : INT64_MAX;
-    caller_write(api, &api->caller, session != NULL ? session->end_ms : token_end_ms, &w);
+    caller_write(api, &api->caller, session, session != NULL ? session->end_ms : token_end_ms, &w);
     json_object_end(&w);
     answer_json(api, request->token, 200, &body, "Cache-Control: no-store\r\n");
 }
@@ -298,7 +313,7 @@ static void on_ended(struct operation *operation, const struct outcome *outcome)
 static void handle_session_delete(void *arg, const struct http_request *request, const struct route_match *match)
 {
     struct api *api = arg;
-    const struct session *session = session_of(api, request);
+    const struct session *session = session_of_caller(api);
     struct buffer command;
     struct error err;
     (void)match;
@@ -332,9 +347,9 @@ static void handle_session_delete(void *arg, const struct http_request *request,
 /* --- without a request --- */
 
 /* The version in the command prevents that a use brings back a session that was ended. */
-void session_note_use(struct api *api, const struct http_request *request)
+void session_note_use(struct api *api)
 {
-    struct session *session = session_of(api, request);
+    struct session *session = session_of_caller(api);
     int64_t now_ms = cluster_wall_ms(api->config.cluster);
     uint64_t clock_ms = api_monotonic_ns(api) / NS_PER_MS;
     struct buffer document;

@@ -1281,6 +1281,12 @@ routes:
     id: getSession
     summary: Get the name, role and scope of the token or person that sends this request
     "200": Session
+  PATCH /api/v1/session:
+    id: chooseGrant
+    summary: Choose the grant with which the caller's session works, if the person has several
+    body: GrantChoice
+    "204":
+    refuses: 409
   DELETE /api/v1/session:
     id: signOut
     summary: End the caller's session
@@ -1312,7 +1318,13 @@ routes:
       error_description: text - the same in the provider's words
     "303":
     sends: Location
-    refuses: 404 422
+    refuses: 404 409 422
+  GET /api/v1/session/proxy:
+    id: signInThroughProxy
+    summary: Sign in the person whom an authenticating proxy names in its headers, and redirect the browser to the Chronos web page. No other route reads these headers
+    "303":
+    sends: Location
+    refuses: 404 409
 
   # --- schedules, executors, audit log, events ---
   POST /api/v1/schedules/validate:
@@ -1445,7 +1457,7 @@ types:
     suggestion?: text - an existing name that is similar to the subject's
     errors?: list 1..20 of FieldError
     needs?: force|include_lost|all - the field that you must set in the retry request to override this conflict
-    sign_in?: list of token|password|oidc - ways to sign in, with status 401
+    sign_in?: list of token|password|oidc|proxy - ways to sign in, with status 401
     plan?: Plan - the plan of an apply that was refused or has stopped
     request_id: text
   FieldError:
@@ -2886,20 +2898,24 @@ types:
     name?: text 1..PASSWORD_MAX - the name of a person in auth.users
     password?: text 1..PASSWORD_MAX
     code?: text 1..PASSWORD_MAX - instead of name and password
+  GrantChoice:
+    grant: text - one of the session's `grants`
   Session:
     name: text or null - null without a token
     role: Role
     tags: map of text - the role is only for jobs with these tags
     name_prefix: text - the role is only for jobs whose names have this prefix
+    grant?: text - the role and its scope in words, if an identity provider or a proxy has named the person
+    grants?: list of text - all grants of that person, the strongest first
     is_session: boolean - false for other tokens
     expires_at: time or null
-    sign_in: list of token|password|oidc - ways to sign in
+    sign_in: list of token|password|oidc|proxy - ways to sign in
     token?: text - the secret, only in the response to the sign-in
   StoredSession:
     id: text - SHA-256 of the token
     name: text - the name of the person
-    kind: password|oidc|code|first - `first` comes from the link of auth.first_sign_in; `code` is a sign-in code that must be exchanged for a session within a minute
-    account?: map of any - claims from the identity provider
+    kind: password|oidc|proxy|code|first - `first` comes from the link of auth.first_sign_in; `code` is a sign-in code that must be exchanged for a session within a minute
+    account?: map of any - claims from the identity provider or the proxy
     state: valid|expired
     expires_at: time
     last_used_at: time or null - lags by up to 5 minutes
@@ -2988,6 +3004,7 @@ types:
     target: AuditTarget or null
     before: map of any or null - the old values of the fields that changed
     after: map of any or null
+    grant?: text - the role and scope with which a person of an identity provider or a proxy has made the change
     previous: text or null - SHA-256 of the previous entry
   AuditTarget:
     type: text
@@ -3788,6 +3805,8 @@ examples:
   updated_by: ana
   created_by: ana
   principal: ana
+  grant: editor of team=web
+  grants: editor of team=web
   name_prefix: etl-
   withdrawn_at: null
   next_cursor: bmV4dA

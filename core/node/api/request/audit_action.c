@@ -8,8 +8,8 @@
 #include "lib/base/messages/cause.h"
 
 /* The types of routes declare all others. */
-static const char *const of_no_route[] = {"host.join", "session.create", "source.deploy", "source.disown",
-                                          "source.take"};
+static const char *const of_no_route[] = {"host.join",     "session.create", "session.update",
+                                          "source.deploy", "source.disown",  "source.take"};
 
 enum { ACTIONS_MAX = 2 * ROUTES_MAX + sizeof of_no_route / sizeof *of_no_route, NOUN_SIZE = 32 };
 

@@ -8,6 +8,7 @@
 #include "lib/base/logging.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/operation.h"
+#include "node/api/request/origin.h"
 #include "node/api/request/request_internal.h"
 #include "node/job/masks.h"
 #include "state/audit/rows.h"
@@ -369,7 +370,7 @@ void audit_note(struct operation *operation, const struct audit_entry *row, cons
     operation->origin.audit = *row;
     buffer_init(&note->command, ENTRY_SIZE_MAX);
     noop_encode(&note->command);
-    command_raise(&note->command, &operation->origin);
+    origin_sign(operation, &note->command);
     operation->origin.audit = (struct audit_entry){.action = {NULL, 0}};
     operation->step = on_noted;
     operation->data = note;

@@ -7,6 +7,7 @@
 
 #include <openssl/evp.h>
 
+#include "lib/auth/grants.h"
 #include "node/api/request/operation.h"
 
 static const char header_name[] = "Idempotency-Key";
@@ -78,6 +79,16 @@ static enum status digest_pieces(const struct bytes *pieces, size_t count, uint8
     return STATUS_OK;
 }
 
+/* Returns the caller's grant if it has a scope, and otherwise "". It is a part of the request, so that a key of another
+ * grant neither repeats the work nor shows what that grant has made. */
+static struct bytes name_scoped_grant(const struct caller *caller, char out[GRANT_NAME_SIZE])
+{
+    out[0] = '\0';
+    if (caller_has_grant(caller) && !scope_is_all(&caller->scope))
+        grant_name(caller->role, &caller->scope, out);
+    return (struct bytes){out, strlen(out)};
+}
+
 enum status idempotency_read(const struct api *api, const struct http_request *request, struct idempotency *ret,
                              bool *ret_given, struct error *err)
 {
@@ -90,10 +101,13 @@ enum status idempotency_read(const struct api *api, const struct http_request *r
     *ret = (struct idempotency){.http_status = 0};
     memcpy(ret->principal, principal, strlen(principal));
     const struct bytes scope[] = {{principal, strlen(principal)}, {method, strlen(method)}, request->path, key};
-    const struct bytes asked[] = {request->query, http_header_get(request, "If-Match"), request->body};
+    char grant[GRANT_NAME_SIZE];
+    const struct bytes asked[] = {request->query, http_header_get(request, "If-Match"), request->body,
+                                  name_scoped_grant(&api->caller, grant)};
+    const size_t asked_count = sizeof asked / sizeof asked[0] - (grant[0] == '\0');
     status = digest_pieces(scope, sizeof scope / sizeof scope[0], ret->key, err);
     if (status == STATUS_OK && !principal_is_hook(principal)) /* after an edit, the same event makes another call */
-        status = digest_pieces(asked, sizeof asked / sizeof asked[0], ret->request, err);
+        status = digest_pieces(asked, asked_count, ret->request, err);
     *ret_given = status == STATUS_OK;
     return status;
 }
@@ -122,7 +136,7 @@ enum status idempotency_refused(enum status code, struct error *err)
     return error_set(
         err, code,
         "this Idempotency-Key was used for another request on this path within the last %d hours (another body, "
-        "query or If-Match); use a new key for a new request",
+        "query, If-Match or grant); use a new key for a new request",
         IDEMPOTENCY_KEPT_HOURS);
 }
 

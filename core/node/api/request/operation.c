@@ -186,10 +186,7 @@ enum status operation_propose(struct operation *operation, enum proposal_class c
     set_credential(&operation->origin, &operation->caller);
     scratch_clear(signed_command, ENTRY_SIZE_MAX);
     buffer_append(signed_command, command.data, command.size);
-    if (command_format_of(command) == COMMAND_FORMAT)
-        command_raise(signed_command, &operation->origin);
-    else
-        command_sign(signed_command, &operation->origin);
+    origin_sign(operation, signed_command);
     operation->origin.audit = (struct audit_entry){.action = {NULL, 0}}; /* of this command alone */
     operation->origin.credential.kind = CREDENTIAL_NONE;
     enum status status = signed_command->failed;

@@ -34,23 +34,23 @@ void refusals_describe(const struct http_request *request, char out[ASKED_SIZE])
 }
 
 /* False: enough lines were written in this second. */
-static bool may_show(struct api *api)
+static bool may_show(const struct api *api, struct log_allowance *lines)
 {
     uint64_t second = clock_read_monotonic_ns(api->config.clock) / NS_PER_SECOND;
-    if (second != api->pending->refusals.second) {
-        api->pending->refusals.second = second;
-        api->pending->refusals.shown = 0;
+    if (second != lines->second) {
+        lines->second = second;
+        lines->shown = 0;
     }
-    if (api->pending->refusals.shown++ < SHOWN_PER_SECOND)
+    if (lines->shown++ < SHOWN_PER_SECOND)
         return true;
-    api->pending->refusals.left_out++;
+    lines->left_out++;
     return false;
 }
 
 void refusals_log(struct api *api, const struct command_origin *origin, const char *request_id, const char *asked,
                   enum status code)
 {
-    if (status_http(code) >= 500 || !may_show(api))
+    if (status_http(code) >= 500 || !may_show(api, &api->pending->refusals))
         return;
     LOG_INFO("a request was refused", LOG_STRING("code", status_name(code)), LOG_STRING("request", asked),
              LOG_STRING("principal", origin->principal), LOG_STRING("address", origin->address),
@@ -69,6 +69,25 @@ void refusals_log_request(struct api *api, enum status code)
     refusals_log(api, &origin, api->asked->request_id, asked, code);
 }
 
+void refusals_log_sign_in(struct api *api, const struct command_origin *origin, const struct error *reason)
+{
+    struct log_allowance *lines = &api->pending->sign_ins;
+    if (!may_show(api, lines))
+        return;
+    LOG_INFO("a sign-in was refused", LOG_STRING("code", status_name(reason->code)),
+             LOG_STRING("reason", reason->message), LOG_STRING("principal", origin->principal),
+             LOG_STRING("address", origin->address), LOG_STRING("request_id", origin->request),
+             LOG_U64("left_out", lines->left_out));
+    lines->left_out = 0;
+}
+
+void refusals_log_sign_in_request(struct api *api, const struct http_request *request, const struct error *reason)
+{
+    struct command_origin origin = {.principal = ""};
+    request_origin(api, request, &origin);
+    refusals_log_sign_in(api, &origin, reason);
+}
+
 /* --- events of hooks --- */
 
 const char *const hook_result_names[HOOK_RESULT_COUNT] = {"accepted", "repeated", "ignored", "refused"};
@@ -85,7 +104,7 @@ uint64_t hook_events_count(const struct api *api, enum hook_result result)
 
 void hook_events_log(struct api *api, enum hook_result result, const char *job, const char *reason)
 {
-    if (!may_show(api))
+    if (!may_show(api, &api->pending->refusals))
         return;
     const enum log_level level = result == HOOK_REFUSED ? LOG_LEVEL_WARN : LOG_LEVEL_INFO;
     LOG_EVENT(level, "an event of a hook has made no call", LOG_STRING("result", hook_result_names[result]),

@@ -10,6 +10,9 @@ void refusals_log(struct api *api, const struct command_origin *origin, const ch
                   enum status code);
 /* The same for api->asked, if it is set. */
 void refusals_log_request(struct api *api, enum status code);
+/* Logs why a sign-in was refused. `origin` has the person's name, if it is known. */
+void refusals_log_sign_in(struct api *api, const struct command_origin *origin, const struct error *reason);
+void refusals_log_sign_in_request(struct api *api, const struct http_request *request, const struct error *reason);
 
 /* The results of requests to hooks. */
 enum hook_result { HOOK_ACCEPTED, HOOK_REPEATED, HOOK_IGNORED, HOOK_REFUSED, HOOK_RESULT_COUNT };

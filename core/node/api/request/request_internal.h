@@ -17,11 +17,11 @@ struct pending {
     struct buffer audit[AUDIT_TEXTS]; /* of audit_describe */
     struct asker asker;               /* see answer_set_asker */
     bool has_logged_damage;           /* a CORRUPT answer was logged already */
-    struct {
+    struct log_allowance {
         uint64_t second; /* monotonic */
         uint32_t shown;
         uint64_t left_out;
-    } refusals;
+    } refusals, sign_ins; /* apart, so that a busy client does not hide why a person cannot sign in */
     uint64_t hook_events[HOOK_RESULT_COUNT];
 
     uint32_t free_count, waiting;

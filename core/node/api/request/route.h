@@ -93,8 +93,10 @@ enum route_flags {
     X(drift_routes)                                                                                                    \
     X(token_routes)                                                                                                    \
     X(session_routes)                                                                                                  \
+    X(session_grant_routes)                                                                                            \
     X(session_list_routes)                                                                                             \
     X(oidc_routes)                                                                                                     \
+    X(proxy_routes)                                                                                                    \
     X(audit_routes)                                                                                                    \
     X(health_routes)                                                                                                   \
     X(metrics_routes)                                                                                                  \

@@ -2,17 +2,18 @@
 #ifndef CHRONOS_NODE_API_REQUEST_USERS_H
 #define CHRONOS_NODE_API_REQUEST_USERS_H
 
+#include "lib/auth/grants.h"
 #include "node/api/request/context.h"
 
-/* The configuration whose auth.users and auth.oidc count. */
+/* The configuration whose auth.users, auth.oidc and auth.proxy count. */
 const struct config *users_config(const struct api *api);
 const struct user *users_find(const struct api *api, const char *name); /* NULL: not in auth.users */
-/* A short digest of a person's password hash; "" if OpenSSL refuses. */
-void users_mark(const struct user *user, char out[SESSION_MARK_SIZE]);
-/* The role that auth.oidc.people gives to a verified address. ROLE_NONE: none, or the address is NULL. */
-enum role users_role_of_email(const struct api *api, const char *email);
-/* The highest role of the groups and the address of an account of the identity provider. ROLE_NONE: it has none. */
-enum role users_role(const struct api *api, const cJSON *account);
+/* A short digest of a password's hash, or of the proxy's secret; "" if OpenSSL refuses. */
+void users_mark(const char *secret, char out[SESSION_MARK_SIZE]);
+/* The entries for this kind of session. The table is empty unless a configured provider or proxy begins such sessions.
+ */
+struct grant_table users_grant_table(const struct api *api, enum session_kind kind);
+void users_grants(const struct api *api, const struct session *session, struct grants *ret);
 /* False: the session has ended, or its person may not sign in any more. */
 bool users_caller(const struct api *api, const struct session *session, struct caller *ret);
 /* Writes the member "sign_in", such as ["token", "password"]; [] where everybody may do everything. */

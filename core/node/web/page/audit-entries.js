@@ -58,6 +58,7 @@ const ACTIONS = {
   "leader.transfer": "handed over leadership to",
   "snapshot.create": "wrote",
   "session.create": "signed in",
+  "session.update": "chose another grant",
   "session.delete": "deleted a session",
 };
 const VERBS = {create: "created", update: "changed", delete: "deleted"};

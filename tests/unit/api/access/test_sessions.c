@@ -20,7 +20,7 @@ enum { HEADER_SIZE = sizeof "Bearer " + TOKEN_TEXT_SIZE };
 static const char hash[] = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";
 static struct user users[2];
 static char ops[] = "ops", staff[] = "staff", others[] = "others", issuer[] = "https://id.example.org";
-static struct group_role roles[] = {{ops, ROLE_EDITOR}, {staff, ROLE_VIEWER}};
+static struct group_role roles[] = {{.group = ops, .role = ROLE_EDITOR}, {.group = staff, .role = ROLE_VIEWER}};
 static struct config people;
 
 static int setup(void **state)

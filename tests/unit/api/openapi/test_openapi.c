@@ -238,7 +238,7 @@ static bool is_route(const struct route *route, enum http_method method, const c
 static bool is_without_query(const struct route *route)
 {
     return (route->flags & (ROUTE_PUBLIC | ROUTE_SECRET_PATH)) != 0 || (route->flags & ROUTE_METRICS) != 0 ||
-           strstr(route->pattern, "/session/oidc") != NULL || strstr(route->pattern, "/cancel") != NULL;
+           strstr(route->pattern, "/session/") != NULL || strstr(route->pattern, "/cancel") != NULL;
 }
 
 static void query_parameters_are_those_of_the_handlers(void **state)

@@ -2,6 +2,7 @@
 import {h, useEffect, useRef, useState} from "../h.js";
 import {may, useApi} from "../api.js";
 import {clock, zoneName} from "../words.js";
+import {Grants} from "./grants.js";
 import {Button, Icon} from "./parts.js";
 
 /** The first place whose `paths` match is the current one. `page` is its guide, and `feature` keeps it in the background until it is used. */
@@ -96,6 +97,7 @@ export function Navigation({path, now}) {
     "header",
     {onKeyDown: closeOnEscape},
     h("a", {className: "name", href: "#/"}, h("span", {className: "logo"}), "Chronos"),
+    h(Grants),
     h("span", {className: "time"}, `${clock(now)} ${zoneName()}`),
     h(
       Button,

@@ -43,7 +43,7 @@ function Entry({entry, now}) {
   const again = entry.action === "job.delete" && isComplete(entry.before) && createAgain(entry.target.id, entry.before);
   return h("li", null,
     h("span", {className: "at"}, exactly(Math.floor(Date.parse(entry.at) / 1000) * 1000, now)),
-    h("p", null, h("strong", null, h(Who, {principal: entry.principal || "Somebody"})), ` ${text} `, href ? h("a", {href}, name) : name, from && h("span", {className: "quiet"}, ` ${from}`)),
+    h("p", null, h("strong", null, h(Who, {principal: entry.principal || "Somebody"})), entry.grant && h("span", {className: "quiet"}, ` (${entry.grant})`), ` ${text} `, href ? h("a", {href}, name) : name, from && h("span", {className: "quiet"}, ` ${from}`)),
     changes.length > 0 && (entry.before && entry.after ? h("div", null, changes) : h("details", null, h("summary", null, entry.after ? "With these values" : "What it was"), changes)),
     again && h("div", {className: "actions"}, h(Button, {onClick: again.onClick}, again.text)),
   );

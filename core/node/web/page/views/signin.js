@@ -3,7 +3,7 @@ import {Fragment, h, useEffect, useState} from "../h.js";
 import {ApiError, call, goOnReading, server, signedIn, signIn, urlOf} from "../api.js";
 import {Button} from "../parts/parts.js";
 
-const BEGUN = "chronos.sign-in"; // this page sent the browser to the identity provider, and the address to return to
+const BEGUN = "chronos.sign-in"; // this page sent the browser to the identity provider or the proxy, and the address to return to
 
 function Field({label, ...rest}) {
   return h(Fragment, null, h("label", {htmlFor: rest.id}, label), h("input", {required: true, ...rest, onChange: (event) => rest.onChange(event.target.value)}));
@@ -70,14 +70,18 @@ export function SignIn() {
       setProblem(error.status === 401 && !error.cause ? unknown : error.status ? error.message : "No answer from the server.");
     }
   };
-  const toProvider = () => {
-    sessionStorage.setItem(BEGUN, JSON.stringify({back: location.hash || "#/", stays}));
-    location.assign(urlOf("api/v1/session/oidc"));
+  const goTo = (way) => {
+    const back = location.hash.startsWith("#/sign-in/") ? "" : location.hash; // after a refused code
+    sessionStorage.setItem(BEGUN, JSON.stringify({back: back || "#/", stays}));
+    location.assign(urlOf(`api/v1/session/${way}`));
   };
+  const hasProvider = ways.includes("oidc");
+  const hasProxy = ways.includes("proxy");
   return h("main", {className: "signin"},
     h("h1", null, "Sign in to Chronos"),
     signedIn() && h("p", null, "Your sign-in has ended. Its token has expired or was revoked."),
-    ways.includes("oidc") && h(Button, {primary: true, onClick: toProvider}, "Sign in with your organisation"),
+    hasProvider && h(Button, {primary: true, onClick: () => goTo("oidc")}, "Sign in with your organisation"),
+    hasProxy && h(Button, {primary: !hasProvider, onClick: () => goTo("proxy")}, "Sign in with your directory account"),
     h("form", {onSubmit: submit},
       withToken && h("input", {hidden: true, readOnly: true, autoComplete: "username", value: "token"}), // for password managers
       !withToken && h(Field, {label: "Name", id: "name", autoComplete: "username", autoFocus: true, value: name, onChange: setName}),
@@ -97,7 +101,7 @@ export function SignIn() {
         h("input", {type: "checkbox", checked: stays, onChange: (event) => setStays(event.target.checked)}),
         "Stay signed in on this device",
       ),
-      h(Button, {primary: !ways.includes("oidc"), type: "submit"}, "Sign in"),
+      h(Button, {primary: !hasProvider && !hasProxy, type: "submit"}, "Sign in"),
     ),
     ways.includes("password") &&
       h("p", null, h("button", {type: "button", onClick: () => setWithToken(!withToken)}, withToken ? "Use a name and a password" : "Use a token")),
