@@ -1,5 +1,5 @@
 #!/bin/sh
-# Fetches Keycloak for tests/integration/access/keycloak.py from Maven Central into the cache folder, and prints its path. Needs Maven and
+# Fetches Keycloak for tests/support/cases/keycloak.py from Maven Central into the cache folder, and prints its path. Needs Maven and
 # Java 17 or later. Without a change of the version it does nothing more.
 set -eu
 version=26.5.6

@@ -4,6 +4,7 @@
 //
 // MODULE is the folder of the package. Groups are the letters of the name after a dot: "ana.ops" is in the group ops. The
 // address is NAME@example.org, and not verified for "eve". "many" has more groups than Entra ID lists.
+// The groups of "zita" are the keys of an object, as those of Zitadel are.
 import {generateKeyPairSync} from "node:crypto";
 import {pathToFileURL} from "node:url";
 
@@ -21,6 +22,11 @@ const client = {
   id_token_signed_response_alg: algorithm,
 };
 const omitted = {_claim_names: {groups: "src1"}, _claim_sources: {src1: {endpoint: "https://graph.example.org"}}};
+
+function groupsOf(id) {
+  const [name, ...groups] = id.split(".");
+  return name === "zita" ? Object.fromEntries(groups.map((group) => [group, {1: "example.org"}])) : groups;
+}
 
 const provider = new Provider(`http://127.0.0.1:${port}`, {
   clients: [client, {...client, client_id: "without-groups", scope: "openid profile email"}],
@@ -40,7 +46,7 @@ const provider = new Provider(`http://127.0.0.1:${port}`, {
       preferred_username: id,
       email: `${id}@example.org`,
       email_verified: !["eve", "down", "swapped"].includes(id.split(".")[0]),
-      ...(id === "many" ? omitted : {groups: id.split(".").slice(1)}),
+      ...(id === "many" ? omitted : {groups: groupsOf(id)}),
     }),
   }),
 });

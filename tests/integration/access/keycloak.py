@@ -1,55 +1,19 @@
 # ctest: tier=long part=peers peers needs=long
 """Signs in with Keycloak. It is slow to start, so this test is part of `tests/run.sh long`."""
-import json
-import os
-import signal
-import subprocess
-import tempfile
 import unittest
-from pathlib import Path
-from urllib.parse import urlencode
-from urllib.request import ProxyHandler, Request, build_opener
 
-from support.harness import wait_for
-from support.members import free_port
-from support.cases.sign_in import IDENTITY, OIDC, SingleSignOn
-
-START_S = 600
+from support.cases.keycloak import KeycloakServer, person
+from support.cases.sign_in import OIDC, SingleSignOn
 
 
 class Keycloak(SingleSignOn):
     @classmethod
     def setUpClass(cls):
-        home = Path(subprocess.run(["sh", IDENTITY / "keycloak.sh"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip())
-        work, port = Path(cls.enterClassContext(tempfile.TemporaryDirectory())), free_port("127.0.0.1")
-        log = work / "log"
-        with log.open("w") as out:
-            process = subprocess.Popen(
-                [home / "bin" / "kc.sh", "start", "--optimized", "--http-enabled=true", "--http-host=127.0.0.1", f"--http-port={port}",
-                 "--hostname-strict=false", "--cache=local", f"--db-url=jdbc:h2:file:{work}/db;NON_KEYWORDS=VALUE"],
-                env={**os.environ, "KC_BOOTSTRAP_ADMIN_USERNAME": "admin", "KC_BOOTSTRAP_ADMIN_PASSWORD": "any",
-                     "JAVA_OPTS_APPEND": "-XX:TieredStopAtLevel=1"}, stdout=out, stderr=out, start_new_session=True)
-        cls.addClassCleanup(process.wait)
-        cls.addClassCleanup(os.killpg, process.pid, signal.SIGKILL)
-        wait_for(lambda: process.poll() is not None or "Listening on" in log.read_text(), "Keycloak to start", START_S)
-        assert process.poll() is None, log.read_text()
-        cls.server = f"http://127.0.0.1:{port}"
-        cls.issuer = f"{cls.server}/realms/staff"
+        server = cls.enterClassContext(KeycloakServer())
+        cls.admin, cls.issuer = server.admin, server.issuer
         cls.start_node()
 
-    def admin(self, method, path, document=None):
-        send = build_opener(ProxyHandler({})).open
-        form = urlencode({"grant_type": "password", "client_id": "admin-cli", "username": "admin", "password": "any"}).encode()
-        with send(f"{self.server}/realms/master/protocol/openid-connect/token", form) as answer:
-            headers = {"Authorization": "Bearer " + json.load(answer)["access_token"], "Content-Type": "application/json"}
-        with send(Request(f"{self.server}/admin/realms{path}", document and json.dumps(document).encode(), headers, method=method)) as answer:
-            return json.loads(answer.read() or "null")
-
     def add_realm(self):
-        def person(name, **more):
-            return {"username": name, "firstName": name, "lastName": name, "email": f"{name}@example.org", "enabled": True,
-                    "credentials": [{"type": "password", "value": "any"}], **more}
-
         self.admin("POST", "", {
             "realm": "staff", "enabled": True, "groups": [{"name": "ops"}], "roles": {"realm": [{"name": "cron-editor"}]},
             "users": [person("ana", emailVerified=True, groups=["ops"], realmRoles=["cron-editor"]), person("eve", emailVerified=False)],

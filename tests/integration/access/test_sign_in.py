@@ -80,6 +80,7 @@ class Cluster(TestCase):
         self.problem(third.get("/api/v1/tokens", headers=mine), 403, "FORBIDDEN")
         refused = [self.sign_in(second, *who, status=401) for who in (("ana", "wrong"), ("eve", "ana's pass phrase"))]
         self.assertEqual(refused[0]["detail"], refused[1]["detail"])
+        self.assertRegex(second.log(), '(?s)reason="the password is wrong" principal=ana .*reason="the name is not in auth.users" principal="" ')
         self.assertEqual(refused[0]["sign_in"], ["token", "password"])
         self.assertEqual(third.get("/api/v1/jobs", headers={"Authorization": ""}).json["sign_in"], ["token", "password"])
 

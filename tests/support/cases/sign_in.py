@@ -14,7 +14,9 @@ from support.harness import BUILD, DEADLINE_S, ROOT, Node, TestCase, wait_for
 IDENTITY = ROOT / "tests" / "identity"
 CTL = BUILD / "bin" / "chronosctl"
 SANITIZERS = {k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")}
-SESSION, OIDC = "/api/v1/session", "/api/v1/session/oidc"
+SESSION, OIDC, PROXY = "/api/v1/session", "/api/v1/session/oidc", "/api/v1/session/proxy"
+CLIENT = {"client_id": "chronos", "client_secret": "a secret: with + signs"}
+PROXY_SECRET = "the-secret-that-only-the-proxy-knows"
 
 
 def bearer(token):
@@ -94,6 +96,28 @@ class Browser:
         raise AssertionError(f"no way to {until}")
 
 
+def sign_in_with_provider(node, name):
+    """The new session, or the problem."""
+    browser, location = Browser(), f"http://127.0.0.1:{node.port}{OIDC}"
+    for _ in range(2):  # a refused scope sends the browser to the provider again
+        status, location, body = browser.open(browser.walk(location, name, f"{OIDC}/callback?"))
+        if status != 303:
+            return json.loads(body)
+        if "#/sign-in/" in location:
+            return node.post(SESSION, {"code": location.rpartition("/")[2]}).json
+    raise AssertionError(f"the browser goes round in circles: {location}")
+
+
+def proxy_headers(name, groups="", secret=PROXY_SECRET):
+    return {"Remote-User": name, "Remote-Groups": groups, "X-Chronos-Proxy-Secret": secret}
+
+
+def sign_in_as_proxy(node, *person):
+    """The new session, or the problem. The test itself is the proxy."""
+    answer = node.get(PROXY, headers=proxy_headers(*person))
+    return node.post(SESSION, {"code": answer.headers["Location"].rpartition("/")[2]}).json if answer.status == 303 else answer.json
+
+
 class SingleSignOn(TestCase):
     """One node, `self.node`, at `self.url`; `self.issuer` is the provider."""
 
@@ -113,14 +137,7 @@ class SingleSignOn(TestCase):
 
     def sign_in(self, name):
         """The new session, or the problem that the browser shows."""
-        browser, location = Browser(), self.url + OIDC
-        for _ in range(2):  # a refused scope sends the browser to the provider again
-            status, location, body = browser.open(browser.walk(location, name, f"{OIDC}/callback?"))
-            if status != 303:
-                return json.loads(body)
-            if "#/sign-in/" in location:
-                return self.node.post(SESSION, {"code": location.rpartition("/")[2]}).json
-        self.fail(f"the browser goes round in circles: {location}")
+        return sign_in_with_provider(self.node, name)
 
     def assert_role(self, name, role):
         session = self.sign_in(name)
