@@ -38,7 +38,7 @@ void follow_unload(struct adoptions *adoptions, bool keeps_old);
 
 /* The job has its marker in this file, and cron has no equal line. Sets the stage. */
 void changes_follow(struct adoptions *adoptions, struct adoption *adoption, const struct crontab *crontab,
-                    const struct crontab_line *line);
+                    const struct crontab_line *line, const struct cron_marked_line *edits);
 /* Removes the markers of edited lines, where no minute can run twice. False: try again soon. */
 bool changes_give_back(struct adoptions *adoptions);
 uint32_t changes_count_unmarked(const struct crontab *crontab);

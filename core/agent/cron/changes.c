@@ -80,9 +80,8 @@ static struct id work_of(const struct job_copy *job)
 
 /* An edit that the job has, too, is none. */
 static bool is_edited(struct adoptions *adoptions, struct adoption *adoption, const struct crontab_line *line,
-                      const struct job_copy *job)
+                      bool is_same, const struct job_copy *job)
 {
-    const bool is_same = id_compare(&line->wording, &adoption->wording) == 0;
     if (is_same && !id_is_zero(&adoption->work))
         return false;
     const struct id work = job != NULL ? work_of(job) : (struct id){{0}};
@@ -94,14 +93,6 @@ static bool is_edited(struct adoptions *adoptions, struct adoption *adoption, co
     adoption->work = line->work;
     adoption->shape = line->shape;
     adoptions->ledger.is_dirty |= !id_is_zero(&line->work);
-    return false;
-}
-
-static bool is_copied(const struct crontab *crontab, const struct crontab_line *first)
-{
-    for (const struct crontab_line *line = first + 1; line < crontab->lines + crontab->count; line++)
-        if (id_compare(&line->job, &first->job) == 0)
-            return true;
     return false;
 }
 
@@ -191,11 +182,11 @@ static void follow_edit(struct adoptions *adoptions, struct adoption *adoption, 
 }
 
 void changes_follow(struct adoptions *adoptions, struct adoption *adoption, const struct crontab *crontab,
-                    const struct crontab_line *line)
+                    const struct crontab_line *line, const struct cron_marked_line *edits)
 {
     const struct adoptions_config *config = &adoptions->config;
     const struct job_copy *job = config->find_job != NULL ? config->find_job(config->arg, &adoption->job) : NULL;
-    const bool differs = is_edited(adoptions, adoption, line, job) || is_copied(crontab, line);
+    const bool differs = is_edited(adoptions, adoption, line, !edits->is_edited, job) || edits->is_marked_twice;
     char text[ADOPTION_TEXT_SIZE];
     if (lacks_user(adoptions, adoption, crontab, line->user)) {
         (void)snprintf(text, sizeof text, "the user %s of the marked line in %.140s is deleted", line->user,

@@ -83,6 +83,11 @@ void crontab_line_choose_masks(struct crontab_line *line, bool are_old)
     line->has_old_masks = are_old;
 }
 
+static bool lacks_room(const struct crontab *crontab)
+{
+    return crontab->memory.failed || crontab->digests.failed || crontab->secrets.failed;
+}
+
 static bool keep_line(void *arg, const struct cron_line *read)
 {
     struct crontab *crontab = arg;
@@ -97,7 +102,12 @@ static bool keep_line(void *arg, const struct cron_line *read)
     swap_masking(&line);
     line.other = keep_masking(crontab, &old);
     buffer_append(&crontab->memory, &line, sizeof line);
-    return crontab->memory.failed == STATUS_OK && crontab->secrets.failed == STATUS_OK;
+
+    const struct cron_present_line present = {
+        .marker = read->job,
+        .digests = {[CRON_SAME_ENTRY] = read->id, [CRON_SAME_OLD_ENTRY] = old.id, [CRON_SAME_TEXT] = line.wording}};
+    buffer_append(&crontab->digests, &present, sizeof present);
+    return !lacks_room(crontab);
 }
 
 static enum status read_lines(struct crontab *crontab, struct error *err)
@@ -110,8 +120,9 @@ static enum status read_lines(struct crontab *crontab, struct error *err)
         return status;
     crontab->is_too_large = cron_table_read(&crontab->system, crontab->path, buffer_bytes(&crontab->file.text),
                                             keep_line, crontab) != STATUS_OK ||
-                            crontab->memory.failed != STATUS_OK || crontab->secrets.failed != STATUS_OK;
+                            lacks_room(crontab);
     crontab->lines = (void *)crontab->memory.data;
+    crontab->present = (void *)crontab->digests.data;
     crontab->count = crontab->is_too_large ? 0 : crontab->memory.size / sizeof *crontab->lines;
     crontab->is_old = crontab->file.status.st_ctime + TIME_STEP_S < now;
     return crontab_check_size(crontab, err);
@@ -134,6 +145,7 @@ enum status crontab_load(const char *root, const char *path, struct crontab **re
     TEXT_COPY(crontab->path, path);
     cron_system_read(root, &crontab->system);
     buffer_init(&crontab->memory, LINES_MAX * sizeof *crontab->lines);
+    buffer_init(&crontab->digests, LINES_MAX * sizeof *crontab->present);
     buffer_init(&crontab->secrets, SECRETS_SIZE_MAX);
     const enum status status = read_lines(crontab, err);
     if (status == STATUS_OK || crontab->is_too_large)
@@ -149,6 +161,7 @@ void crontab_free(struct crontab *crontab)
         return;
     cron_file_deinit(&crontab->file);
     buffer_deinit(&crontab->memory);
+    buffer_deinit(&crontab->digests);
     erase(&crontab->secrets);
     free(crontab);
 }
@@ -187,16 +200,6 @@ struct crontab_line *crontab_find_unmarked(const struct crontab *crontab, const 
     for (size_t i = 0; i < crontab->count; i++)
         if (memcmp(&crontab->lines[i].entry, entry, sizeof *entry) == 0 && id_is_zero(&crontab->lines[i].job))
             return &crontab->lines[i];
-    return NULL;
-}
-
-struct crontab_line *crontab_find_unmarked_old(const struct crontab *crontab, const struct id *old_entry,
-                                               const struct id *entry)
-{
-    for (struct crontab_line *line = crontab->lines; line != NULL && line < crontab->lines + crontab->count; line++)
-        if (id_is_zero(&line->job) && id_compare(&line->other.entry, old_entry) == 0 &&
-            (entry == NULL || id_compare(&line->entry, entry) == 0))
-            return line;
     return NULL;
 }
 

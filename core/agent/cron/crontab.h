@@ -3,6 +3,7 @@
 #define CHRONOS_AGENT_CRON_CRONTAB_H
 
 #include "lib/base/clock.h"
+#include "lib/crontab/edits.h"
 #include "lib/crontab/table.h"
 
 struct crontab_line {
@@ -30,9 +31,10 @@ struct crontab {
     char path[CRON_PATH_MAX + 1];
     struct cron_system system;
     struct cron_file file;
-    struct crontab_line *lines; /* in the order of the file; in `memory` */
+    struct crontab_line *lines;        /* in the order of the file; in `memory` */
+    struct cron_present_line *present; /* the same lines for cron_find_edits; in `digests` */
     size_t count;
-    struct buffer memory, secrets;
+    struct buffer memory, digests, secrets;
     bool is_too_large; /* it has no lines then */
     bool is_old;       /* when it was read; so any later change gives it another time */
 };
@@ -48,9 +50,6 @@ bool crontab_is_current(const struct crontab *crontab);
 /* NULL: none. */
 struct crontab_line *crontab_find_marked(const struct crontab *crontab, const struct id *job);
 struct crontab_line *crontab_find_unmarked(const struct crontab *crontab, const struct id *entry);
-/* By its id under the masks of 0.3.0; and by the present one, unless `entry` is NULL. */
-struct crontab_line *crontab_find_unmarked_old(const struct crontab *crontab, const struct id *old_entry,
-                                               const struct id *entry);
 
 /* Says which markers go. */
 typedef bool crontab_restores(void *arg, const struct id *job);

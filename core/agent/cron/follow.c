@@ -12,6 +12,7 @@
 struct place {
     const struct crontab *crontab;
     const struct crontab_line *marked, *unmarked;
+    struct cron_marked_line edits;
 };
 
 void follow_unload(struct adoptions *adoptions, bool keeps_old)
@@ -52,22 +53,18 @@ static void choose_masks(struct adoptions *adoptions, struct adoption *adoption,
     crontab_line_choose_masks(marked, adoption->has_old_masks);
 }
 
-/* The line of the job as cron would run it. `marked` may be NULL. */
-static const struct crontab_line *find_unmarked(const struct crontab *crontab, const struct adoption *adoption,
-                                                const struct crontab_line *marked)
+static struct place compare(const struct crontab *crontab, const struct adoption *adoption)
 {
-    const bool is_old = adoption->has_old_masks;
-    const struct crontab_line *found = NULL;
-    if (marked == NULL || id_compare(&marked->entry, &adoption->entry) != 0) /* an edit of a variable changes the ids */
-        found = is_old ? crontab_find_unmarked_old(crontab, &adoption->entry, NULL)
-                       : crontab_find_unmarked(crontab, &adoption->entry);
-    for (size_t i = 0; found == NULL && i < crontab->count; i++) /* a new time zone changes the ids, too */
-        if (id_is_zero(&crontab->lines[i].job) && id_compare(&crontab->lines[i].wording, &adoption->wording) == 0)
-            found = &crontab->lines[i];
-    if (found != NULL || marked == NULL)
-        return found;
-    return is_old ? crontab_find_unmarked_old(crontab, &marked->entry, &marked->other.entry)
-                  : crontab_find_unmarked(crontab, &marked->entry);
+    struct place place = {.crontab = crontab,
+                          .edits = {.marker = adoption->job, .digests[CRON_SAME_TEXT] = adoption->wording}};
+    place.edits.digests[adoption->has_old_masks ? CRON_SAME_OLD_ENTRY : CRON_SAME_ENTRY] = adoption->entry;
+    cron_find_edits(&place.edits, 1, crontab->present, crontab->count);
+
+    if (place.edits.marked != NULL)
+        place.marked = &crontab->lines[place.edits.marked - crontab->present];
+    if (place.edits.copy != NULL)
+        place.unmarked = &crontab->lines[place.edits.copy - crontab->present];
+    return place;
 }
 
 static enum status look_in_file(struct adoptions *adoptions, struct adoption *adoption, struct place *ret,
@@ -80,8 +77,7 @@ static enum status look_in_file(struct adoptions *adoptions, struct adoption *ad
     struct crontab_line *marked = crontab_find_marked(ret->crontab, &adoption->job);
     if (marked != NULL)
         choose_masks(adoptions, adoption, marked);
-    ret->marked = marked;
-    ret->unmarked = find_unmarked(ret->crontab, adoption, marked);
+    *ret = compare(ret->crontab, adoption);
     return STATUS_OK;
 }
 
@@ -106,8 +102,8 @@ static bool may_have_moved(const struct adoption *adoption, const struct place *
 static bool has_line(const struct crontab *crontab, const struct adoption *adoption)
 {
     const bool needs_marker = adoption->state.stage == ADOPTION_PENDING || adoption->state.stage == ADOPTION_RELEASING;
-    return crontab_find_marked(crontab, &adoption->job) != NULL ||
-           (!needs_marker && find_unmarked(crontab, adoption, NULL) != NULL);
+    const struct place place = compare(crontab, adoption);
+    return place.marked != NULL || (!needs_marker && place.unmarked != NULL);
 }
 
 /* A rename to a name that cron ignores is the usual way to turn a file off. Its markers can still be removed. */
@@ -310,7 +306,7 @@ static void follow(struct adoptions *adoptions, struct adoption *adoption, const
             (place->crontab == NULL || !crontab_text_has_needless_notice(buffer_bytes(&place->crontab->file.text))))
             adoption_move(adoptions, adoption, ADOPTION_RELEASED, "");
     } else if (is_ours(place)) {
-        changes_follow(adoptions, adoption, place->crontab, place->marked);
+        changes_follow(adoptions, adoption, place->crontab, place->marked, &place->edits);
     } else if (!waits_for_marker(adoption) || place->marked != NULL) {
         follow_loss(adoptions, adoption, place);
     }

@@ -1,5 +1,4 @@
-/* Finds the users that the lines of a crontab run as. Files below /etc name a user in each line and crontabs of users
- * do not, but neither states its kind. */
+/* Asks this machine whether a word of a crontab is a user or a program. */
 #ifndef CHRONOS_CTL_MIGRATE_CRONTAB_USERS_H
 #define CHRONOS_CTL_MIGRATE_CRONTAB_USERS_H
 
@@ -9,14 +8,13 @@
  * after this many, which the caller counts in `lookups`. */
 enum { CRONTAB_LOOKUPS_MAX = 1000 };
 
-/* SYSTEM if a user follows each schedule. Uses `options` if set; otherwise the lines between `text` and `end`, each
- * ended by a NUL, the path, and the users and programs of this machine. GUESS, with a warning, if these do not
- * decide. */
-enum crontab_format crontab_find_format(const char *text, const char *end, const struct crontab_options *options,
+/* Uses `options` if set; otherwise the text, the path, and the users and programs of this machine. GUESS, with a
+ * warning, if these do not decide or the file is no crontab. */
+enum crontab_format crontab_find_format(struct bytes text, const struct crontab_options *options,
                                         struct migration *migration);
 
 /* True if the first word is a user of this machine but no program, in the usual directories or in `path` (the PATH of
- * the crontab, or NULL). */
+ * the crontab). */
 bool crontab_begins_with_user(const char *command, const char *path, unsigned *lookups);
 
 #endif

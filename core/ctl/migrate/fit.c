@@ -146,8 +146,14 @@ static void fit_size(cJSON *job, struct buffer *remarks)
     }
 }
 
-/* The old scheduler runs the job with its mistakes, so the file must not be refused for them. A node recognizes the
- * jobs of crontabs, timers and ofelia by itself. */
+static enum mistakes_answer has_no_parameter(void *arg, const char *name)
+{
+    (void)arg;
+    (void)name;
+    return MISTAKES_NO;
+}
+
+/* The old scheduler runs the job with its mistakes, so the file must not be refused for them. */
 static void accept_mistakes(cJSON *job, struct buffer *remarks)
 {
     const cJSON *webhook = json_get(job, "webhook");
@@ -168,8 +174,9 @@ static void accept_mistakes(cJSON *job, struct buffer *remarks)
     struct field_errors errors = {.count = 0};
     __attribute__((cleanup(warnings_deinit))) struct warnings advice = {.count = 0};
     const struct job_defaults defaults = {.keeps_mistakes = false};
-    mistakes_warn(&(struct mistakes_job){.input = input, .spec = &spec, .defaults = &defaults, .errors = &errors},
-                  &advice);
+    const struct mistakes_job judged = {
+        .input = input, .spec = &spec, .defaults = &defaults, .errors = &errors, .has_parameter = has_no_parameter};
+    mistakes_warn(&judged, &advice);
 
     for (uint32_t i = 0; i < errors.count && i < API_FIELD_ERRORS_MAX; i++) {
         const char *code = errors.items[i].cause.code;

@@ -13,10 +13,11 @@
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/zoneinfo.h"
+#include "lib/crontab/frozen/job_name.h"
 #include "lib/sandbox/remedy.h"
 #include "lib/shell/command_uses.h"
 
-enum { NOTES_MAX = MIGRATED_BYTES_MAX, NAME_KEPT = 60, HASH_DIGITS = 4, SUGGESTIONS_MAX = 100 };
+enum { NOTES_MAX = MIGRATED_BYTES_MAX, SUGGESTIONS_MAX = 100 };
 
 static const struct {
     size_t most;
@@ -89,59 +90,7 @@ void migration_deinit(struct migration *migration)
     zone_table_free(migration->zones);
 }
 
-/* --- names --- */
-
-static bool is_name_character(char c, bool first)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-           (!first && (c == '.' || c == '-'));
-}
-
-/* Converts a text to a valid job name: each run of other characters becomes one "-". */
-static void clean_name(const char *text, char out[JOB_NAME_MAX + 1])
-{
-    size_t size = 0;
-    if (strncmp(text, "job_", 4) == 0 || strncmp(text, "exec_", 5) == 0)
-        out[size++] = '_'; /* because ids begin with this prefix */
-    for (; *text != '\0' && size < NAME_KEPT; text++) {
-        if (is_name_character(*text, size == 0))
-            out[size++] = *text;
-        else if (size > 0 && out[size - 1] != '-')
-            out[size++] = '-';
-    }
-    while (size > 0 && out[size - 1] == '-')
-        size--;
-    out[size] = '\0';
-    if (size == 0)
-        (void)snprintf(out, JOB_NAME_MAX + 1, "command");
-}
-
-/* FNV-1a */
-static uint32_t hash_of(const char *text)
-{
-    uint32_t hash = 2166136261U;
-    for (; *text != '\0'; text++)
-        hash = (hash ^ (uint8_t)*text) * 16777619U;
-    return hash;
-}
-
-/* The first job keeps the name. Others get digits that are computed from `identity`; identical lines are numbered. */
-static void choose_name(const struct migration *migration, const char *name, const char *identity,
-                        char out[JOB_NAME_MAX + 1])
-{
-    char base[JOB_NAME_MAX + 1];
-    clean_name(name, base);
-    (void)snprintf(out, JOB_NAME_MAX + 1, "%s", base);
-    if (map_get(&migration->names, out, strlen(out)) == NULL)
-        return;
-    uint32_t hash = hash_of(identity);
-    (void)snprintf(out, JOB_NAME_MAX + 1, "%.*s-%0*x", NAME_KEPT, base, HASH_DIGITS,
-                   (unsigned)((hash ^ hash >> 16) & 0xffff));
-    size_t size = strlen(out);
-    cJSON *first = map_get(&migration->names, out, size); /* a string, whose valueint counts the numbers behind it */
-    while (first != NULL && map_get(&migration->names, out, strlen(out)) != NULL)
-        (void)snprintf(out + size, JOB_NAME_MAX + 1 - size, "-%d", 2 + first->valueint++);
-}
+/* --- jobs --- */
 
 static struct migrated_job *make_room(struct migration *migration, const cJSON *json)
 {
@@ -159,25 +108,15 @@ static struct migrated_job *make_room(struct migration *migration, const cJSON *
 
 struct migrated_job *migration_add(struct migration *migration, cJSON *json, const char *name, const char *identity)
 {
-    char chosen[JOB_NAME_MAX + 1];
     struct migrated_job *job = make_room(migration, json);
-    choose_name(migration, name, identity, chosen);
-    cJSON *text = cJSON_CreateString(chosen);
-    if (job == NULL || text == NULL || json == NULL || !cJSON_AddItemToObject(json, "name", text)) {
-        cJSON_Delete(text);
+    if (job == NULL || !job_name_add(&migration->names, json, name, identity)) {
         cJSON_Delete(json);
         migration->failed = migration->failed != STATUS_OK ? migration->failed : STATUS_NO_MEMORY;
         return NULL;
     }
-    if (json->child != text) { /* moves the name to the first place */
-        (void)cJSON_DetachItemViaPointer(json, text);
-        (void)cJSON_InsertItemInArray(json, 0, text);
-    }
     *job = (struct migrated_job){.json = json};
     buffer_init(&job->comments, NOTES_MAX);
     migration->count++;
-    if (map_put(&migration->names, text->valuestring, strlen(text->valuestring), text, NULL) != STATUS_OK)
-        migration->failed = STATUS_NO_MEMORY;
     return job;
 }
 
@@ -250,8 +189,6 @@ void migration_warn(struct migration *migration, struct migrated_job *job, unsig
     va_start(args, format);
     buffer_vappendf(&text, format, args);
     va_end(args);
-    if (migration->on_warning != NULL && text.failed == STATUS_OK)
-        migration->on_warning(migration->on_warning_arg, line, text.data + strlen("warning: "));
     say(migration, &migration->warnings, job, line, &text);
 }
 

@@ -48,7 +48,6 @@ struct migrated_job {
     cJSON *json;            /* in the form of `job apply` */
     struct buffer comments; /* lines that begin with "#" */
     struct cron_reading reading;
-    unsigned line;      /* of a crontab, from 1; 0 for other sources */
     bool is_unfinished; /* only a remark has disabled it */
     bool has_reading;   /* false: the old scheduler has no times for it, as for @reboot */
 };
@@ -68,9 +67,6 @@ struct migration {
     size_t spent[MIGRATE_LIMITS];
     struct map names;
     struct zone_table *zones;
-    /* NULL: not used. Otherwise it also gets each warning, without its place and unescaped. */
-    void (*on_warning)(void *arg, unsigned line, const char *text);
-    void *on_warning_arg;
 };
 
 must_use enum status migration_init(struct migration *ret, const char *label, struct error *err);

@@ -4,30 +4,30 @@
 
 #include "ctl/migrate/jobs.h"
 #include "ctl/migrate/text.h"
+#include "lib/crontab/convert.h"
 
 /* --- crontab.c --- */
 
 /* Converts a crontab to jobs. */
 
-enum crontab_format { CRONTAB_GUESS, CRONTAB_USER, CRONTAB_SYSTEM };
-
 struct crontab_options {
-    enum crontab_format format; /* SYSTEM: a user follows the schedule, as in /etc/crontab */
+    enum crontab_format format; /* GUESS, USER or SYSTEM */
     const char *path;           /* path of the file, which may show its owner; NULL: unknown */
     const char *user;           /* owner of the crontab; NULL: unknown */
     const char *timezone;       /* time zone of the machine that ran it; must exist */
     const cJSON *placement;     /* for each job; NULL: not set */
     bool lacks_locale;          /* cron is known to have given its lines no LANG */
-    const char *default_path;   /* the PATH that cron gives its lines; NULL: that of Debian's cron */
     const char *mail_domain;    /* completes bare names in MAILTO; NULL: localhost */
-    bool sets_up_mail;          /* the caller creates the notifiers for MAILTO, so no warning proposes them */
 };
 
 /* Whether one of the files from which this machine's cron gets LANG sets it (migrate.c). */
 bool migrate_machine_has_locale(void);
 
-/* Adds the jobs of the file to `migration`, whose `failed` has the first error. Changes the text. */
-void migrate_crontab(struct migration *migration, struct migrate_text *text, const struct crontab_options *options);
+/* Adds the jobs of the file to `migration`, whose `failed` has the first error. */
+void migrate_crontab(struct migration *migration, const struct migrate_text *text,
+                     const struct crontab_options *options);
+/* As migration_add, for the job of a line. */
+struct migrated_job *migration_add_line(struct migration *migration, struct converted_line *line);
 
 /* --- dkron.c --- */
 

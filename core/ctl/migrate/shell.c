@@ -7,126 +7,39 @@
 #include "ctl/migrate/jobs.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/limits.h"
-#include "lib/base/secret_reference.h"
-#include "lib/crontab/job.h"
 #include "lib/shell/calls.h"
 #include "lib/shell/named_paths.h"
-#include "lib/shell/variables.h"
 #include "lib/yaml/shown.h"
-
-enum { NAME_SIZE = 128 };
-
-cJSON *shell_literal(const char *text)
-{
-    struct buffer escaped;
-    buffer_init(&escaped, 2 * strlen(text) + 1);
-    secret_text_escape(&escaped, text);
-    cJSON *literal = escaped.failed == STATUS_OK ? cJSON_CreateString(escaped.size > 0 ? escaped.data : "") : NULL;
-    buffer_deinit(&escaped);
-    return literal;
-}
-
-bool shell_add_command(cJSON *job, const char *script)
-{
-    if (!cJSON_AddItemToObjectCS(job, "command", shell_literal(script)))
-        return false;
-    return cJSON_AddFalseToObject(job, "strict") != NULL;
-}
-
-bool shell_add_script(cJSON *job, const char *shell, const char *script)
-{
-    if (strcmp(shell, "/bin/sh") == 0 && cron_command_is_plain(script))
-        return shell_add_command(job, script);
-    cJSON *argv =
-        cJSON_AddStringToObject(job, "executor", "shell") != NULL ? cJSON_AddArrayToObject(job, "argv") : NULL;
-    return argv != NULL && cJSON_AddItemToArray(argv, shell_literal(shell)) &&
-           cJSON_AddItemToArray(argv, shell_literal("-c")) && cJSON_AddItemToArray(argv, shell_literal(script));
-}
 
 /* --- variables --- */
 
-static bool is_one_of(const char *word, size_t size, const char *const *list)
+static bool is_set_by_origin(const void *arg, const char *name)
 {
-    for (; *list != NULL; list++)
-        if (strlen(*list) == size && memcmp(*list, word, size) == 0)
+    const struct shell_origin *origin = arg;
+    for (const char *const *same = origin->same; *same != NULL; same++)
+        if (strcmp(*same, name) == 0)
             return true;
-    return false;
+    return object_index_get(origin->env, name) != NULL;
 }
 
-struct scan {
-    const struct shell_origin *origin;
-    struct map set; /* the names that the script has set so far; it owns them */
-    struct buffer *remarks;
-};
-
-bool shell_sets_variable(const char *name, size_t size)
+static void check_variables(const char *script, const struct shell_origin *origin, struct buffer *remarks)
 {
-    static const char *const names[] = {
-        "_",      "EPOCHREALTIME", "EPOCHSECONDS", "EUID",    "FUNCNAME",   "GROUPS", "IFS", "LINENO", "OLDPWD",
-        "OPTARG", "OPTERR",        "OPTIND",       "OSTYPE",  "PIPESTATUS", "PPID",   "PS1", "PS2",    "PS4",
-        "PWD",    "RANDOM",        "REPLY",        "SECONDS", "SHELLOPTS",  "SHLVL",  "UID", NULL};
-    return strncmp(name, "BASH", 4) == 0 || is_one_of(name, size, names);
-}
-
-static bool is_set(const struct scan *scan, const char *at, size_t size)
-{
-    char name[NAME_SIZE] = "";
-    memcpy(name, at, size < sizeof name ? size : 0);
-    return shell_sets_variable(at, size) || is_one_of(at, size, scan->origin->same) ||
-           map_get(&scan->set, at, size) != NULL || object_index_get(scan->origin->env, name) != NULL;
-}
-
-static enum status remember(struct scan *scan, const char *name, size_t size)
-{
-    char *copy = strndup(name, size);
-    if (copy == NULL)
-        return STATUS_NO_MEMORY;
-
-    const enum status status = map_put(&scan->set, copy, size, copy, NULL);
-    if (status != STATUS_OK)
-        free(copy);
-    return status;
-}
-
-/* Stops at the first variable from outside. */
-static bool look_at_variable(void *arg, enum variable_use use, const char *name, size_t size)
-{
-    struct scan *scan = arg;
-    if (use == VARIABLES_LOADED)
-        return scan->origin->is_pod;
-    if (use == VARIABLES_UNREAD) {
-        buffer_append_string(scan->remarks, MIGRATE_DISABLED "the command is too long or too nested to read: "
-                                                             "set each variable that it needs in `env`");
-        return false;
-    }
-    if (is_set(scan, name, size))
-        return true;
-    if (use == VARIABLE_SET) {
-        const enum status status = remember(scan, name, size);
-        if (status != STATUS_OK)
-            scan->remarks->failed = status;
-        return status == STATUS_OK;
-    }
-
-    buffer_appendf(scan->remarks,
-                   MIGRATE_DISABLED "the command reads $%.*s, which may have another value than under %s: "
-                                    "set it in `env`",
-                   (int)size, name, scan->origin->scheduler);
-    return false;
-}
-
-void shell_check_variables(const char *script, const struct shell_origin *origin, struct buffer *remarks)
-{
-    struct scan scan = {.origin = origin, .remarks = remarks};
     if (strlen(script) > JOB_DOCUMENT_MAX) /* no job can have it */
         return;
-    map_init(&scan.set);
-    script_visit_variables(script, look_at_variable, &scan);
 
-    uint32_t cursor = 0;
-    for (char *name = map_next(&scan.set, &cursor); name != NULL; name = map_next(&scan.set, &cursor))
-        free(name);
-    map_deinit(&scan.set);
+    auto_buffer struct buffer name = {.limit = JOB_DOCUMENT_MAX};
+    const enum unset unset =
+        script_find_unset(script, &(struct script_origin){is_set_by_origin, origin, origin->is_pod}, &name);
+    if (name.failed != STATUS_OK)
+        remarks->failed = name.failed;
+    else if (unset == UNSET_UNREAD)
+        buffer_append_string(remarks, MIGRATE_DISABLED "the command is too long or too nested to read: "
+                                                       "set each variable that it needs in `env`");
+    else if (unset == UNSET_FOUND)
+        buffer_appendf(remarks,
+                       MIGRATE_DISABLED "the command reads $%s, which may have another value than under %s: "
+                                        "set it in `env`",
+                       name.data, origin->scheduler);
 }
 
 /* --- files and programs --- */
@@ -237,7 +150,7 @@ static void check_uses(const char *command, const struct shell_origin *origin, c
 
 void shell_check_script(const char *script, const struct shell_origin *origin, cJSON *job, struct buffer *remarks)
 {
-    shell_check_variables(script, origin, remarks);
+    check_variables(script, origin, remarks);
     check_uses(script, origin, job, remarks);
 }
 

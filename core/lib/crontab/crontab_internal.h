@@ -8,6 +8,7 @@
 #include "lib/crontab/fields.h"
 #include "lib/crontab/packages.h"
 #include "lib/crontab/scan.h"
+#include "lib/crontab/syntax.h"
 
 /* A text with its NUL, so that a reader can point to it. */
 void cron_put_text(struct buffer *out, const char *text);
@@ -35,25 +36,8 @@ bool cron_login_follow(struct cron_login_state *state, struct bytes before, stru
 
 /* --- syntax.c --- */
 
-enum { CRON_DEBIAN_LINE_MAX = 998 }; /* of a command, and of the line of a variable */
-
-/* What cron sees in a line. */
-struct cron_syntax {
-    enum { CRON_SYNTAX_NOTHING, CRON_SYNTAX_VARIABLE, CRON_SYNTAX_ENTRY, CRON_SYNTAX_REFUSED } kind;
-    struct buffer text;        /* the line */
-    struct buffer name, value; /* VARIABLE */
-    struct cron_fields fields; /* ENTRY, as all below */
-    struct buffer written, user;
-    const char *command; /* in `text`; with its "%" */
-    enum cron_obstacle obstacle;
-    bool mails_only_failures; /* see cron_emulation_apply */
-};
-/* `system` NULL: the line is of a file with settings. `owner`: of the crontab; NULL: the line names its user. False:
- * out of memory. Deinit *ret in any case. */
-must_use bool cron_syntax_read(const struct cron_system *system, const char *owner, struct bytes line,
-                               struct cron_syntax *ret);
-void cron_syntax_deinit(struct cron_syntax *syntax);
 enum cron_obstacle cron_syntax_judge_fields(const struct cron_fields *fields); /* NEVER, SIZE or NONE */
+bool cron_syntax_is_utf8(const struct cron_syntax *syntax);                    /* apart from a comment at its end */
 /* The line at *at without its newline; moves *at behind that. False at the end. */
 bool cron_next_line(struct bytes text, size_t *at, struct bytes *ret);
 
@@ -61,6 +45,25 @@ static inline const char *cron_text_of(const struct buffer *buffer)
 {
     return buffer->size > 0 ? buffer->data : "";
 }
+
+/* --- dialects.c --- */
+
+/* Corrects what cron's rules have made of the schedule at `line`, for any dialect but MACHINE. INVALID sets `error`. */
+must_use enum status cron_dialect_read_schedule(const char *line, struct cron_syntax *syntax);
+
+/* --- remarks.c: both functions append warnings, each after a newline --- */
+
+void cron_remark_on_variable(const char *name, const char *value, struct buffer *out);
+void cron_remark_on_entry(const struct cron_syntax *syntax, struct buffer *out);
+
+/* --- table.c --- */
+
+/* As cron_table_read, but it masks nothing, and it also visits comments and variables. Those have no entry. */
+must_use enum status cron_table_read_plain(enum cron_dialect dialect, const struct cron_system *system,
+                                           const char *owner, struct bytes text,
+                                           bool (*visit)(void *arg, const struct cron_line *line), void *arg);
+const struct cron_syntax *cron_line_syntax(const struct cron_line *line); /* only during the call of the visitor */
+bool cron_zone_is_known(const char *name);
 
 /* --- paths.c --- */
 

@@ -74,7 +74,7 @@ static void add_file(const char *root, const char *path, struct buffer *environm
     const bool is_read = cron_file_read(root, path, &file, &ignored) == STATUS_OK;
     for (size_t at = 0; is_read && cron_next_line(buffer_bytes(&file.text), &at, &line);) {
         struct cron_syntax syntax;
-        if (cron_syntax_read(NULL, NULL, line, &syntax) && syntax.kind == CRON_SYNTAX_VARIABLE) {
+        if (cron_syntax_read(CRON_DIALECT_MACHINE, NULL, NULL, line, &syntax) && syntax.kind == CRON_SYNTAX_VARIABLE) {
             buffer_appendf(environment, "%s=", cron_text_of(&syntax.name));
             cron_put_text(environment, cron_text_of(&syntax.value));
         }

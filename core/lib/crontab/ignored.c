@@ -64,7 +64,7 @@ static enum cron_obstacle judge_lines(const struct cron_system *system, const ch
     struct bytes line;
     for (size_t at = 0; obstacle == CRON_OBSTACLE_NONE && cron_next_line(text, &at, &line);) {
         struct cron_syntax syntax;
-        const bool is_read = cron_syntax_read(system, owner, line, &syntax);
+        const bool is_read = cron_syntax_read(CRON_DIALECT_MACHINE, system, owner, line, &syntax);
         number++;
         if (!is_read || syntax.kind != CRON_SYNTAX_NOTHING)
             obstacle = !is_read || ++count > DEBIAN_LINES_MAX ? CRON_OBSTACLE_FILE_SYNTAX

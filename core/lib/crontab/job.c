@@ -2,11 +2,12 @@
 
 #include <stdio.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/encoding.h"
-#include "lib/base/json.h"
 #include "lib/base/secret_reference.h"
 #include "lib/crontab/frozen/command_name.h"
 #include "lib/crontab/crontab_internal.h"
+#include "lib/shell/guard_script.h"
 
 enum { WORDS_MAX = 48, SUFFIX_SIZE = 6 };
 
@@ -42,18 +43,23 @@ void cron_line_name(const struct cron_entry *entry, const struct id *id, char ou
     make_name(command_work_name, entry, id, out);
 }
 
-/* Cron has no references, so text that looks like one must stay literal. `key` NULL: an element of an array. */
-static void write_literal(struct json_writer *w, const char *key, const char *text)
+/* --- the work --- */
+
+cJSON *shell_literal(const char *text)
 {
-    struct buffer escaped;
-    buffer_init(&escaped, 2 * CRON_ENTRY_SIZE_MAX);
+    auto_buffer struct buffer escaped = {.limit = 2 * strlen(text) + 1};
     secret_text_escape(&escaped, text);
-    if (key != NULL)
-        json_key(w, key);
-    json_string(w, cron_text_of(&escaped));
-    if (escaped.failed != STATUS_OK)
-        w->out->failed = escaped.failed;
-    buffer_deinit(&escaped);
+    return escaped.failed == STATUS_OK ? cJSON_CreateString(cron_text_of(&escaped)) : NULL;
+}
+
+/* Cron has no references, so text that looks like one must stay literal. */
+static bool add_literal(cJSON *object, const char *name, const char *text)
+{
+    cJSON *literal = shell_literal(text);
+    if (cJSON_AddItemToObject(object, name, literal))
+        return true;
+    cJSON_Delete(literal);
+    return false;
 }
 
 bool cron_command_is_plain(const char *script)
@@ -62,84 +68,146 @@ bool cron_command_is_plain(const char *script)
            script[strspn(script, " \t\n")] != '\0';
 }
 
-static void write_command(struct json_writer *w, const struct cron_entry *entry)
+bool shell_add_command(cJSON *job, const char *script)
+{
+    if (!add_literal(job, "command", script))
+        return false;
+    return cJSON_AddFalseToObject(job, "strict") != NULL;
+}
+
+bool shell_add_script(cJSON *job, const char *shell, const char *script)
+{
+    if (strcmp(shell, "/bin/sh") == 0 && cron_command_is_plain(script))
+        return shell_add_command(job, script);
+    cJSON *argv =
+        cJSON_AddStringToObject(job, "executor", "shell") != NULL ? cJSON_AddArrayToObject(job, "argv") : NULL;
+    return argv != NULL && cJSON_AddItemToArray(argv, shell_literal(shell)) &&
+           cJSON_AddItemToArray(argv, shell_literal("-c")) && cJSON_AddItemToArray(argv, shell_literal(script));
+}
+
+static bool add_environment(cJSON *job, const struct cron_entry *entry)
+{
+    cJSON *env = cJSON_AddObjectToObject(job, "env");
+    bool is_whole = env != NULL;
+    for (const char *one = NULL; is_whole && (one = cron_entry_next_variable(entry, one)) != NULL;) {
+        const size_t size = strcspn(one, "=");
+        auto_free char *name = strndup(one, size);
+        is_whole = add_literal(env, name, one + size + 1);
+    }
+    return is_whole;
+}
+
+/* --- the settings --- */
+
+/* Which lines with a guard, such as `flock -n`, get `observe_guards`. */
+enum guards { GUARDS_NONE, GUARDS_WITH_NOTICES, GUARDS_ALL };
+
+/* In each way, as under cron, runs may overlap and have no time limit. A run that stops its machine is not repeated. */
+static const struct policy {
+    const char *missed_runs, *window, *failover; /* NULL: the job lacks the field */
+    enum guards guards;
+    bool has_one_attempt, is_on_hosts, is_autonomous;
+} policies[] = {
+    /* Crontabs express order by time, so a line may be late only by as much as a restart takes. It may act on its
+     * machine, so it stays there. */
+    [CRON_WAY_IMPORTED] = {"execute_one", "1m", "never", GUARDS_WITH_NOTICES},
+    /* The window covers the restart of a container. */
+    [CRON_WAY_CONTAINER] = {"execute_one", "5m", NULL, GUARDS_ALL, .has_one_attempt = true},
+    [CRON_WAY_ADOPTED] = {"ignore", .has_one_attempt = true, .is_on_hosts = true, .is_autonomous = true},
+    /* As an agent does after a stop, it runs the due times of five minutes late, and counts older ones as missed. */
+    [CRON_WAY_ONCE] = {"execute_all", "5m", .has_one_attempt = true, .is_on_hosts = true},
+};
+
+/* Replaces a field by this text, or removes it for NULL. */
+static bool set_text(cJSON *job, const char *name, const char *text)
+{
+    cJSON_DeleteItemFromObjectCaseSensitive(job, name);
+    return text == NULL || cJSON_AddStringToObject(job, name, text) != NULL;
+}
+
+/* The same for JSON. */
+static bool set_json(cJSON *job, const char *name, const char *json)
+{
+    cJSON_DeleteItemFromObjectCaseSensitive(job, name);
+    return json == NULL || cJSON_AddItemToObjectCS(job, name, cJSON_Parse(json));
+}
+
+static bool set_policy(cJSON *job, const struct policy *policy)
+{
+    const char *hosts = policy->is_autonomous ? "{\"hosts\":[\"*\"],\"all\":true}" : "{\"hosts\":[\"*\"]}";
+    bool is_whole = set_text(job, "timeout", "365d");
+    is_whole &= set_text(job, "concurrency", "allow");
+    is_whole &= set_text(job, "missed_run_policy", policy->missed_runs);
+    is_whole &= set_text(job, "catchup_window", policy->window);
+    is_whole &= set_text(job, "on_node_loss", "fail");
+    is_whole &= set_text(job, "failover_after", policy->failover);
+    is_whole &= set_json(job, "retry_policy", policy->has_one_attempt ? "{\"max_attempts\":1}" : NULL);
+    is_whole &= set_json(job, "autonomous", policy->is_autonomous ? "true" : NULL);
+    is_whole &= set_json(job, "placement", policy->is_on_hosts ? hosts : NULL);
+    return is_whole;
+}
+
+static bool observes_guards(const struct policy *policy, const char *shell, const char *command)
+{
+    if (policy->guards == GUARDS_NONE || !cron_command_is_guarded(command))
+        return false;
+    return policy->guards == GUARDS_ALL || guard_script_has_notices(command, shell);
+}
+
+/* --- the job --- */
+
+/* Returns the job, or frees it if a part is missing. */
+static cJSON *whole_or_null(cJSON *job, bool is_whole)
+{
+    if (is_whole)
+        return job;
+    cJSON_Delete(job);
+    return NULL;
+}
+
+cJSON *cron_job_build(enum cron_way way, const struct cron_entry *entry, const char *cwd)
 {
     const char *shell = cron_entry_variable(entry, "SHELL");
-    shell = shell != NULL ? shell : "/bin/sh";
-    if (strcmp(shell, "/bin/sh") == 0 && cron_command_is_plain(entry->command)) {
-        write_literal(w, "command", entry->command);
-        json_member_bool(w, "strict", false);
-        return;
-    }
-    json_member_string(w, "executor", "shell");
-    json_key(w, "argv");
-    json_array_begin(w);
-    write_literal(w, NULL, shell);
-    json_string(w, "-c");
-    write_literal(w, NULL, entry->command);
-    json_array_end(w);
-}
+    if (shell == NULL || shell[0] == '\0')
+        shell = "/bin/sh";
 
-static void write_environment(struct json_writer *w, const struct cron_entry *entry, const char *home)
-{
-    struct buffer name;
-    buffer_init(&name, CRON_ENTRY_SIZE_MAX);
-    if (home != NULL)
-        write_literal(w, "cwd", home);
-    json_key(w, "env");
-    json_object_begin(w);
-    for (const char *one = NULL; (one = cron_entry_next_variable(entry, one)) != NULL; buffer_clear(&name)) {
-        const size_t size = strcspn(one, "=");
-        buffer_append(&name, one, size);
-        write_literal(w, cron_text_of(&name), one + size + 1);
-    }
-    json_object_end(w);
-    buffer_deinit(&name);
-}
+    cJSON *job = cJSON_CreateObject();
+    if (job == NULL)
+        return NULL;
 
-void cron_job_write_work(struct json_writer *w, const struct cron_entry *entry, const char *cwd)
-{
-    write_command(w, entry);
-    if (*entry->input != '\0')
-        write_literal(w, "stdin", entry->input);
-    write_environment(w, entry, cwd);
+    bool is_whole = set_text(job, "schedule", entry->schedules[0]);
+    is_whole &= set_text(job, "timezone", entry->zone);
+    is_whole &= set_text(job, "day_match", entry->vixie ? "vixie" : NULL);
+    if (entry->user[0] != '\0')
+        is_whole &= add_literal(job, "user", entry->user);
+
+    is_whole &= shell_add_script(job, shell, entry->command);
+    if (entry->input[0] != '\0')
+        is_whole &= add_literal(job, "stdin", entry->input);
+    if (observes_guards(&policies[way], shell, entry->command))
+        is_whole &= set_json(job, "observe_guards", "true");
+    if (cwd != NULL)
+        is_whole &= add_literal(job, "cwd", cwd);
+    is_whole &= add_environment(job, entry);
+
+    is_whole &= set_policy(job, &policies[way]);
+    return whole_or_null(job, is_whole);
 }
 
 cJSON *cron_job_document(const struct cron_entry *entry, const struct id *id, const char *name)
 {
-    /* Cron lets runs overlap, has no timeout, and neither catches up nor retries. */
-    static const char manners[] = ",\"timeout\":\"365d\",\"concurrency\":\"allow\",\"missed_run_policy\":\"ignore\","
-                                  "\"on_node_loss\":\"fail\",\"retry_policy\":{\"max_attempts\":1},"
-                                  "\"autonomous\":true,\"placement\":{\"hosts\":[\"*\"],\"all\":true}";
     if (entry->kind != CRON_KIND_CRONTAB || entry->schedule_count != 1)
         return NULL;
+
     char text[ID_TEXT_SIZE];
-    struct buffer out;
-    buffer_init(&out, JOB_DOCUMENT_MAX);
-    struct json_writer w = json_writer_on(&out);
     id_format(CRON_ENTRY_PREFIX, id, text);
-    json_object_begin(&w);
-    json_member_string(&w, "name", name);
-    json_member_string(&w, "cron_entry", text);
-    json_member_string(&w, "schedule", entry->schedules[0]);
-    json_member_string(&w, "timezone", entry->zone);
-    if (entry->vixie)
-        json_member_string(&w, "day_match", "vixie");
-    write_literal(&w, "user", entry->user);
-    cron_job_write_work(&w, entry, cron_entry_variable(entry, "HOME"));
-    buffer_append_string(&out, manners);
-    json_object_end(&w);
-    cJSON *document = out.failed == STATUS_OK ? cJSON_ParseWithLength(out.data, out.size) : NULL;
-    buffer_deinit(&out);
-    return document;
+    cJSON *job = cron_job_build(CRON_WAY_ADOPTED, entry, cron_entry_variable(entry, "HOME"));
+    bool is_whole = set_text(job, "name", name);
+    is_whole &= set_text(job, "cron_entry", text);
+    return whole_or_null(job, is_whole);
 }
 
-/* As an agent does after a stop, it runs the due times of five minutes late, and counts older ones as missed. */
 bool cron_job_make_once(cJSON *document)
 {
-    cJSON_DeleteItemFromObjectCaseSensitive(document, "autonomous");
-    cJSON_DeleteItemFromObjectCaseSensitive(cJSON_GetObjectItemCaseSensitive(document, "placement"), "all");
-    cJSON_DeleteItemFromObjectCaseSensitive(document, "missed_run_policy");
-    return cJSON_AddStringToObject(document, "missed_run_policy", "execute_all") != NULL &&
-           cJSON_AddStringToObject(document, "catchup_window", "5m") != NULL;
+    return set_policy(document, &policies[CRON_WAY_ONCE]);
 }

@@ -77,31 +77,14 @@ static const char *skip_word(const char *at)
 
 /* No line of cron can have a delay and a name at these places, because they are neither a day of the month nor a
  * command. */
-static bool is_of_anacron(const char *line)
+bool crontab_is_of_anacron(const char *line)
 {
     static const char digits[] = "0123456789";
+    line = skip_space(line);
     const char *delay = skip_word(line), *name = skip_word(delay);
     bool period = *line == '@' || is_space(line[strspn(line, digits)]);
     bool letter = (*name >= 'a' && *name <= 'z') || (*name >= 'A' && *name <= 'Z');
     return period && *delay != '\0' && is_space(delay[strspn(delay, digits)]) && letter && *skip_word(name) != '\0';
-}
-
-bool crontab_is_anacrontab(const char *text, const char *end)
-{
-    bool any = false;
-    for (const char *line = text; line < end; line += strlen(line) + 1) {
-        const char *at = skip_space(line);
-        struct buffer name, value;
-        buffer_init(&name, 1 << 20);
-        buffer_init(&value, 1 << 20);
-        bool entry = *at != '\0' && *at != '#' && !crontab_take_variable(at, &name, &value);
-        buffer_deinit(&name);
-        buffer_deinit(&value);
-        if (entry && !is_of_anacron(at))
-            return false;
-        any = any || entry;
-    }
-    return any;
 }
 
 bool crontab_is_quiet(const char *line)
@@ -148,17 +131,14 @@ static void append_input(const char *at, struct buffer *input)
         buffer_append_char(input, '\n');
 }
 
-bool crontab_split_command(const char *text, bool is_cronie, struct buffer *command, struct buffer *input,
-                           bool *ret_backslashes)
+bool crontab_split_command(const char *text, bool is_cronie, struct buffer *command, struct buffer *input)
 {
-    *ret_backslashes = false;
     for (const char *at = text; *at != '\0'; at++) {
         if (*at == '%') {
             append_input(at + 1, input);
             return true;
         }
         if (*at == '\\' && (at[1] == '%' || at[1] == '\\')) {
-            *ret_backslashes = *ret_backslashes || at[1] == '\\';
             if (is_cronie && at[1] == '\\')
                 buffer_append_char(command, '\\');
             at++;

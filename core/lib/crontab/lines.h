@@ -14,9 +14,8 @@
  * Debian's cron then refuses the whole file. */
 bool crontab_take_variable(const char *line, struct buffer *name, struct buffer *value);
 
-/* True if the lines between `text` and `end`, each ended by a NUL, belong to anacron. "7 10 cron.weekly command" has a
- * period in days, a delay in minutes and a name. */
-bool crontab_is_anacrontab(const char *text, const char *end);
+/* True for a line such as "7 10 cron.weekly command", which has a period in days, a delay in minutes and a name. */
+bool crontab_is_of_anacron(const char *line);
 
 /* True for "-0 5 * * * x": cronie allows a sign before an entry. */
 bool crontab_is_quiet(const char *line);
@@ -26,10 +25,8 @@ bool crontab_is_quiet(const char *line);
 bool crontab_replace_no_break_spaces(char *line, bool has_user);
 
 /* Splits a command at its first unescaped "%"; every further one is a newline of the standard input, and "\%" is "%".
- * True if there is one. Debian's cron also turns two backslashes in the command into one, and cronie keeps both;
- * *ret_backslashes is true if there are such. */
-bool crontab_split_command(const char *text, bool is_cronie, struct buffer *command, struct buffer *input,
-                           bool *ret_backslashes);
+ * True if there is one. Debian's cron also turns two backslashes in the command into one, and cronie keeps both. */
+bool crontab_split_command(const char *text, bool is_cronie, struct buffer *command, struct buffer *input);
 
 /* Replaces by "?" each byte that is not UTF-8 in the shell comment at the end of an entry, as in "@daily x # caf\xe9".
  * Returns whether the whole line is UTF-8 afterwards. `has_input`: a "%" ends the command, even inside the comment. */

@@ -100,7 +100,7 @@ static void scan_anacron(struct cron_scan *scan)
     for (size_t at = 0; is_read && !scan->writer.is_full && cron_next_line(buffer_bytes(&file.text), &at, &line);) {
         struct cron_syntax syntax;
         place.line++;
-        if (!cron_syntax_read(NULL, NULL, line, &syntax))
+        if (!cron_syntax_read(CRON_DIALECT_MACHINE, NULL, NULL, line, &syntax))
             scan->failed = true;
         else if (syntax.kind != CRON_SYNTAX_NOTHING && syntax.kind != CRON_SYNTAX_VARIABLE)
             take_anacron_line(scan, syntax.text.data, &place);

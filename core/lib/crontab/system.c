@@ -224,7 +224,7 @@ static void inherit_path(const char *own, struct cron_system *system)
     const bool is_read = cron_file_read(system->root, "/etc/environment", &file, &ignored) == STATUS_OK;
     for (size_t at = 0; is_read && cron_next_line(buffer_bytes(&file.text), &at, &line);) {
         struct cron_syntax syntax;
-        if (cron_syntax_read(NULL, NULL, line, &syntax) && syntax.kind == CRON_SYNTAX_VARIABLE &&
+        if (cron_syntax_read(CRON_DIALECT_MACHINE, NULL, NULL, line, &syntax) && syntax.kind == CRON_SYNTAX_VARIABLE &&
             strcmp(cron_text_of(&syntax.name), "PATH") == 0 && syntax.value.size < sizeof system->default_path)
             strcpy(system->default_path, cron_text_of(&syntax.value));
         cron_syntax_deinit(&syntax);

@@ -21,6 +21,8 @@ struct variable {
 
 struct table {
     const struct cron_system *system;
+    enum cron_dialect dialect;
+    bool is_plain;                                 /* see cron_table_read_plain */
     const struct cron_emulation *emulation;        /* NULL: the system is not emulated */
     struct variable variables[FILE_VARIABLES_MAX]; /* in the order of the names */
     uint32_t count;
@@ -73,7 +75,7 @@ static void set_variable(struct table *table, const char *name, const char *valu
     *slot = (struct variable){strcpy(text, name), strcpy(text + name_size, value), is_cut};
 }
 
-static bool is_known_zone(const char *name)
+bool cron_zone_is_known(const char *name)
 {
     struct buffer data;
     struct error ignored;
@@ -102,8 +104,9 @@ static enum cron_obstacle judge_variable(struct table *table, const struct varia
         return CRON_OBSTACLE_VARIABLE;
     if (is_cronie && strcmp(name, "RANDOM_DELAY") == 0)
         table->has_random_delay = value[strspn(value, "0")] != '\0';
-    if (is_cronie && strcmp(name, "CRON_TZ") == 0 && *value != '\0')
-        table->zone = is_known_zone(value) ? value : "";
+    const bool has_own_zones = is_cronie || table->dialect == CRON_DIALECT_LENIENT;
+    if (has_own_zones && strcmp(name, "CRON_TZ") == 0 && *value != '\0')
+        table->zone = cron_zone_is_known(value) ? value : "";
     return CRON_OBSTACLE_NONE;
 }
 
@@ -123,7 +126,10 @@ static void settle_variables(struct table *table)
             break;
         }
         buffer_clear(&table->masked);
-        cron_mask_variable(&table->masks, variable->name, variable->value, &table->masked);
+        if (table->is_plain)
+            buffer_append_string(&table->masked, variable->value);
+        else
+            cron_mask_variable(&table->masks, variable->name, variable->value, &table->masked);
         table->failed |= table->masked.failed != STATUS_OK;
         cron_append_utf8(&table->environment, variable->name, strlen(variable->name));
         buffer_append_char(&table->environment, '=');
@@ -152,6 +158,9 @@ static const char *shown(const struct buffer *text, size_t max, struct buffer *o
 
 static const char *masked(struct table *table, const struct buffer *raw, struct buffer *out)
 {
+    if (table->is_plain)
+        return shown(raw, TEXT_MAX, out);
+
     buffer_clear(&table->masked);
     if (raw == &table->raw_input)
         cron_mask_input(&table->masks, cron_text_of(&table->raw_command), cron_text_of(raw), &table->masked);
@@ -170,14 +179,12 @@ static size_t shown_of_user(const char *user)
 
 static struct cron_entry make_entry(struct table *table, const struct cron_syntax *syntax)
 {
-    bool ignored;
     table->masks.values.size = table->masks_size;
     table->masks.numbered = table->masks_numbered;
     buffer_clear(&table->raw_command);
     buffer_clear(&table->raw_input);
     if (strlen(syntax->command) <= CRON_ENTRY_SIZE_MAX)
-        (void)crontab_split_command(syntax->command, table->system->flavour == CRON_FLAVOUR_CRONIE, &table->raw_command,
-                                    &table->raw_input, &ignored);
+        (void)cron_syntax_split(syntax, &table->raw_command, &table->raw_input);
     struct cron_entry entry = {
         .kind = CRON_KIND_CRONTAB,
         .flavour = table->system->flavour,
@@ -194,23 +201,13 @@ static struct cron_entry make_entry(struct table *table, const struct cron_synta
     return entry;
 }
 
-/* Whether the entry is UTF-8, apart from a comment at its end. */
-static bool is_utf8(const struct cron_syntax *syntax)
-{
-    if (utf8_valid(syntax->text.data, syntax->text.size, NULL))
-        return true;
-
-    auto_free char *copy = strdup(syntax->text.data);
-    return copy != NULL && crontab_clean_comment(copy, true);
-}
-
 static enum cron_obstacle judge_entry(const struct table *table, const struct cron_syntax *syntax)
 {
     if (syntax->obstacle != CRON_OBSTACLE_NONE)
         return syntax->obstacle;
     if (strlen(syntax->command) > CRON_ENTRY_SIZE_MAX || syntax->user.size > CRON_USER_MAX)
         return CRON_OBSTACLE_SIZE;
-    if (!is_utf8(syntax) || !utf8_valid(cron_text_of(&syntax->user), syntax->user.size, NULL))
+    if (!cron_syntax_is_utf8(syntax) || !utf8_valid(cron_text_of(&syntax->user), syntax->user.size, NULL))
         return CRON_OBSTACLE_BYTES;
     if (*syntax->command == '-')
         return CRON_OBSTACLE_OPTION;
@@ -240,7 +237,8 @@ static void fill_line(struct table *table, const struct cron_syntax *syntax, str
 {
     if (!table->is_settled || table->spent > SPENT_MAX)
         settle_variables(table);
-    table->spent += table->variables_size;
+    if (table->dialect == CRON_DIALECT_MACHINE) /* The other callers limit their jobs. */
+        table->spent += table->variables_size;
     line->entry = make_entry(table, syntax);
     line->obstacle = judge_entry(table, syntax);
     line->masks = &table->masks;
@@ -260,6 +258,11 @@ struct cron_old_reading {
     struct cron_emulation emulation;
     struct table brief; /* has only the variables of the mail; see fill_brief_line */
 };
+
+const struct cron_syntax *cron_line_syntax(const struct cron_line *line)
+{
+    return line->old->syntax;
+}
 
 struct cron_line cron_line_with_old_masks(const struct cron_line *line)
 {
@@ -285,9 +288,7 @@ bool cron_line_write_script(const struct cron_line *line, struct buffer *out)
 
     auto_buffer struct buffer command = {.limit = TEXT_MAX};
     auto_buffer struct buffer input = {.limit = TEXT_MAX};
-    bool ignored;
-    (void)crontab_split_command(syntax->command, line->entry.flavour == CRON_FLAVOUR_CRONIE, &command, &input,
-                                &ignored);
+    (void)cron_syntax_split(syntax, &command, &input);
     if (command.failed != STATUS_OK || input.failed != STATUS_OK)
         return false;
 
@@ -328,7 +329,7 @@ static bool take_line(struct table *table, const struct cron_syntax *syntax, boo
     line->old->syntax = syntax;
     line->is_refused = syntax->kind == CRON_SYNTAX_REFUSED && !is_marked;
     if (syntax->kind != CRON_SYNTAX_ENTRY)
-        return line->is_refused;
+        return line->is_refused || table->is_plain;
     fill_line(table, syntax, line);
     const bool is_too_large = line->obstacle == CRON_OBSTACLE_SIZE || table->obstacle == CRON_OBSTACLE_SIZE;
     if (is_emulated && is_too_large)
@@ -350,7 +351,7 @@ static void read_lines(struct table *table, struct cron_old_reading *old, const 
         struct cron_syntax syntax;
         if (cron_marker_parse(bytes, &line.job))
             bytes = (struct bytes){(const char *)bytes.data + CRON_MARKER_SIZE, bytes.size - CRON_MARKER_SIZE};
-        const bool is_read = cron_syntax_read(table->system, owner, bytes, &syntax);
+        const bool is_read = cron_syntax_read(table->dialect, table->system, owner, bytes, &syntax);
         const bool is_emulated = table->emulation != NULL && id_is_zero(&line.job);
         if (is_read && is_emulated)
             cron_emulation_apply(&old->emulation, &syntax);
@@ -370,7 +371,7 @@ static void read_lines(struct table *table, struct cron_old_reading *old, const 
 
 static void table_init(struct table *table, const struct cron_system *system)
 {
-    *table = (struct table){.system = system};
+    *table = (struct table){.system = system, .dialect = CRON_DIALECT_MACHINE};
     struct buffer *const texts[] = TEXTS_OF(table);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         buffer_init(texts[i], TEXT_MAX);
@@ -388,23 +389,41 @@ static void table_deinit(struct table *table)
     cron_masks_deinit(&table->masks);
 }
 
-enum status cron_table_read(const struct cron_system *system, const char *path, struct bytes text,
-                            bool (*visit)(void *arg, const struct cron_line *line), void *arg)
+/* Deinits the table. */
+static enum status read_table(struct table *table, const char *owner, struct bytes text,
+                              bool (*visit)(void *arg, const struct cron_line *line), void *arg)
 {
-    struct table table;
+    const struct cron_system *system = table->system;
     struct cron_old_reading old;
-    table_init(&table, system);
     table_init(&old.table, system);
     old.table.masks.is_old = true;
     table_init(&old.brief, system);
     cron_emulation_init(&old.emulation, system);
     if (system->is_emulated)
-        table.emulation = old.brief.emulation = &old.emulation;
-    read_lines(&table, &old, cron_path_owner(path), text, visit, arg);
-    table_deinit(&table);
+        table->emulation = old.brief.emulation = &old.emulation;
+    read_lines(table, &old, owner, text, visit, arg);
+    table_deinit(table);
     table_deinit(&old.table);
     table_deinit(&old.brief);
     cron_emulation_deinit(&old.emulation);
-    table.failed |= old.brief.failed;
-    return table.failed || old.table.failed ? STATUS_NO_MEMORY : STATUS_OK;
+    table->failed |= old.brief.failed;
+    return table->failed || old.table.failed ? STATUS_NO_MEMORY : STATUS_OK;
+}
+
+enum status cron_table_read(const struct cron_system *system, const char *path, struct bytes text,
+                            bool (*visit)(void *arg, const struct cron_line *line), void *arg)
+{
+    struct table table;
+    table_init(&table, system);
+    return read_table(&table, cron_path_owner(path), text, visit, arg);
+}
+
+enum status cron_table_read_plain(enum cron_dialect dialect, const struct cron_system *system, const char *owner,
+                                  struct bytes text, bool (*visit)(void *arg, const struct cron_line *line), void *arg)
+{
+    struct table table;
+    table_init(&table, system);
+    table.dialect = dialect;
+    table.is_plain = true;
+    return read_table(&table, owner, text, visit, arg);
 }

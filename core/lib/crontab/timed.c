@@ -10,7 +10,6 @@ struct timed {
     struct cron_scan scan; /* its notes name what was not read */
     struct cron_timed_reading *reading;
     struct cron_timed_line present;
-    const char *text;
     bool has_skipped;              /* in the present file */
     char known[CRON_USER_MAX + 1]; /* the last user that was found */
     struct error *err;
@@ -55,9 +54,8 @@ static bool take_line(void *arg, const struct cron_line *line)
         can_run = cron_line_write_script(line, &script);
     if (can_run) {
         timed->present.script = buffer_bytes(&script);
-        const char *text = timed->text + line->begin;
         timed->present.line = line;
-        timed->present.is_quiet = text[strspn(text, " \t")] == '-';
+        timed->present.is_quiet = cron_line_syntax(line)->is_quiet;
         timed->reading->visit(timed->reading->arg, &timed->present);
     } else if (timed->status == STATUS_OK) {
         timed->status = error_set(timed->err, STATUS_INVALID, "%.100s:%u: %s", timed->present.path, line->number,
@@ -95,10 +93,9 @@ static void read_crontab(struct timed *timed, const char *path)
 {
     struct cron_file file;
     if (cron_scan_read_crontab(&timed->scan, path, &file)) {
-        timed->text = cron_text_of(&file.text);
         timed->has_skipped = false;
         timed->present.path = path;
-        timed->present.file_stamp = hash64(hash64(0, path, strlen(path)), timed->text, file.text.size);
+        timed->present.file_stamp = hash64(hash64(0, path, strlen(path)), cron_text_of(&file.text), file.text.size);
         if (is_loaded(timed, path, &file))
             timed->scan.failed |=
                 cron_table_read(&timed->scan.system, path, buffer_bytes(&file.text), take_line, timed) != STATUS_OK;

@@ -12,7 +12,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/scalar.h"
-#include "lib/crontab/reader/timing.h"
+#include "lib/crontab/syntax.h"
 #include "lib/shell/command_uses.h"
 #include "model/files/json.h"
 #include "model/ofelia/ini.h"
@@ -303,10 +303,10 @@ static bool looks_like_crontab(struct bytes text)
         if (is_skipped)
             continue;
 
-        struct cron_timing timing;
-        struct error ignored;
-        const enum status status = cron_timing_read(line, CRON_DIALECT_CRON, &timing, &ignored);
-        return status == STATUS_OK || *line == '@'; /* No YAML begins with @reboot or @every. */
+        auto_cron_syntax struct cron_syntax syntax;
+        if (!cron_syntax_read(CRON_DIALECT_CRON, NULL, "", (struct bytes){line, strlen(line)}, &syntax))
+            return false;
+        return syntax.kind == CRON_SYNTAX_ENTRY || *line == '@'; /* No YAML begins with @reboot or @every. */
     }
     return false;
 }

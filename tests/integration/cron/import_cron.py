@@ -78,7 +78,7 @@ class ImportCron(InstalledCase):
         self.assertEqual(self.shell("chronosctl notifier list -o name; chronos-setup allow-user 2>/dev/null"), "")
 
     def test_lines_that_stay(self):
-        files = {"boot": "@reboot root true\n", "zone": "CRON_TZ=Asia/Tokyo\n@daily root true\n", "cut": "@daily root true", "old.bak": "@daily root true\n",
+        files = {"boot": "@reboot root true\n", "masked": "A=********\n@daily root true\n", "cut": "@daily root true", "old.bak": "@daily root true\n",
                  "typo": "@daily root true\n61 * * * * root true\n", "daemon": "@daily chronos true\n", "jobs": "@daily chronos-jobs true\n",
                  "missing": "@daily root /srv/missing\n", "crlf": "@daily root true\r\n"}
         for name, text in files.items():

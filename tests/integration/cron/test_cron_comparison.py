@@ -160,7 +160,7 @@ class Comparison(CtlCase):
 
     def check_advice(self, node, config, before):
         saved = node.post("/api/v1/jobs?dry_run=true", {"name": "a", "schedule": RARE, "executor": "shell", "config": config,
-                                                        "timeout": "365d", "on_node_loss": "fail"}).json  # as a line, which is never refused
+                                                        "tags": {"crontab-line": "1"}, "on_node_loss": "fail"}).json  # as a line, which is never refused
         found = [one for one in saved.get("warning_details", []) if one.get("advice") and one["code"] != "env_not_expanded"]
         for advice in (one for one in found if one.get("fix")):
             corrected = follow(config, advice)

@@ -75,6 +75,22 @@ class ImportedCrontabs(InstalledCase):
         self.assertEqual(self.check(), {})
         self.shell(f"{UNDO}; cmp /root/before /etc/cron.d/shop")
 
+    def test_lines_keep_the_meaning_of_this_cron(self):
+        files = {"zone": "CRON_TZ=Asia/Tokyo\n0 0 1 1 * root date\n", "user": "0 0 1 1 * root echo /srv/$USER/$UNSET\n", "mistake": "0 0 1 1 * root uname 2>1\n",
+                 "masked": "A=********\n0 0 1 1 * root true\n", "crlf": "0 0 1 1 * root true\r\n"}
+        self.shell("rm -f /etc/cron.d/*")
+        for name, text in files.items():
+            self.node.path(f"/etc/cron.d/{name}").write_bytes(text.encode())
+        self.shell(f"chronos-setup allow-user root; {IMPORT}")
+        jobs = {job["name"]: job for job in self.node.ask("job list")["jobs"]}
+        self.assertEqual(self.shell("cd /etc/cron.d; grep -l ^#moved *").split(), ["mistake", "user", "zone"])
+        self.assertNotEqual(jobs["date"]["timezone"], "Asia/Tokyo")
+        self.assertNotIn("ignore_advice", jobs["uname"])
+        self.assertIn("/srv//\n", self.shell("chronosctl run output $(chronosctl job trigger echo --wait -o name)"))
+        self.assertEqual(self.check(), {})
+        self.shell(UNDO)
+        self.assertEqual({name: self.node.path(f"/etc/cron.d/{name}").read_bytes().decode() for name in files}, files)
+
     def mails(self, words):
         """The call of sendmail, the sender and the recipients of each mail with these words."""
         texts = (path.read_text().split("\n", 1) for path in self.node.path("/srv/mail").glob("[0-9]*"))
@@ -150,6 +166,7 @@ class ImportedCrontabs(InstalledCase):
         self.dismiss(problem)
         self.assertNotIn("TARGET", self.shell(f"echo '0 0 1 1 * root uname' >>/etc/cron.d/new; {IMPORT}"))
         self.assertEqual((self.shell("grep -c ^#moved /etc/cron.d/new"), self.check()), ("3\n", {}))
+        self.assertNotRegex(self.shell("cat /var/lib/chronos-import/crontabs.json"), r'("\w{16}":true),[^}]*\1|("\w{16}":true),\2')
 
         edit("/nproc/s/^#moved:[^ ]* 0/5/")
         advice = re.search("the command runs twice.*`(.*)`", self.shell(IMPORT))[1]

@@ -17,6 +17,7 @@ BOUNDS, JOB_BOUNDS = (2, 200_000_000), (5, 400_000_000)  # seconds, bytes
 MIGRATE_SIZE, JOBS_SIZE = (4 << 20) - 2000, (32 << 20) - 2000
 LINE = "* * * * * /bin/true\n"
 TOO_MANY, TOO_LONG, READ = "would have more than 1048576 values and keys", "would have more than 32 MiB", "cannot reach"
+NO_JOB = "the line or its variables are too long for a job"
 
 
 def times(text, count, between=""):
@@ -79,15 +80,15 @@ class Readers(unittest.TestCase):
         self.check(["migrate", "crontab", "--user", "root", "FILE"], {
             "variables in each job": (lambda: times("V#=x\n", 100) + LINE * 9999, TOO_MANY),
             "as many as fit": (lambda: times("V#=x\n", 38) + LINE * 10000, None),
-            "a large variable in each job": (lambda: "V=" + "x" * 100_000 + "\n" + LINE * 9999, TOO_LONG),
+            "a large variable in each job": (lambda: "V=" + "x" * 100_000 + "\n" + LINE * 9999, NO_JOB),
             "escapes in each job": (lambda: "V=" + "\x01" * 3000 + "\n" + LINE * 9999, TOO_LONG),
-            "many variables": (lambda: times("V#=x\n", 260_000) + LINE * 2, None),
-            "more of them": (lambda: times("V#=\n", 450_000) + LINE * 2, "more than 524288 values"),
+            "many variables": (lambda: times("V#=x\n", 260_000) + LINE * 2, NO_JOB),
+            "more of them": (lambda: times("V#=\n", 450_000) + LINE * 2, NO_JOB),
             "unknown time zones": (lambda: times("CRON_TZ=Europe/B#\n", 30_000) + LINE, None),
             "too many jobs": (lambda: fill("* * * * * a b\n"), "more than 10000 jobs"),
             "a long PATH": (lambda: "PATH=" + "/x:" * 600 + "\n" + "* * * * * daemon x\n" * 9999 + LINE, None),
             "many users": (lambda: "* * * * * root a\n" + times("* * * * * u# a ~\n", 9999), None),
-            "paths in one line": (lambda: "HOME=/" + "x" * 1_000_000 + "\nV=" + "=~" * 1_500_000 + "\n" + LINE, None),
+            "paths in one line": (lambda: "HOME=/" + "x" * 1_000_000 + "\nV=" + "=~" * 1_500_000 + "\n" + LINE, NO_JOB),
             "no crontab": (lambda: fill("x\n"), TOO_LONG),
             "too large": (lambda: "x" * (4 << 20) + "\n", "larger than 4 MiB")})
 

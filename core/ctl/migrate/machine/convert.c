@@ -1,10 +1,7 @@
-/* Decides for each line whether it moves, and makes its job. A line moves only if its job does exactly the same.
- *
- * Each crontab is converted as a whole, with its marked lines, so the jobs get the names that `migrate` gives them. */
+/* Decides for each line whether it moves. A line moves only if its job does exactly the same. */
 #include <stdio.h>
 
 #include "ctl/migrate/machine/machine.h"
-#include "ctl/migrate/migrate.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
@@ -19,68 +16,7 @@ struct conversion {
     cJSON *old_names; /* of renamed jobs; the index of their migration still points to them */
 };
 
-/* --- the jobs of a file --- */
-
-static void keep_warning(void *arg, unsigned line, const char *text)
-{
-    struct machine_crontab *crontab = arg;
-    if (line > 0 && line <= crontab->lines.count)
-        buffer_appendf(&crontab->plans[line - 1].remarks, "\n%s", text);
-}
-
-static enum status make_jobs(const struct machine *machine, struct machine_crontab *crontab, struct error *err)
-{
-    struct migration *migration = &crontab->migration;
-    TRY(migration_init(migration, crontab->label, err));
-    migration->on_warning = keep_warning;
-    migration->on_warning_arg = crontab;
-
-    __attribute__((cleanup(migrate_text_deinit))) struct migrate_text text = {.mark = false};
-    TRY(migrate_text_decode(crontab->plain.data, crontab->plain.size, crontab->path, MIGRATE_LINES, &text, err));
-
-    const struct crontab_options options = {
-        .format = cron_path_owner(crontab->path) != NULL ? CRONTAB_USER : CRONTAB_SYSTEM,
-        .path = crontab->path,
-        .timezone = machine->cron.zone[0] != '\0' ? machine->cron.zone : "UTC",
-        .lacks_locale = !migrate_machine_has_locale(),
-        .default_path = machine->cron.default_path,
-        .sets_up_mail = true,
-    };
-    migrate_crontab(migration, &text, &options);
-    if (migration->failed != STATUS_OK)
-        return error_set(err, migration->failed, "it is too large to convert at once");
-
-    for (const struct migrated_job *job = migration->jobs; job < migration->jobs + migration->count; job++)
-        if (job->line <= crontab->lines.count)
-            crontab->plans[job->line - 1].new_job = job->json;
-    return STATUS_OK;
-}
-
 /* --- a line --- */
-
-/* Returns why the job would differ from the line, or NULL. The text may be in `scratch`. */
-static const char *find_difference(const struct machine *machine, const struct moved_line *line,
-                                   const struct line_plan *plan, struct buffer *scratch)
-{
-    const char *remark = plan->remarks.size > 0 ? strstr(plan->remarks.data, MIGRATE_DISABLED) : NULL;
-    if (remark != NULL) {
-        remark += strlen(MIGRATE_DISABLED);
-        buffer_append(scratch, remark, strcspn(remark, "\n"));
-    }
-    if (scratch->size > 0)
-        return scratch->data;
-
-    const bool is_scheduled = plan->new_job != NULL && !json_has_string(plan->new_job, "schedule", "@manually");
-    if (!is_scheduled || cJSON_IsFalse(json_get(plan->new_job, "enabled")))
-        return "the line does not convert exactly; `chronosctl migrate crontab` says why";
-    if (!json_has_string(plan->new_job, "timezone", plan->zone))
-        return "this cron ignores the CRON_TZ above the line, but a job would use it";
-
-    const bool has_backslashes = memmem(line->text.data, line->text.size, "\\\\", 2) != NULL;
-    if (has_backslashes && machine->cron.flavour == CRON_FLAVOUR_CRONIE)
-        return "cronie keeps two backslashes in a row, but a job would get only one";
-    return NULL;
-}
 
 /* Cronie opens no session for root's lines in /etc. */
 static bool is_refused_by_pam(const struct conversion *conversion, const struct machine_crontab *crontab,
@@ -99,8 +35,7 @@ static bool is_refused_by_pam(const struct conversion *conversion, const struct 
 }
 
 /* Returns why cron keeps a line that has no job yet, or NULL. */
-static const char *find_reason_to_stay(const struct conversion *conversion, const struct moved_line *line,
-                                       const struct line_plan *plan, struct buffer *scratch)
+static const char *find_reason_to_stay(const struct conversion *conversion, const struct line_plan *plan)
 {
     if (plan->obstacle != NULL)
         return plan->obstacle;
@@ -108,7 +43,7 @@ static const char *find_reason_to_stay(const struct conversion *conversion, cons
         return "no job may run as the user of the daemon";
     if (strcmp(plan->user, "chronos-jobs") == 0 && !list_has(conversion->allowed, plan->user))
         return "allowing chronos-jobs would take all jobs without a user out of the sandbox";
-    return find_difference(conversion->machine, line, plan, scratch);
+    return NULL;
 }
 
 /* A second job would hide that the command runs twice. Returns that reason to stay in `scratch`, or NULL. */
@@ -117,7 +52,7 @@ static const char *find_former_job(const struct machine *machine, const struct l
     const cJSON *job;
     cJSON_ArrayForEach(job, json_get(machine->job_list, "jobs")) {
         const cJSON *config = json_get(job, "config");
-        const bool does_the_same = json_has_string(config, "command", json_get_text(plan->new_job, "command")) &&
+        const bool does_the_same = json_has_string(config, "command", json_get_text(plan->job, "command")) &&
                                    json_has_string(config, "user", plan->user);
         if (!does_the_same || !json_has_true(job, "enabled") || !job_has_lost_its_line(machine, job))
             continue;
@@ -172,6 +107,15 @@ static bool add_origin(const struct machine *machine, const struct machine_cront
     return cJSON_AddStringToObject(tags, LINE_TAG, key) != NULL;
 }
 
+/* Whether a node accepts the job's work as it is. */
+static bool fits_node(struct migration *migration, cJSON *json)
+{
+    struct migrated_job job = {.json = json, .comments.limit = MIGRATED_BYTES_MAX};
+    migration_fit(migration, &job, 0);
+    buffer_deinit(&job.comments);
+    return !job.is_unfinished;
+}
+
 /* False: out of memory. */
 static bool decide_line(struct conversion *conversion, struct machine_crontab *crontab, size_t index)
 {
@@ -179,7 +123,6 @@ static bool decide_line(struct conversion *conversion, struct machine_crontab *c
     struct line_plan *plan = &crontab->plans[index];
     const cJSON *stored = machine_job_of(conversion->machine, line);
     if (line->is_marked || !line->is_entry || stored != NULL) {
-        plan->new_job = NULL;
         if (line->is_marked || stored == NULL)
             return true;
 
@@ -191,23 +134,25 @@ static bool decide_line(struct conversion *conversion, struct machine_crontab *c
     }
 
     auto_buffer struct buffer scratch = {.limit = CELL_TEXT_MAX};
-    const char *reason = find_reason_to_stay(conversion, line, plan, &scratch);
+    const char *reason = find_reason_to_stay(conversion, plan);
     if (reason == NULL && is_refused_by_pam(conversion, crontab, plan->user))
         reason = "cron's PAM file refuses the user, so the line does not run, but a job would";
     if (reason == NULL)
         reason = find_former_job(conversion->machine, plan, &scratch);
+    if (reason == NULL && !add_origin(conversion->machine, crontab, line->key, plan->job))
+        return false;
+    if (reason == NULL && !fits_node(&crontab->migration, plan->job))
+        reason = "a job cannot have its command or one of its variables; `chronosctl migrate crontab` says why";
     if (reason != NULL) {
-        if (plan->new_job != NULL)
-            group_add(conversion->staying, reason, "%s (%s)", json_get_text(plan->new_job, "name"), crontab->label);
+        if (plan->job != NULL)
+            group_add(conversion->staying, reason, "%s (%s)", json_get_text(plan->job, "name"), crontab->label);
         else
             group_add(conversion->staying, reason, "%s:%zu", crontab->path, index + 1);
-        plan->new_job = NULL;
         return true;
     }
 
-    if (!choose_name(conversion, crontab, plan->new_job))
-        return false;
-    return add_origin(conversion->machine, crontab, line->key, plan->new_job);
+    plan->new_job = plan->job;
+    return choose_name(conversion, crontab, plan->new_job);
 }
 
 /* --- the files --- */
@@ -259,12 +204,10 @@ static int convert_crontab(struct conversion *conversion, struct machine_crontab
         return EXIT_CODE_OK;
     }
 
-    struct error err;
-    const enum status status = make_jobs(conversion->machine, crontab, &err);
-    if (status == STATUS_NO_MEMORY)
+    if (crontab->migration.failed == STATUS_NO_MEMORY)
         return complain_no_memory();
-    if (status != STATUS_OK) {
-        group_add(conversion->staying, err.message, "%s", crontab->label);
+    if (crontab->migration.failed != STATUS_OK) {
+        group_add(conversion->staying, "it is too large to convert at once", "%s", crontab->label);
         return EXIT_CODE_OK;
     }
 

@@ -1,15 +1,16 @@
-/* Reads the crontabs of this machine as its cron does, and writes them. */
+/* Reads the crontabs of this machine as its cron does, and writes them. Each crontab is converted as a whole, with its
+ * marked lines, so the jobs get the names that `migrate` gives them. */
 #include <glob.h>
 #include <stdio.h>
 
 #include "ctl/migrate/machine/comments.h"
 #include "ctl/migrate/machine/machine.h"
+#include "ctl/migrate/migrate.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "lib/base/system_clock.h"
 #include "lib/crontab/packages.h"
 #include "lib/crontab/replace.h"
-#include "lib/crontab/table.h"
 
 enum { PATHS_BYTES_MAX = 8 << 20, REMARKS_BYTES_MAX = 1 << 20 };
 
@@ -20,37 +21,44 @@ struct reading {
     struct machine_crontab *crontab;
 };
 
-static const char *find_obstacle(const struct cron_system *cron, const struct cron_line *line)
+static const char *find_obstacle(const struct cron_system *cron, const struct converted_line *line)
 {
+    if (line->entry == NULL)
+        return cron_note_text(CRON_NOTE_LINE);
     if (line->obstacle != CRON_OBSTACLE_NONE)
         return cron_obstacle_text(line->obstacle);
-    if (strcmp(line->entry.schedules[0], "@reboot") == 0)
+    if (line->syntax->fields.at_boot)
         return "only cron runs @reboot lines";
-    if (!cron_system_has_user(cron, line->entry.user, NULL))
+    if (!cron_system_has_user(cron, line->entry->user, NULL))
         return "this machine does not have the user";
-    return NULL;
+    return line->job == NULL ? "the line has no command, or is not UTF-8 text" : NULL;
 }
 
-static bool take_entry(void *arg, const struct cron_line *read)
+static bool take_line(void *arg, struct converted_line *read)
 {
     const struct reading *reading = arg;
-    struct moved_line *line = &reading->crontab->lines.all[read->number - 1];
-    struct line_plan *plan = &reading->crontab->plans[read->number - 1];
-    if (!id_is_zero(&read->job)) {
-        reading->machine->has_adopted_lines |= reading->crontab->obstacle != CRON_OBSTACLE_FILE_NAME;
+    struct machine_crontab *crontab = reading->crontab;
+    struct moved_line *line = &crontab->lines.all[read->number - 1];
+    struct line_plan *plan = &crontab->plans[read->number - 1];
+    buffer_append(&plan->remarks, read->remarks.data, read->remarks.size);
+    if (read->is_adopted) {
+        reading->machine->has_adopted_lines |= read->entry != NULL && crontab->obstacle != CRON_OBSTACLE_FILE_NAME;
         return true;
     }
 
-    line->is_entry = true;
-    if (read->is_refused) {
-        plan->obstacle = cron_note_text(CRON_NOTE_LINE);
+    line->is_entry = read->entry != NULL || read->syntax->kind == CRON_SYNTAX_REFUSED;
+    if (line->is_entry)
+        plan->obstacle = find_obstacle(&reading->machine->cron, read);
+    if (read->entry == NULL)
         return true;
-    }
 
-    line->variables = hash64(0, read->entry.environment.data, read->entry.environment.size);
-    (void)snprintf(plan->user, sizeof plan->user, "%s", read->entry.user);
-    (void)snprintf(plan->zone, sizeof plan->zone, "%s", read->entry.zone);
-    plan->obstacle = find_obstacle(&reading->machine->cron, read);
+    line->variables = hash64(0, read->entry->environment.data, read->entry->environment.size);
+    (void)snprintf(plan->user, sizeof plan->user, "%s", read->entry->user);
+
+    /* A line that stays with cron has a job too, because the screen shows its name. */
+    const struct migrated_job *job = read->job != NULL ? migration_add_line(&crontab->migration, read) : NULL;
+    if (job != NULL)
+        plan->job = job->json;
     return true;
 }
 
@@ -66,9 +74,13 @@ static enum status read_lines(struct machine *machine, struct machine_crontab *c
     for (size_t i = 0; i < crontab->lines.count; i++)
         buffer_init(&crontab->plans[i].remarks, REMARKS_BYTES_MAX);
 
-    struct reading reading = {machine, crontab};
-    if (cron_table_read(&machine->cron, crontab->path, buffer_bytes(&crontab->plain), take_entry, &reading) !=
-        STATUS_OK)
+    TRY(migration_init(&crontab->migration, crontab->label, err));
+    const struct cron_conversion conversion = {.system = &machine->cron,
+                                               .owner = cron_path_owner(crontab->path),
+                                               .lacks_locale = !migrate_machine_has_locale(),
+                                               .visit = take_line,
+                                               .arg = &(struct reading){machine, crontab}};
+    if (cron_convert(&conversion, buffer_bytes(&crontab->plain)) != STATUS_OK)
         return error_no_memory(err);
 
     /* The name of a node is unique in its cluster, but a host name need not be. */

@@ -7,7 +7,8 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "lib/base/json_get.h"
-#include "lib/crontab/reader/line.h"
+#include "lib/crontab/edits.h"
+#include "lib/crontab/lines.h"
 
 /* Any user can write a crontab, so further variables do not count. No job can have so many. */
 enum { COMPARED_VARIABLES_MAX = 1024, NAME_SHOWN_MAX = 40, HASH_TEXT_SIZE = 17 };
@@ -103,7 +104,7 @@ static bool take_variable(struct walk *walk, const char *line)
 {
     auto_buffer struct buffer name = {.limit = strlen(line) + 1};
     auto_buffer struct buffer value = {.limit = strlen(line) + 1};
-    if (!crontab_read_variable(line, CRON_DIALECT_LENIENT, &name, &value))
+    if (!crontab_take_variable(line, &name, &value))
         return false;
 
     if (name.size > 0)
@@ -212,18 +213,8 @@ bool baseline_restore_keys(const cJSON *baseline, struct moved_lines *lines)
 
 /* --- the comparison --- */
 
-/* A line that cron runs now. */
-struct active_line {
-    struct line_hashes hashes;
-    uint64_t variables_hash;
-    bool is_matched; /* it is the copy or the successor of an imported line */
-};
-
 struct comparison {
     const cJSON *baseline;
-    cJSON *marked; /* for the key of each imported line that has its marker, the hash of its variables */
-    struct active_line *active;
-    size_t active_count;
     cJSON *edits;
     bool lacks_memory;
 };
@@ -249,17 +240,11 @@ static void add_variable_edit(struct comparison *comparison, const char *key, co
     comparison->lacks_memory |= cJSON_AddStringToObject(edit, "variable", name) == NULL;
 }
 
-static void compare_marked_line(struct comparison *comparison, const struct walk *walk)
+static void compare_marked_line(struct comparison *comparison, const cJSON *imported, bool is_edited,
+                                const struct walk *walk)
 {
-    const char *key = walk->line->key;
-    const cJSON *imported = json_get(json_get(comparison->baseline, "lines"), key);
-    if (imported == NULL || json_get(comparison->marked, key) != NULL)
-        return;
-
-    char variables_hash[HASH_TEXT_SIZE];
-    format_hash(walk->variables_hash, variables_hash);
-    comparison->lacks_memory |= cJSON_AddStringToObject(comparison->marked, key, variables_hash) == NULL;
-    if (!json_has_string(imported, "text", walk->hashes.text))
+    const char *key = imported->string;
+    if (is_edited)
         add_edit(comparison, EDIT_MARKED_LINE, key, walk->hashes.text);
 
     const cJSON *variable, *before = json_get(imported, "variables");
@@ -271,114 +256,91 @@ static void compare_marked_line(struct comparison *comparison, const struct walk
             add_variable_edit(comparison, key, variable->string, variable->string);
 }
 
-/* Beside a marked line, an equal line under other variables does other work, so it is a new line. */
-static bool match_active_copy(struct comparison *comparison, const cJSON *imported)
+/* A hash or a key has at most as many digits as an id has bytes. */
+static struct id id_of_digits(const char *digits)
 {
-    const char *variables_of_marked = json_get_string(comparison->marked, imported->string);
-    for (struct active_line *line = comparison->active; line < comparison->active + comparison->active_count; line++) {
-        if (line->is_matched || !json_has_string(imported, "text", line->hashes.text))
-            continue;
-
-        char variables_hash[HASH_TEXT_SIZE];
-        format_hash(line->variables_hash, variables_hash);
-        line->is_matched = variables_of_marked == NULL || strcmp(variables_of_marked, variables_hash) == 0;
-        if (line->is_matched)
-            return true;
-    }
-    return false;
+    struct id id = {{0}};
+    memcpy(id.bytes, digits, strnlen(digits, sizeof id.bytes));
+    return id;
 }
 
-static bool was_of_cron(const struct comparison *comparison, const struct active_line *line)
+static struct cron_present_line describe_present(const cJSON *baseline, const struct walk *walk)
 {
+    struct cron_present_line line = {.digests = {[CRON_SAME_TEXT] = id_of_digits(walk->hashes.text),
+                                                 [CRON_SAME_COMMAND] = id_of_digits(walk->hashes.command),
+                                                 [CRON_SAME_SCHEDULE] = id_of_digits(walk->hashes.schedule)}};
+    memcpy(line.variables.bytes, &walk->variables_hash, sizeof walk->variables_hash);
+    if (walk->line->is_marked)
+        line.marker = id_of_digits(walk->line->key);
+
     const cJSON *text;
-    cJSON_ArrayForEach(text, json_get(comparison->baseline, "of_cron"))
-        if (cJSON_IsString(text) && strcmp(text->valuestring, line->hashes.text) == 0)
-            return true;
-    return false;
+    cJSON_ArrayForEach(text, json_get(baseline, "of_cron"))
+        line.was_of_cron |= cJSON_IsString(text) && strcmp(text->valuestring, walk->hashes.text) == 0;
+    return line;
 }
 
-/* What a new line shares with the line that it succeeds; from the surest sign. */
-enum likeness { SAME_COMMAND, SAME_SCHEDULE, ANY_LINE, LIKENESS_COUNT };
-
-static bool match_successor(struct comparison *comparison, const cJSON *imported, enum likeness likeness)
+static struct cron_marked_line describe_imported(const cJSON *line)
 {
-    for (struct active_line *line = comparison->active; line < comparison->active + comparison->active_count; line++) {
-        if (likeness == SAME_COMMAND && !json_has_string(imported, "command", line->hashes.command))
-            continue;
-        if (likeness == SAME_SCHEDULE && !json_has_string(imported, "schedule", line->hashes.schedule))
-            continue;
-        if (line->is_matched || was_of_cron(comparison, line))
-            continue;
+    return (struct cron_marked_line){.marker = id_of_digits(line->string),
+                                     .digests = {[CRON_SAME_TEXT] = id_of_digits(json_get_text(line, "text")),
+                                                 [CRON_SAME_COMMAND] = id_of_digits(json_get_text(line, "command")),
+                                                 [CRON_SAME_SCHEDULE] = id_of_digits(json_get_text(line, "schedule"))}};
+}
 
-        line->is_matched = true;
-        return true;
+/* Adds the edits at the marked lines. `known` is in the order of the baseline, and `present` in that of a walk. */
+static void add_edits_of_marked(struct comparison *comparison, const struct moved_lines *lines,
+                                const struct cron_marked_line *known, const struct cron_present_line *present)
+{
+    auto_walk struct walk walk = walk_begin(lines);
+    for (; walk_next(&walk); present++) {
+        const struct cron_marked_line *found = known;
+        const cJSON *imported =
+            walk.line->is_marked ? cJSON_GetArrayItem(json_get(comparison->baseline, "lines"), 0) : NULL;
+        for (; imported != NULL && found->marked != present; imported = imported->next)
+            found++;
+        if (imported != NULL)
+            compare_marked_line(comparison, imported, found->is_edited, &walk);
     }
-    return false;
+    comparison->lacks_memory |= walk.lacks_memory;
 }
 
-/* `gone` has the keys of the lines. A new line succeeds at most one of them. */
-static void compare_gone_lines(struct comparison *comparison, cJSON *gone)
+/* Returns EDIT_KIND_COUNT for a line that only its job runs. */
+static enum edit_kind kind_of(const struct cron_marked_line *line)
 {
-    const cJSON *lines = json_get(comparison->baseline, "lines");
-    for (enum likeness likeness = 0; likeness < LIKENESS_COUNT; likeness++)
-        for (cJSON *key = cJSON_GetArrayItem(gone, 0), *next = NULL; key != NULL; key = next) {
-            next = key->next;
-            if (!match_successor(comparison, json_get(lines, key->string), likeness))
-                continue;
-
-            add_edit(comparison, EDIT_LINE_REPLACED, key->string, "gone");
-            cJSON_Delete(cJSON_DetachItemViaPointer(gone, key));
-        }
-
-    const cJSON *key;
-    cJSON_ArrayForEach(key, gone)
-        add_edit(comparison, EDIT_LINE_DELETED, key->string, "gone");
-}
-
-/* Of several equal lines, those that have lost their marker are the first to be back. */
-static void compare_active_lines(struct comparison *comparison)
-{
-    const cJSON *imported, *lines = json_get(comparison->baseline, "lines");
-    auto_json cJSON *gone = cJSON_CreateObject();
-    cJSON_ArrayForEach(imported, lines) {
-        if (json_get(comparison->marked, imported->string) != NULL)
-            continue;
-        if (match_active_copy(comparison, imported))
-            add_edit(comparison, EDIT_LINE_IS_BACK, imported->string, "back");
-        else
-            comparison->lacks_memory |= cJSON_AddTrueToObject(gone, imported->string) == NULL;
-    }
-
-    cJSON_ArrayForEach(imported, lines)
-        if (json_get(comparison->marked, imported->string) != NULL && match_active_copy(comparison, imported))
-            add_edit(comparison, EDIT_LINE_IS_BACK, imported->string, "back");
-
-    compare_gone_lines(comparison, gone);
+    if (line->copy != NULL)
+        return EDIT_LINE_IS_BACK;
+    if (line->marked != NULL)
+        return EDIT_KIND_COUNT;
+    return line->successor != NULL ? EDIT_LINE_REPLACED : EDIT_LINE_DELETED;
 }
 
 cJSON *baseline_find_edits(const cJSON *baseline, const struct moved_lines *lines)
 {
-    auto_json cJSON *marked = cJSON_CreateObject();
-    auto_free struct active_line *active = calloc(lines->count + 1, sizeof *active);
-    if (marked == NULL || active == NULL)
+    const cJSON *imported, *all = json_get(baseline, "lines");
+    auto_free struct cron_marked_line *known = calloc((size_t)cJSON_GetArraySize(all) + 1, sizeof *known);
+    auto_free struct cron_present_line *present = calloc(lines->count + 1, sizeof *present);
+    if (known == NULL || present == NULL)
         return NULL;
 
-    struct comparison comparison = {
-        .baseline = baseline, .marked = marked, .active = active, .edits = cJSON_CreateArray()};
+    size_t known_count = 0, count = 0;
     auto_walk struct walk walk = walk_begin(lines);
-    while (walk_next(&walk)) {
-        if (walk.line->is_marked) {
-            compare_marked_line(&comparison, &walk);
-            continue;
-        }
+    cJSON_ArrayForEach(imported, all)
+        known[known_count++] = describe_imported(imported);
+    while (walk_next(&walk))
+        present[count++] = describe_present(baseline, &walk);
+    cron_find_edits(known, known_count, present, count);
 
-        struct active_line *line = &active[comparison.active_count++];
-        line->hashes = walk.hashes;
-        line->variables_hash = walk.variables_hash;
+    struct comparison comparison = {
+        .baseline = baseline, .edits = cJSON_CreateArray(), .lacks_memory = walk.lacks_memory};
+    add_edits_of_marked(&comparison, lines, known, present);
+    for (enum edit_kind kind = EDIT_LINE_IS_BACK; kind <= EDIT_LINE_DELETED; kind++) {
+        const struct cron_marked_line *line = known;
+        cJSON_ArrayForEach(imported, all)
+            if (kind_of(line++) == kind)
+                add_edit(&comparison, kind, imported->string, kind == EDIT_LINE_IS_BACK ? "back" : "gone");
     }
-    compare_active_lines(&comparison);
 
-    if (!comparison.lacks_memory && !walk.lacks_memory)
+    if (!comparison.lacks_memory)
         return comparison.edits;
     cJSON_Delete(comparison.edits);
     return NULL;

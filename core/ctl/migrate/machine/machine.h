@@ -21,10 +21,10 @@
 /* What the import knows about a line. */
 struct line_plan {
     char user[CRON_USER_MAX + 1];
-    char zone[CRON_ZONE_MAX + 1]; /* in which cron reads the schedule */
-    const char *obstacle;         /* why no job can replace the line; or NULL */
-    struct buffer remarks;        /* the warnings of the conversion, each after a newline */
-    cJSON *new_job;               /* the job to create, or NULL; belongs to `migration` of the crontab */
+    const char *obstacle;  /* why no job can replace the line; or NULL */
+    struct buffer remarks; /* the warnings of the conversion, each after a newline */
+    cJSON *job;            /* of the line, or NULL; belongs to `migration` of the crontab */
+    cJSON *new_job;        /* the same, if the import creates it; otherwise NULL */
 };
 
 struct machine_crontab {

@@ -161,9 +161,11 @@ static bool store_ids(cJSON *baseline, const char *field, const cJSON *edits)
 
     cJSON *ids = cJSON_AddObjectToObject(baseline, field);
     const cJSON *edit;
-    cJSON_ArrayForEach(edit, edits)
-        if (cJSON_AddTrueToObject(ids, json_get_text(edit, "id")) == NULL)
+    cJSON_ArrayForEach(edit, edits) {
+        const char *id = json_get_text(edit, "id"); /* The edits of one variable share it. */
+        if (json_get(ids, id) == NULL && cJSON_AddTrueToObject(ids, id) == NULL)
             return false;
+    }
     return true;
 }
 

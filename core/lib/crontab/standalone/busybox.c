@@ -86,11 +86,12 @@ static bool has_full_day_field(const char *line, const char *const fields[FIELD_
     return has_all_days != has_all_weekdays;
 }
 
-const char *busybox_compare_schedule(const char *line, const struct cron_timing *timing)
+const char *busybox_compare_schedule(const struct cron_syntax *syntax)
 {
+    const char *line = syntax->text.data;
     if (*line == '@')
         return NULL;
-    if (timing->field_count > FIELD_COUNT)
+    if (syntax->field_count > FIELD_COUNT)
         return UNREADABLE;
 
     const char *fields[FIELD_COUNT], *at = line;
@@ -107,14 +108,14 @@ const char *busybox_compare_schedule(const char *line, const struct cron_timing 
         at += strspn(at, BLANKS);
     }
 
-    if (!timing->needs_both_days && has_full_day_field(line, fields))
+    if (!syntax->fields.vixie && has_full_day_field(line, fields))
         return "BusyBox's crond ignores the day field that has all values, but Chronos runs the line every day; write * in that field";
     return NULL;
 }
 
-const char *busybox_compare_command(const char *line, const struct cron_timing *timing)
+const char *busybox_compare_command(const struct cron_syntax *syntax)
 {
-    const char *command = timing->command, *mark = strchr(command, '#');
+    const char *line = syntax->text.data, *command = syntax->command, *mark = strchr(command, '#');
     if (line[strlen(line) - 1] == '\\')
         return "unlike cron and Chronos, BusyBox's crond continues a line after a backslash; join the lines";
     if (mark == NULL || *line == '@')

@@ -2,10 +2,9 @@
 #ifndef CHRONOS_LIB_CRONTAB_STANDALONE_BUSYBOX_H
 #define CHRONOS_LIB_CRONTAB_STANDALONE_BUSYBOX_H
 
-#include "lib/crontab/reader/timing.h"
+#include "lib/crontab/syntax.h"
 
-/* `timing` is the reading of `line`. */
-const char *busybox_compare_schedule(const char *line, const struct cron_timing *timing);
-const char *busybox_compare_command(const char *line, const struct cron_timing *timing);
+const char *busybox_compare_schedule(const struct cron_syntax *syntax);
+const char *busybox_compare_command(const struct cron_syntax *syntax);
 
 #endif

@@ -8,12 +8,12 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/encoding.h"
+#include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/crontab/crontab_internal.h"
 #include "lib/crontab/job.h"
 #include "lib/crontab/lines.h"
 #include "lib/crontab/masks.h"
-#include "lib/crontab/reader/line.h"
 #include "lib/crontab/standalone/busybox.h"
 #include "lib/options/line_user.h"
 #include "lib/shell/command_uses.h"
@@ -91,7 +91,7 @@ static enum status set_variable(const struct reading *r, const char *name, const
         compare_variable_with_busybox(r, name, value);
 
     auto_buffer struct buffer remarks = {.limit = CRON_ENTRY_SIZE_MAX};
-    crontab_remark_on_variable(name, value, &remarks);
+    cron_remark_on_variable(name, value, &remarks);
     warn_of_remarks(r, &remarks);
     return STATUS_OK;
 }
@@ -128,17 +128,10 @@ static const char *take_user_name(const char *text, char out[USER_NAME_SIZE])
     return text + size + strspn(text + size, BLANKS);
 }
 
-static bool names_root(const struct reading *r, const char *line)
+static bool names_root(const struct reading *r, const struct cron_syntax *line)
 {
-    struct cron_timing timing = {.command = ""};
-    struct error ignored; /* the second pass reports it */
-    if (strstr(line, "root") == NULL)
-        return false;
-    if (cron_timing_read(line, r->jobs->dialect, &timing, &ignored) != STATUS_OK)
-        return false;
-
     char user[USER_NAME_SIZE];
-    const char *command = take_user_name(timing.command, user);
+    const char *command = take_user_name(line->command, user);
     if (strcmp(user, "root") != 0)
         return false;
     return *command != '\0' || !r->jobs->has_program(user, json_get_string(r->all, "PATH"));
@@ -191,17 +184,13 @@ static bool has_user_column(const struct reading *r)
 
 /* A user's crontab has no column, because it must not choose another user. Versions up to 0.6.0 needed a column that
  * repeats the owner, so that still works. */
-static bool repeats_owner(const struct reading *r, const char *line)
+static bool repeats_owner(const struct reading *r, const struct cron_syntax *line)
 {
-    struct cron_timing timing = {.command = ""};
-    struct error ignored; /* the caller reads the line again */
     if (r->owner == NULL || !r->jobs->has_user_column)
-        return false;
-    if (cron_timing_read(line, r->jobs->dialect, &timing, &ignored) != STATUS_OK)
         return false;
 
     char word[USER_NAME_SIZE];
-    const char *rest = take_user_name(timing.command, word);
+    const char *rest = take_user_name(line->command, word);
     return *rest != '\0' && strcmp(word, r->owner) == 0;
 }
 
@@ -235,24 +224,40 @@ static void warn_of_pid_1(const struct reading *r, const char *command)
             "only the user of PID 1 may open /proc/1/fd; remove the redirection, because the output goes to the log anyway");
 }
 
-/* `user` is "" if the job needs no change of the user. */
-static enum status read_user(const struct reading *r, const struct crontab_entry *line, char user[USER_NAME_SIZE])
+static enum status check_command(const char *text, struct error *err)
+{
+    if (*text == '\0')
+        return error_set(err, STATUS_INVALID, "the line has no command");
+    if (!isascii((unsigned char)*text))
+        return error_set(err, STATUS_INVALID, "the command begins with a special character, such as a no-break space");
+    if (cron_command_begins_with_field(text))
+        return error_set(err, STATUS_INVALID,
+                         "a field stands where the command should begin; cron has five fields, and supercronic also "
+                         "has six (minute to year) or seven (second to year), with years from 1970 to 2099");
+    return STATUS_OK;
+}
+
+/* Takes the user column from the command. `user` is "" if the job needs no change of the user. */
+static enum status read_user(const struct reading *r, struct cron_syntax *line, char user[USER_NAME_SIZE])
 {
     if (r->owner != NULL) {
+        if (repeats_owner(r, line))
+            cron_syntax_take_user(line);
         (void)snprintf(user, USER_NAME_SIZE, "%s", r->owner);
-        warn_of_user_as_program(r, line->text);
-        warn_of_pid_1(r, line->text);
+        warn_of_user_as_program(r, line->command);
+        warn_of_pid_1(r, line->command);
         return STATUS_OK;
     }
 
     r->jobs->has_column_by_root = r->root_line > 0;
     if (!has_user_column(r)) {
-        TRY(check_lost_column(r, line->text));
-        warn_of_user_as_program(r, line->text);
+        TRY(check_lost_column(r, line->command));
+        warn_of_user_as_program(r, line->command);
         return STATUS_OK;
     }
 
-    TRY(crontab_check_command(line->timing.command, r->err));
+    TRY(check_command(line->command, r->err));
+    cron_syntax_take_user(line);
     (void)take_user_name(cron_text_of(&line->user), user);
     const enum cron_user found = r->jobs->find_user(user);
     if (found == CRON_USER_UNKNOWN)
@@ -266,7 +271,7 @@ static enum status read_user(const struct reading *r, const struct crontab_entry
     if (found == CRON_USER_OWN && !r->jobs->has_default_user)
         user[0] = '\0';
     if (found == CRON_USER_OTHER)
-        warn_of_pid_1(r, line->text);
+        warn_of_pid_1(r, line->command);
     return STATUS_OK;
 }
 
@@ -329,10 +334,9 @@ static void compare_file_with_busybox(const struct reading *r)
             "BusyBox's crond uses the SHELL of its environment, but Chronos uses /bin/sh; set SHELL in the crontab");
 }
 
-static void compare_line_with_busybox(const struct reading *r, const struct crontab_entry *line)
+static void compare_line_with_busybox(const struct reading *r, const struct cron_syntax *line)
 {
-    const char *const differences[] = {busybox_compare_schedule(line->line, &line->timing),
-                                       busybox_compare_command(line->line, &line->timing)};
+    const char *const differences[] = {busybox_compare_schedule(line), busybox_compare_command(line)};
     for (size_t i = 0; i < sizeof differences / sizeof *differences; i++)
         if (differences[i] != NULL)
             r->jobs->warn(r->jobs, differences[i]);
@@ -379,30 +383,27 @@ static enum status give(const struct reading *r, const char *list, const struct 
     return r->jobs->add(r->jobs, list, buffer_bytes(text), r->err);
 }
 
-/* The search for a due time gives up after 8 years. The day before suits each time zone. */
-static void write_start(const struct cron_timing *timing, struct json_writer *job)
+/* The search for a due time gives up after 8 years. The day before suits each time zone. False: out of memory. */
+static bool add_start(const struct cron_syntax *line, cJSON *job)
 {
     int year = CRON_YEAR_FIRST;
-    while (year < CRON_YEAR_LAST && !timing->years[year - CRON_YEAR_FIRST])
+    while (year < CRON_YEAR_LAST && !line->years[year - CRON_YEAR_FIRST])
         year++;
 
     char text[CRON_JOB_NAME_SIZE];
     (void)snprintf(text, sizeof text, "%d-12-31T00:00:00Z", year - 1);
-    if (year > CRON_YEAR_FIRST)
-        json_member_string(job, "start_at", text);
+    return year == CRON_YEAR_FIRST || cJSON_AddStringToObject(job, "start_at", text) != NULL;
 }
 
 /* A schedule has no years, so a calendar holds them. Lines with the same years share it. */
-static enum status write_years(const struct reading *r, const struct cron_timing *timing, struct json_writer *job)
+static enum status add_years(const struct reading *r, const struct cron_syntax *line, cJSON *job)
 {
     char name[CRON_JOB_NAME_SIZE];
-    (void)snprintf(name, sizeof name, "years-%016llx",
-                   (unsigned long long)hash64(0, timing->years, sizeof timing->years));
-    write_start(timing, job);
-    json_key(job, "only");
-    json_array_begin(job);
-    json_string(job, name);
-    json_array_end(job);
+    (void)snprintf(name, sizeof name, "years-%016llx", (unsigned long long)hash64(0, line->years, sizeof line->years));
+    bool is_whole = add_start(line, job);
+    is_whole &= cJSON_AddItemToArray(cJSON_AddArrayToObject(job, "only"), cJSON_CreateString(name));
+    if (!is_whole)
+        return error_no_memory(r->err);
     if (json_get(r->jobs->names, name) != NULL)
         return STATUS_OK;
     if (cJSON_AddNullToObject(r->jobs->names, name) == NULL)
@@ -412,7 +413,7 @@ static enum status write_years(const struct reading *r, const struct cron_timing
     const char *separator = "";
     buffer_appendf(&text, "{\"name\":\"%s\",\"days\":[", name);
     for (int year = CRON_YEAR_FIRST; year <= CRON_YEAR_LAST; year++) {
-        if (!timing->years[year - CRON_YEAR_FIRST])
+        if (!line->years[year - CRON_YEAR_FIRST])
             continue;
         buffer_appendf(&text, "%s\"%d-01-01/%d-12-31\"", separator, year, year);
         separator = ",";
@@ -421,17 +422,21 @@ static enum status write_years(const struct reading *r, const struct cron_timing
     return give(r, "calendars", &text);
 }
 
-static void write_tags(const struct reading *r, const char *user, bool is_at_start, struct json_writer *job)
+/* False: out of memory. */
+static bool add_tags(const struct reading *r, const char *user, bool is_at_start, cJSON *job)
 {
-    json_key(job, "tags");
-    json_object_begin(job);
+    if (user[0] == '\0' && !is_at_start)
+        return true;
+
+    cJSON *tags = cJSON_AddObjectToObject(job, "tags");
+    bool is_whole = true;
     if (user[0] != '\0')
-        json_member_string(job, LINE_USER_TAG, user);
+        is_whole &= cJSON_AddStringToObject(tags, LINE_USER_TAG, user) != NULL;
     if (owner_keeps_environment(r))
-        json_member_string(job, LINE_ENVIRONMENT_TAG, LINE_ENVIRONMENT_VALUE);
+        is_whole &= cJSON_AddStringToObject(tags, LINE_ENVIRONMENT_TAG, LINE_ENVIRONMENT_VALUE) != NULL;
     if (is_at_start)
-        json_member_string(job, REBOOT_TAG, "true");
-    json_object_end(job);
+        is_whole &= cJSON_AddStringToObject(tags, REBOOT_TAG, "true") != NULL;
+    return is_whole;
 }
 
 bool crontab_job_is_at_start(const cJSON *job)
@@ -439,75 +444,91 @@ bool crontab_job_is_at_start(const cJSON *job)
     return json_get(json_get(job, "tags"), REBOOT_TAG) != NULL;
 }
 
-static enum status write_job(const struct reading *r, const struct cron_timing *timing, const struct cron_entry *entry)
+/* The nodes of all releases compare a digest of this text, so the fields keep this order. */
+static void print_job(cJSON *job, struct buffer *out)
 {
-    /* Neither program has a timeout or retries. The window covers the restart of a container.
-     * state/problems/news.c knows a line by these values. */
-    static const char policies[] = ",\"timeout\":\"365d\",\"on_node_loss\":\"fail\",\"missed_run_policy\":"
-                                   "\"execute_one\",\"catchup_window\":\"5m\",\"retry_policy\":{\"max_attempts\":1}";
+    static const char *const order[] = {
+        "name",           "schedule", "timezone", "concurrency", "day_match",    "start_at",          "only",
+        "observe_guards", "user",     "tags",     "command",     "strict",       "executor",          "argv",
+        "stdin",          "cwd",      "env",      "timeout",     "on_node_loss", "missed_run_policy", "catchup_window",
+        "retry_policy"};
+    for (size_t i = 0; i < sizeof order / sizeof *order; i++) /* each one that the job has moves to the end */
+        (void)cJSON_AddItemToArray(job, cJSON_DetachItemFromObjectCaseSensitive(job, order[i]));
+    json_print(out, job);
+}
+
+static enum status give_job(const struct reading *r, const struct cron_syntax *line, const struct cron_entry *entry)
+{
     auto_buffer struct buffer name = {.limit = JOB_NAME_MAX};
     TRY(make_name(r, entry->command, &name));
 
+    auto_json cJSON *job = cron_job_build(CRON_WAY_CONTAINER, entry, directory_of_line(r, entry));
+    bool is_whole = cJSON_AddStringToObject(job, "name", name.data) != NULL;
+    is_whole &= add_tags(r, entry->user, line->fields.at_boot, job);
+
     /* After a kill of the container, the run of the previous start may still count as running. */
-    const bool may_overlap = r->jobs->dialect == CRON_DIALECT_CRON || timing->at_boot;
-    const char *zone = cron_entry_variable(entry, "CRON_TZ");
+    const bool may_overlap = r->jobs->dialect == CRON_DIALECT_CRON || line->fields.at_boot;
+    if (!may_overlap)
+        is_whole &= cJSON_ReplaceItemInObjectCaseSensitive(job, "concurrency", cJSON_CreateString("forbid"));
+    if (!is_whole)
+        return error_no_memory(r->err);
+    if (line->has_years)
+        TRY(add_years(r, line, job));
+
     auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
-    struct json_writer w = json_writer_on(&text);
-    json_object_begin(&w);
-    json_member_string(&w, "name", name.data);
-    json_member_string(&w, "schedule", timing->schedule);
-    json_member_string(&w, "timezone", zone != NULL && *zone != '\0' ? zone : r->jobs->zone);
-    json_member_string(&w, "concurrency", may_overlap ? "allow" : "forbid");
-    if (timing->needs_both_days)
-        json_member_string(&w, "day_match", "vixie");
-    if (timing->has_years)
-        TRY(write_years(r, timing, &w));
-    if (cron_command_is_guarded(entry->command))
-        json_member_bool(&w, "observe_guards", true);
-    const bool has_user = entry->user[0] != '\0';
-    if (has_user)
-        json_member_string(&w, "user", entry->user);
-    if (has_user || timing->at_boot)
-        write_tags(r, entry->user, timing->at_boot, &w);
-    cron_job_write_work(&w, entry, directory_of_line(r, entry));
-    buffer_append_string(&text, policies);
-    json_object_end(&w);
+    print_job(job, &text);
     return give(r, "jobs", &text);
 }
 
-static enum status read_entry(const struct reading *r, const char *text)
+static enum status read_entry(const struct reading *r, struct cron_syntax *line)
 {
-    auto_crontab_entry struct crontab_entry line = {.line = NULL};
-    TRY(crontab_read_entry(text, r->jobs->dialect, has_user_column(r) || repeats_owner(r, text), &line, r->err));
-
-    /* People switch a line off in this way. Without a dialect, the plan refuses it as a mistake. */
-    if (line.timing.is_never && r->jobs->dialect != CRON_DIALECT_UNNAMED) {
-        r->jobs->warn(r->jobs, "this date does not exist, so the job runs only when you trigger it");
-        memcpy(line.timing.schedule, "@manually", sizeof "@manually");
+    if (line->kind == CRON_SYNTAX_REFUSED) {
+        *r->err = line->error;
+        return line->error.code;
     }
 
+    /* People switch a line off in this way. Without a dialect, the plan refuses it as a mistake. */
+    const bool is_off = line->lacks_due_time && line->dialect != CRON_DIALECT_UNNAMED;
+    if (is_off)
+        r->jobs->warn(r->jobs, "this date does not exist, so the job runs only when you trigger it");
+
     char user[USER_NAME_SIZE] = "";
-    TRY(read_user(r, &line, user));
-    TRY(crontab_check_entry(&line, r->err));
+    TRY(read_user(r, line, user));
+    TRY(check_command(line->command, r->err));
+
+    auto_buffer struct buffer command = {.limit = CRON_ENTRY_SIZE_MAX};
+    auto_buffer struct buffer input = {.limit = CRON_ENTRY_SIZE_MAX};
+    const bool has_input = cron_syntax_split(line, &command, &input);
+    if (line->user.failed || command.failed || input.failed)
+        return error_no_memory(r->err);
+    if (line->dialect == CRON_DIALECT_UNNAMED && strcmp(cron_text_of(&command), line->command) != 0)
+        return error_set(r->err, STATUS_INVALID,
+                         "cron %s, but supercronic runs the command as written" CRON_DIALECT_ADVICE,
+                         has_input ? "ends the command at % and sends the rest as input"
+                                   : "removes a backslash before % or another backslash");
 
     const bool inherits = user[0] == '\0';
     auto_buffer struct buffer environment = {.limit = CRON_ENTRY_SIZE_MAX};
     if (inherits)
         write_own_home(r, &environment);
     TRY(write_environment(r, inherits || owner_keeps_environment(r), &environment));
-    const struct cron_entry entry = {.command = cron_text_of(&line.command),
-                                     .input = cron_text_of(&line.input),
+    const char *zone = json_get_text(variables_of_line(r), "CRON_TZ");
+    const struct cron_entry entry = {.schedules = {is_off ? "@manually" : line->fields.schedule.data},
+                                     .vixie = line->fields.vixie,
+                                     .zone = zone[0] != '\0' ? zone : r->jobs->zone,
+                                     .command = cron_text_of(&command),
+                                     .input = cron_text_of(&input),
                                      .user = user,
                                      .environment = {cron_text_of(&environment), environment.size}};
 
     auto_buffer struct buffer remarks = {.limit = CRON_ENTRY_SIZE_MAX};
-    crontab_remark_on_entry(&line, &remarks);
+    cron_remark_on_entry(line, &remarks);
     if (r->jobs->remark_on_entry != NULL)
         r->jobs->remark_on_entry(&entry, r->jobs->dialect, &r->jobs->origin, &remarks);
     warn_of_remarks(r, &remarks);
     if (r->jobs->origin.is_of_busybox)
-        compare_line_with_busybox(r, &line);
-    return write_job(r, &line.timing, &entry);
+        compare_line_with_busybox(r, line);
+    return give_job(r, line, &entry);
 }
 
 /* --- lines --- */
@@ -549,25 +570,23 @@ static enum status read_line(struct reading *r, struct bytes bytes)
     if (bytes.size >= CRON_ENTRY_SIZE_MAX)
         return error_set(r->err, STATUS_TOO_LARGE, "a line has fewer than %d bytes", CRON_ENTRY_SIZE_MAX);
 
-    auto_free char *line = strndup(bytes.data, bytes.size);
-    if (line == NULL)
+    auto_cron_syntax struct cron_syntax line;
+    if (!cron_syntax_read(r->jobs->dialect, NULL, "", bytes, &line))
         return error_no_memory(r->err);
+    if (line.kind == CRON_SYNTAX_NOTHING)
+        return STATUS_OK;
 
-    auto_buffer struct buffer name = {.limit = CRON_ENTRY_SIZE_MAX};
-    auto_buffer struct buffer value = {.limit = CRON_ENTRY_SIZE_MAX};
-    const bool is_variable = crontab_read_variable(line, r->jobs->dialect, &name, &value);
-    if (name.failed || value.failed)
-        return error_no_memory(r->err);
-
+    const bool is_variable = line.kind == CRON_SYNTAX_VARIABLE;
     const bool has_input = !cron_dialect_has_supercronic_lines(r->jobs->dialect);
-    const bool is_utf8 = is_variable ? utf8_valid(line, strlen(line), NULL) : crontab_clean_comment(line, has_input);
+    const bool is_utf8 =
+        is_variable ? utf8_valid(bytes.data, bytes.size, NULL) : crontab_clean_comment(line.text.data, has_input);
     if (!is_utf8)
         return error_set(r->err, STATUS_INVALID, "this is not UTF-8 text; save the file as UTF-8");
     if (is_variable)
-        return set_variable(r, cron_text_of(&name), cron_text_of(&value));
+        return set_variable(r, cron_text_of(&line.name), cron_text_of(&line.value));
     if (r->is_second_pass)
-        return read_entry(r, line);
-    if (r->root_line == 0 && names_root(r, line))
+        return read_entry(r, &line);
+    if (r->root_line == 0 && line.kind == CRON_SYNTAX_ENTRY && names_root(r, &line))
         r->root_line = r->jobs->line;
     return STATUS_OK;
 }

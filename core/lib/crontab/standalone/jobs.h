@@ -7,7 +7,7 @@
 
 #include "lib/base/buffer.h"
 #include "lib/crontab/standalone/process.h"
-#include "lib/crontab/reader/timing.h"
+#include "lib/crontab/syntax.h"
 
 enum { CRONTAB_VARIABLES_MAX = 256 };
 

@@ -4,7 +4,7 @@
 
 #include "lib/base/file.h"
 #include "lib/crontab/entry.h"
-#include "lib/crontab/reader/timing.h"
+#include "lib/crontab/syntax.h"
 
 /* Names the zone whose time `date` shows. If the machine has no name for its rules, the name is ZONEINFO_LOCAL. Returns
  * a warning, or NULL. Call it before any thread loads a zone. */

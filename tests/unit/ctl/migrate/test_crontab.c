@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "ctl/manifest/manifest.h"
+#include "lib/base/cleanup.h"
 
 #define PATH "\"PATH\":\"/usr/bin:/bin\""
 
@@ -222,7 +223,7 @@ static void test_home(void **state)
 {
     (void)state;
     assert_line("HOME=/srv/app\n0 0 * * * make -f ./Makefile\n", "cwd", "\"/srv/app\"");
-    assert_line("HOME=/srv/app\n0 0 * * * x\n", "env", "{" PATH ",\"HOME\":\"/srv/app\"}");
+    assert_line("HOME=/srv/app\n0 0 * * * x\n", "env", "{\"HOME\":\"/srv/app\"," PATH "}");
     assert_line("HOME=/${env:A}\n0 0 * * * x\n", "cwd", "\"/$${env:A}\"");
     assert_line("0 0 * * * x\n", "cwd", "\"~\"");
 }
@@ -232,7 +233,7 @@ static void test_variables_of_cron(void **state)
     (void)state;
     assert_line("PATH=/opt\n0 0 * * * x\n", "env", "{\"PATH\":\"/opt\"}");
     assert_file_noted("0 0 * * * x\n", "nothing from PAM or /etc/environment; their PATH is that of Debian's cron");
-    assert_line("LOGNAME=x\nMAILFROM=a\n0 0 * * * x\n", "env", "{" PATH ",\"MAILFROM\":\"a\"}");
+    assert_line("LOGNAME=x\nMAILFROM=a\n0 0 * * * x\n", "env", "{\"MAILFROM\":\"a\"," PATH "}");
     assert_file_warned("LOGNAME=x\n0 0 * * * x\n", "left out: LOGNAME");
     assert_file_warned("CONTENT_TYPE=a\n0 0 * * * x\n", "CONTENT_TYPE only affects the programs");
     assert_file_warned("CONTENT_TRANSFER_ENCODING=a\n0 0 * * * x\n", "ENCODING only affects the programs");
@@ -299,13 +300,13 @@ static void test_variables(void **state)
         "0 0 * * * a\nA=1\n'B' = \" x \"  \nC='\"y\"'\n0 0 * * * b\nA = 2 # two \n0 0 * * * c\n", plain);
     (void)state;
     assert_member(&migration, 0, "env", "{" PATH "}");
-    assert_member(&migration, 1, "env", "{" PATH ",\"A\":\"1\",\"B\":\" x\",\"C\":\"y\"}");
-    assert_member(&migration, 2, "env", "{" PATH ",\"B\":\" x\",\"C\":\"y\",\"A\":\"2 # two\"}");
+    assert_member(&migration, 1, "env", "{\"A\":\"1\",\"B\":\" x\",\"C\":\"y\"," PATH "}");
+    assert_member(&migration, 2, "env", "{\"A\":\"2 # two\",\"B\":\" x\",\"C\":\"y\"," PATH "}");
     assert_warned(&migration, -1, "the comment after A is part of its value");
     migration_deinit(&migration);
-    assert_line("P=/srv\nQ=$P/bin\n0 0 * * * x\n", "env", "{" PATH ",\"P\":\"/srv\",\"Q\":\"$P/bin\"}");
+    assert_line("P=/srv\nQ=$P/bin\n0 0 * * * x\n", "env", "{\"P\":\"/srv\"," PATH ",\"Q\":\"$P/bin\"}");
     assert_line("A=${env:B} ${C} $${D}\n0 0 * * * x\n", "env",
-                "{" PATH ",\"A\":\"$${env:B} ${C} $$${D}\"}"); /* not references to secrets */
+                "{\"A\":\"$${env:B} ${C} $$${D}\"," PATH "}"); /* not references to secrets */
     assert_file_warned("P=/srv\nQ=$P/bin\n0 0 * * * x\n", "cron does not expand the \"$\" in the value of Q");
     assert_file_warned("A=\n0 0 * * * x\n", "Debian's cron ignores a whole file for this line");
     assert_file_warned("MAILTO=\n0 0 * * * x\n", "an empty value needs quotes, MAILTO=\"\"");
@@ -345,7 +346,7 @@ static void test_time_zones(void **state)
     assert_member(&migration, 1, "timezone", "\"Asia/Tokyo\"");
     assert_member(&migration, 2, "timezone", "\"Europe/Paris\"");
     assert_member(&migration, 3, "timezone", "\"Europe/Berlin\"");
-    assert_member(&migration, 1, "env", "{" PATH ",\"CRON_TZ\":\"Asia/Tokyo\"}");
+    assert_member(&migration, 1, "env", "{\"CRON_TZ\":\"Asia/Tokyo\"," PATH "}");
     assert_warned(&migration, -1, "Debian's cron ignores it");
     assert_warned(&migration, -1, "Mars/Base is not a known time zone");
     migration_deinit(&migration);
@@ -517,7 +518,7 @@ static void test_mail(void **state)
     assert_not_warned(&migration, "notifier");
     assert_null(strstr(migration.notes.data, "mails no output"));
     assert_member(&migration, 0, "tags", "");
-    assert_member(&migration, 1, "env", "{" PATH ",\"MAILTO\":\"\"}");
+    assert_member(&migration, 1, "env", "{\"MAILTO\":\"\"," PATH "}");
     migration_deinit(&migration);
 }
 
@@ -543,6 +544,44 @@ static void test_comments(void **state)
     assert_string_equal(migration.jobs[1].comments.data, "# 1 0 * * * y # not now\n");
     assert_member(&migration, 1, "command", "\"y # not now\"");
     migration_deinit(&migration);
+}
+
+static bool keep_exact_job(void *jobs, struct converted_line *line)
+{
+    if (line->job != NULL && line->obstacle == CRON_OBSTACLE_NONE && line->doubts.size == 0)
+        assert_true(cJSON_AddItemToArray(jobs, cJSON_Duplicate(line->job, true)));
+    return true;
+}
+
+/* As import-cron converts it. `expected` NULL: the line stays with cron. */
+static void assert_imported(enum cron_flavour flavour, const char *text, const char *name, const char *expected)
+{
+    auto_json cJSON *jobs = cJSON_CreateArray();
+    const struct cron_system system = {.flavour = flavour, .zone = "UTC", .default_path = "/usr/bin:/bin"};
+    const struct cron_conversion conversion = {.system = &system, .owner = "ann", .visit = keep_exact_job, .arg = jobs};
+    assert_int_equal(cron_convert(&conversion, (struct bytes){text, strlen(text)}), STATUS_OK);
+    assert_int_equal(cJSON_GetArraySize(jobs), expected != NULL);
+    if (expected == NULL)
+        return;
+
+    auto_free char *found = cJSON_PrintUnformatted(cJSON_GetObjectItem(jobs->child, name));
+    assert_string_equal(found, expected);
+}
+
+static void test_the_cron_of_the_machine_decides(void **state)
+{
+    (void)state;
+    assert_imported(CRON_FLAVOUR_DEBIAN, "CRON_TZ=Asia/Tokyo\n@daily x\n", "timezone", "\"UTC\"");
+    assert_imported(CRON_FLAVOUR_CRONIE, "CRON_TZ=Asia/Tokyo\n@daily x\n", "timezone", "\"Asia/Tokyo\"");
+    assert_imported(CRON_FLAVOUR_DEBIAN, "@daily x a\\\\b\n", "command", "\"x a\\\\b\"");
+    assert_imported(CRON_FLAVOUR_CRONIE, "@daily x a\\\\b\n", "command", "\"x a\\\\\\\\b\"");
+    assert_imported(CRON_FLAVOUR_CRONIE, "A=\"x \"\n@daily x\n", "env", "{\"A\":\"x \"," PATH "}");
+    assert_imported(CRON_FLAVOUR_DEBIAN, "@daily x $FROM_PAM\n", "env", "{" PATH "}");
+    assert_imported(CRON_FLAVOUR_DEBIAN, "@daily x /srv/$USER\n", "env", "{" PATH ",\"USER\":\"\"}");
+    assert_imported(CRON_FLAVOUR_CRONIE, "@daily x /srv/$USER\n", "env", "{" PATH "}");
+    assert_imported(CRON_FLAVOUR_DEBIAN, "@daily x a\r\n", "", NULL);
+    assert_imported(CRON_FLAVOUR_DEBIAN, "0 9 * * 5L x\n", "", NULL);
+    assert_imported(CRON_FLAVOUR_CRONIE, "0~30 9 * * * x\n", "", NULL);
 }
 
 int main(void)
@@ -576,6 +615,7 @@ int main(void)
         cmocka_unit_test(test_mail),
         cmocka_unit_test(test_sandbox),
         cmocka_unit_test(test_comments),
+        cmocka_unit_test(test_the_cron_of_the_machine_decides),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

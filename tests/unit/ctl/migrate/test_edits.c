@@ -69,6 +69,7 @@ static void test_kinds_of_edits(void **state)
     assert_edits(IMPORTED, "TARGET=old\n" A "@weekly a\n" B "@daily b\n", "a:edited");
     assert_edits(IMPORTED, "TARGET=old\n" A "@daily a\nMAILTO=\"\"\n" B "@daily b\n", "b:MAILTO");
     assert_edits(IMPORTED, A "@daily a\nTARGET=old\n" B "@daily b\n", "a:TARGET");
+    assert_edits(A "@daily a\n", A "@weekly a\n@weekly a\n", "a:edited a:back");
     assert_edits(A "@daily a\n" B "@daily a\n", A "@daily a\n@daily a\n", "b:back");
 }
 

@@ -1,4 +1,4 @@
-#include "ctl/migrate/command.h"
+#include "lib/crontab/secret_hints.h"
 
 #include <string.h>
 #include <strings.h>

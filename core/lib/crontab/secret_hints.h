@@ -1,6 +1,6 @@
 /* Finds secrets in a shell command, for warnings. */
-#ifndef CHRONOS_CTL_MIGRATE_COMMAND_H
-#define CHRONOS_CTL_MIGRATE_COMMAND_H
+#ifndef CHRONOS_LIB_CRONTAB_SECRET_HINTS_H
+#define CHRONOS_LIB_CRONTAB_SECRET_HINTS_H
 
 #include <stdbool.h>
 

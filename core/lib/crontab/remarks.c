@@ -1,11 +1,11 @@
 /* Warns of valid lines that often do something else than their authors expect. */
+#include "lib/base/cleanup.h"
 #include "lib/crontab/crontab_internal.h"
 #include "lib/crontab/job.h"
 #include "lib/crontab/lines.h"
-#include "lib/crontab/reader/line.h"
 #include "lib/shell/guard_script.h"
 
-void crontab_remark_on_variable(const char *name, const char *value, struct buffer *out)
+void cron_remark_on_variable(const char *name, const char *value, struct buffer *out)
 {
     const bool is_zone = strcmp(name, "CRON_TZ") == 0 || strcmp(name, "TZ") == 0;
     if (is_zone && strpbrk(value, "*@") != NULL)
@@ -21,29 +21,21 @@ void crontab_remark_on_variable(const char *name, const char *value, struct buff
         buffer_appendf(out, "\nthe comment after %s is part of its value, as in cron", name);
 }
 
-static void remark_on_schedule(const struct crontab_entry *entry, struct buffer *out)
+void cron_remark_on_entry(const struct cron_syntax *syntax, struct buffer *out)
 {
-    if (entry->timing.field_count == 6 && !entry->timing.has_years)
+    if (syntax->field_count == 6 && !syntax->has_years)
         buffer_append_string(out, "\nsix fields begin with the minute and end with the year; for seconds, write seven");
-    if (!entry->timing.has_remarks)
-        return;
+    buffer_append_string(out, cron_text_of(&syntax->fields.remarks));
 
-    struct cron_fields fields;
-    (void)cron_fields_read(entry->line, &fields); /* it has succeeded before */
-    buffer_append_string(out, cron_text_of(&fields.remarks));
-    cron_fields_deinit(&fields);
-}
-
-void crontab_remark_on_entry(const struct crontab_entry *entry, struct buffer *out)
-{
-    remark_on_schedule(entry, out);
-
-    const char *command = cron_text_of(&entry->command);
-    if (entry->has_input)
+    auto_buffer struct buffer script = {.limit = syntax->text.size};
+    auto_buffer struct buffer input = {.limit = syntax->text.size};
+    const bool has_input = cron_syntax_split(syntax, &script, &input);
+    const char *command = cron_text_of(&script);
+    if (has_input)
         buffer_append_string(
             out,
             "\ncron ends the command at the first %, and the rest is its standard input; if you mean a percent sign, put a backslash before each % in the crontab");
-    if (entry->command.size > 0 && command[entry->command.size - 1] == '\\')
+    if (script.size > 0 && command[script.size - 1] == '\\')
         buffer_append_string(
             out, "\na backslash at the end does not continue the line: cron reads the next line as a new entry");
     if (strstr(command, NO_BREAK_SPACE) != NULL)
