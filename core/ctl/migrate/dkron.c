@@ -109,6 +109,8 @@ static void convert(struct conversion *all, struct entry *entry)
     buffer_init(&job.remarks, MIGRATED_BYTES_MAX);
     if (is_shell || (executor != NULL && strcmp(executor, "http") == 0))
         make_job(all, &job, entry, is_shell);
+    else if (executor == NULL || *executor == '\0')
+        dkron_refuse(&job, "it has no executor. In Dkron, give it the executor shell, and export it again");
     else
         dkron_refuse(&job, "Chronos has no such executor");
     if (job.refusal.code == STATUS_OK) {

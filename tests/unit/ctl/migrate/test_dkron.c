@@ -187,6 +187,8 @@ static void test_fields(void **state)
     assert_job_warned(job_with("\"processors\": {\"files\": {}}"), "left out: the processor files");
     assert_left_out(migrated_dkron("{\"name\": \"k\", \"executor\": \"kafka\", \"schedule\": \"@daily\"}"),
                     "left out: k: Chronos has no such executor");
+    assert_left_out(migrated_dkron("{\"name\": \"k\", \"command\": \"a\", \"schedule\": \"@daily\"}"),
+                    "left out: k: it has no executor");
     assert_left_out(migrated_dkron("nonsense"), "left out: ");
     assert_left_out(migrated_dkron("[7]"), "a job without a name");
 }
