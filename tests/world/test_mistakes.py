@@ -522,8 +522,13 @@ class Refusals(CtlCase):
                  '@daily cd "$(dirname "$0")" 2>1', "@daily docker exec -it app run {{ params.day }} $CHRONOS_PARAM_DAY", f"@daily {URL}"]
         crontab = self.file("crontab", "\n".join(lines) + "\n")
         self.ctl("validate", "--jobs", crontab)
-        migrated = self.file("jobs.yaml", self.out("migrate", "crontab", crontab))
-        self.assertIn("[prune_needs_force]", "".join(self.ctl("job", "apply", "-f", migrated)))
+        migrated, said = self.ctl("migrate", "crontab", crontab)
+        self.assertIn("keeps the mistake prune_needs_force", said)
+        self.ctl("job", "apply", "-f", self.file("jobs.yaml", migrated))
+
+        job = {"name": "a", "schedule": "@daily", "command": "docker system prune", "timeout": "365d", "on_node_loss": "fail"}
+        self.assertEqual(self.node.post("/api/v1/jobs", job).status, 422)
+        self.assertIn("[prune_needs_force]", str(self.node.post("/api/v1/jobs", {**job, "tags": {"crontab-line": "1"}}).json["warnings"]))
 
     def test_a_job_of_dkron_keeps_its_mistake(self):
         jobs = [{"name": "a", "schedule": "@daily", "retries": 2, "executor": "shell",

@@ -87,15 +87,14 @@ static void warn_of_partners(const cJSON *input, const struct scheduler_settings
         warnings_add(&job->warnings, "no_effect", "/depends_match", "has no effect without depends_on");
 }
 
-/* `migrate` gives a crontab line a window of one minute, which also ends the wait for a lock or in a queue. */
+/* A window of one minute, as an imported crontab line has, also ends the wait for a lock or in a queue. */
 static void warn_of_short_window(struct job_document *job)
 {
     const int64_t minute_ms = 60 * 1000;
     const struct job_spec *spec = &job->spec;
-    const bool has_settings_of_cron = spec->on_node_loss == NODE_LOSS_FAIL;
     const bool has_queue = spec->concurrency == CONCURRENCY_QUEUE || spec->concurrency == CONCURRENCY_QUEUE_ALL;
     const bool has_lock = spec->rules.locks.size > 0;
-    if (spec->catchup_window_ms != minute_ms || !has_settings_of_cron || (!has_queue && !has_lock))
+    if (spec->catchup_window_ms != minute_ms || (!has_queue && !has_lock))
         return;
 
     const struct warning advice = {

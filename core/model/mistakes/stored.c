@@ -9,13 +9,13 @@
 /* What masks_blind puts in place of a secret. */
 #define BLIND_MASK "00000000"
 
-/* The converters of crontabs, timers and ofelia write no mark, because the nodes of all releases must make the same job
- * of one line. But each of them spells out these manners of cron. A label of ofelia can set its own timeout. */
+/* import-cron gives its jobs a tag, and `migrate` writes ignore_advice. The lines and labels of chronos --jobs have no
+ * mark, because the nodes of all releases must make the same job of them. But each of them has these two settings. */
 static bool is_converted(const cJSON *input)
 {
-    const bool has_limits_of_line =
-        json_has_string(input, "timeout", "365d") || json_has_string(input, "catchup_window", "5m");
-    return has_limits_of_line && json_has_string(input, "on_node_loss", "fail");
+    if (json_get(json_get(input, "tags"), "crontab-line") != NULL)
+        return true;
+    return json_has_string(input, "catchup_window", "5m") && json_has_string(input, "on_node_loss", "fail");
 }
 
 /* Whether the job has the defaults that only this release gives. Such a job has passed the checks, so a mistake in its

@@ -15,12 +15,11 @@ static bool has_text(struct bytes document, const char *member, const char *text
 }
 
 /* The lines of chronos --jobs have no mark, because nodes of all releases compare their jobs. But they all have these
- * policies of cron (lib/crontab/standalone/jobs.c). */
+ * policies of cron (lib/crontab/job.c). */
 static bool is_line_of_jobs_file(struct bytes document)
 {
-    return jobs_file_has_placed(document) && has_text(document, "timeout", "365d") &&
-           has_text(document, "catchup_window", "5m") && has_text(document, "on_node_loss", "fail") &&
-           has_text(document, "missed_run_policy", "execute_one");
+    return jobs_file_has_placed(document) && has_text(document, "catchup_window", "5m") &&
+           has_text(document, "on_node_loss", "fail") && has_text(document, "missed_run_policy", "execute_one");
 }
 
 enum status state_job_is_crontab_line(struct state_view *view, uint64_t serial, bool *ret,

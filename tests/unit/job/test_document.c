@@ -461,11 +461,10 @@ static void test_nearly_references(void **state)
     char text[300];
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         for (int is_near = 0; is_near < 2; is_near++) {
-            (void)snprintf(
-                text, sizeof text,
-                "{\"name\":\"n\",\"schedule\":\"@daily\",\"command\":\"true\",\"env\":{\"A\":\"%s\"},"
-                "\"timeout\":\"365d\",\"on_node_loss\":\"fail\"}", /* as a crontab line, which is not refused */
-                is_near ? texts[i] : fine[i]);
+            (void)snprintf(text, sizeof text,
+                           "{\"name\":\"n\",\"schedule\":\"@daily\",\"command\":\"true\",\"env\":{\"A\":\"%s\"},"
+                           "\"tags\":{\"crontab-line\":\"1\"}}", /* as a crontab line, which is not refused */
+                           is_near ? texts[i] : fine[i]);
             struct job_document job = take(*state, text);
             assert_int_equal(job.warnings.texts.size > 0, is_near);
             if (is_near)
