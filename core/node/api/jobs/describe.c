@@ -1,5 +1,6 @@
-/* The routes that spare clients their own copy of the job model: the fields of jobs, a job as a file has it, and the
- * items of a file. They change nothing. YAML of a large job takes too long for the loop, so they run as scans. */
+/* The routes that spare clients their own copy of the job model: the fields of jobs, a job as a file has it, the
+ * items of a file, and the jobs of a crontab. They change nothing. YAML of a large job takes too long for the loop, so
+ * they run as scans. */
 #include <stdlib.h>
 
 #include "lib/base/cleanup.h"
@@ -14,6 +15,7 @@
 #include "model/files/json.h"
 #include "model/read_member.h"
 #include "model/scope.h"
+#include "node/api/jobs/crontab.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
@@ -26,6 +28,7 @@ enum { FILE_NAME_MAX = 255 };
 struct question {
     const struct api *api;
     struct caller caller;
+    int64_t now_ms;
     size_t size;
     char text[]; /* the body, or the job of the path */
 };
@@ -46,6 +49,7 @@ static void ask(struct api *api, const struct http_request *request, struct byte
     }
     question->api = api;
     question->caller = api->caller;
+    question->now_ms = cluster_wall_ms(api->config.cluster);
     question->size = text.size;
     if (text.size > 0)
         memcpy(question->text, text.data, text.size);
@@ -261,10 +265,26 @@ static void handle_file_read(void *arg, const struct http_request *request, cons
     ask(arg, request, request->body, read_file);
 }
 
+/* --- POST /crontabs:convert --- */
+
+static enum status convert_crontab(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    const struct question *question = data;
+    const struct bytes body = {question->text, question->size};
+    return crontab_convert_request(question->api, &question->caller, question->now_ms, body, view, out, err);
+}
+
+static void handle_crontab_convert(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    (void)match;
+    ask(arg, request, request->body, convert_crontab);
+}
+
 const struct route describe_routes[] = {
     {METHOD_GET, "/api/v1/job-fields", handle_job_fields, ROLE_VIEWER, NULL},
     {METHOD_GET, "/api/v1/jobs/:job/file", handle_job_file, ROLE_VIEWER, NULL},
     {METHOD_POST, "/api/v1/jobs:format", handle_job_format, ROLE_VIEWER, NULL},
     {METHOD_POST, "/api/v1/files:read", handle_file_read, ROLE_VIEWER, NULL},
+    {METHOD_POST, "/api/v1/crontabs:convert", handle_crontab_convert, ROLE_EDITOR, NULL},
     {.pattern = NULL},
 };

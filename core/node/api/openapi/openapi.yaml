@@ -498,6 +498,11 @@ routes:
     summary: Convert the text of a job file to JSON, without validating the jobs
     body: FileText
     "200": FileItems
+  POST /api/v1/crontabs:convert:
+    id: convertCrontab
+    summary: Convert the text of a crontab to jobs, without validating or storing them
+    body: CrontabText
+    "200": ConvertedCrontab
   GET /api/v1/job-fields:
     id: listJobFields
     summary: List the fields that a job can have. Each entry gives the field's type, allowed values, default, label and help text
@@ -1679,6 +1684,23 @@ types:
     document: map of any - as the file has it
     json: text - `document` as JSON text, which keeps a number such as 1.10 as it was written
     job?: map of any - a job with `executor` and `config` in place of a shorthand
+  CrontabText:
+    text: text - at most 256 KiB, and 1,000 lines with a job, a reason or a warning
+    user_column?: boolean - true if a user follows the schedule in each line; by default the text decides
+    user?: text 0..63 - the user of the jobs if the lines have no user column
+    timezone?: text - that of the crontab's machine; default scheduler.timezone
+    ...: none
+  ConvertedCrontab:
+    user_column?: boolean - absent if neither the request nor the text says it. The jobs then assume false, so ask again before you store them
+    lines: list of ConvertedLine - without comments, and without variables that have no warning
+  ConvertedLine:
+    line: integer
+    warnings: list of text
+    reason?: text - why the line has no job, or why its job could do other work than the line
+    job?: map of any - with `executor` and `config`, a name that is free, and the prefix and tags of the caller's scope
+    exists_as?: text - the name of a stored job that has the same schedule and work, apart from secrets
+    description?: text - the schedule in words
+    next?: list of time
   JobFieldList:
     fields: list of JobField
   JobField:
@@ -3715,6 +3737,7 @@ examples:
     schedule: "0 9 * * 1-5", timezone: Europe/Berlin, enabled: true, version: 1,
     executor: shell, config: {command: make -C /srv/report}, next_run: "2026-12-24T08:00:00.000Z"}
   Trigger: {force: true}
+  CrontabText: {text: "30 2 * * * /usr/local/bin/backup", timezone: Europe/Berlin}
   HostPatch: {draining: true}
   NewHostToken: {name: web, names: "web-*", tags: {role: web}, uses: 50}
   host: web-1

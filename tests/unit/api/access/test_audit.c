@@ -160,6 +160,7 @@ static const struct sample {
     {"/api/v1/schedules/validate", METHOD_POST, "/api/v1/schedules/validate", "{\"schedule\":\"@hourly\"}", NULL},
     {"/api/v1/jobs:format", METHOD_POST, "/api/v1/jobs:format", "{}", NULL},
     {"/api/v1/files:read", METHOD_POST, "/api/v1/files:read", "{\"text\":\"name: a\"}", NULL},
+    {"/api/v1/crontabs:convert", METHOD_POST, "/api/v1/crontabs:convert", "{\"text\":\"@daily a\"}", NULL},
     /* tests/integration/access/test_audit.py asks real nodes for these */
     {"/api/v1/jobs:import", METHOD_POST, NULL, NULL, NULL}, /* each line is a request of its own */
     {"/api/v1/plans", METHOD_POST, NULL, NULL, NULL},       /* these two: tests/world/test_plans.py */

@@ -231,10 +231,11 @@ static void what_concerns_all_jobs_needs_no_scope(void **state)
         const bool is_of_jobs =
             strstr(route->pattern, "/jobs") != NULL || strstr(route->pattern, "/executions") != NULL ||
             strstr(route->pattern, "/pauses") != NULL || strstr(route->pattern, "/validate") != NULL ||
-            strstr(route->pattern, "/problems") != NULL || /* world/test_problems.py has their scopes */
-            strstr(route->pattern, "/plans") != NULL ||    /* world/test_plans.py has their scopes */
-            strstr(route->pattern, "/mutes") != NULL ||    /* world/test_on_call.py has their scopes */
-            strstr(route->pattern, "/rounds") != NULL;     /* test_pipelines.py has their scopes */
+            strstr(route->pattern, "/problems") != NULL ||  /* world/test_problems.py has their scopes */
+            strstr(route->pattern, "/plans") != NULL ||     /* world/test_plans.py has their scopes */
+            strstr(route->pattern, "/crontabs:") != NULL || /* world/test_pasted_crontab.py has its scopes */
+            strstr(route->pattern, "/mutes") != NULL ||     /* world/test_on_call.py has their scopes */
+            strstr(route->pattern, "/rounds") != NULL;      /* test_pipelines.py has their scopes */
         const bool is_own = strstr(route->pattern, "/session") != NULL ||
                             strcmp(route->pattern, "/api/v1/files:read") == 0 || /* reads only its body */
 
