@@ -4,7 +4,6 @@ import {byCause} from "../../core/node/web/page/causes.js";
 import {corrections, located} from "../../core/node/web/page/corrections.js";
 import {corrected, withRoomForDelay, withValue, withVariablesInEnv} from "../../core/node/web/page/edits.js";
 import {foldRuns} from "../../core/node/web/page/run-list.js";
-import {isCrontab, splitCrontabLine} from "../../core/node/web/page/crontab-line.js";
 import {sortRows} from "../../core/node/web/page/sorting.js";
 import {chooseZone, healthReason, told} from "../../core/node/web/page/words.js";
 
@@ -151,80 +150,4 @@ test("only equal failures share a row", () => {
     foldRuns(runs).map((row) => row.length),
     [3, 1],
   );
-});
-
-test("a crontab line is split, and a schedule is not", () => {
-  const schedules = ["0 4 * * *", "*/5 1-3,7 * jan Mon-FRI", "H 2 L * 5#2", "@daily", "@reboot"];
-  const commands = [
-    "/bin/a  'b  c' >/dev/null 2>&1",
-    "7z a b",
-    "monitor",
-    "[ -x a ] && a",
-    "A=1 b",
-    ". ./env; a",
-    "postgres -D x",
-  ];
-  for (const schedule of schedules)
-    for (const command of commands)
-      for (const gap of [" ", "\t", "  "]) {
-        const line = ` ${schedule.replaceAll(" ", gap)}${gap}${command}\r\n`;
-        assert.deepEqual(splitCrontabLine(line), {schedule, config: {command}, hasPercent: false});
-      }
-
-  const others = [
-    "",
-    "0 0 4 * * MON",
-    "0 0 4 ? * * 2030",
-    "@reboot 1h30m",
-    "@every 5m",
-    "0 4 * * *\n@daily",
-    "# 0 4 * * * a",
-    "on the first day of each month",
-  ];
-  for (const text of [...schedules, ...others]) assert.equal(splitCrontabLine(text), null, text);
-  assert.deepEqual(splitCrontabLine("0 4 * * * root date +\\%F").config, {command: "date +%F", user: "root"});
-  assert.ok(splitCrontabLine("0 4 * * * date +%F").hasPercent);
-});
-
-test("random crontab lines give their parts back, and damaged lines lose no text", () => {
-  let seed = Number(process.env.CHRONOS_TEST_SEED) || 1;
-  const random = (limit) => (seed = (seed * 48271) % 2147483647) % limit;
-  const pick = (...choices) => choices[random(choices.length)];
-  const some = (count, make) => Array.from({length: count}, make);
-  const gap = () => pick(" ", "\t", " \t ");
-  const term = () => pick("*", `*/${1 + random(30)}`, `${random(60)}`, "1-5", "0-20/2", "Mon-FRI", "dec", "0~30");
-  const piece = () => pick(" ", "\t", "'", '"', "%", "#", "*", "5", "root", "$&", "\\n", "ü", "日", ">", "@daily");
-  const comments = () => some(random(3), () => pick("\n", "# nightly\r\n", " #0 4 * * * old\n")).join("");
-  const bare = (text) => text.replace(/[\s\\]/g, "");
-
-  for (let i = 0; i < 1000; i++) {
-    const fields = random(5) ? some(5, () => some(1 + random(3), term).join(",")) : [pick("@daily", "@reboot")];
-    const user = pick("", "", "root", "www-data");
-    const command = [pick("/bin/a", "7z", "monitor", "rootless", "A=1", "(cd"), ...some(random(9), piece)]
-      .join("")
-      .trim();
-    const isEscaped = random(2) === 0;
-    const line = [...fields, user, isEscaped ? command.replaceAll("%", "\\%") : command]
-      .map((part) => gap() + part)
-      .join("");
-
-    const text = `${comments()}${line}${pick("\n", "\r\n")}${comments()}`;
-    const expected = {
-      schedule: fields.join(" "),
-      config: {command, ...(user && {user})},
-      hasPercent: !isEscaped && command.includes("%"),
-    };
-    assert.deepEqual([splitCrontabLine(text), isCrontab(text)], [expected, false], text);
-
-    const several = `${pick("MAILTO=a", "PATH=/opt/bin", line)}\n${text}`;
-    assert.deepEqual([splitCrontabLine(several), isCrontab(several)], [null, true], several);
-
-    const schedule = `${fields.join(gap())} ${pick("", term())}`;
-    assert.deepEqual([splitCrontabLine(schedule), isCrontab(`${schedule}\n${schedule}`)], [null, false], schedule);
-
-    const at = random(line.length);
-    const damaged = line.slice(0, at) + piece() + line.slice(at + random(4));
-    const split = splitCrontabLine(damaged);
-    if (split) assert.equal(bare(split.schedule + (split.config.user ?? "") + split.config.command), bare(damaged));
-  }
 });

@@ -40,8 +40,6 @@ class Everyday(PageCase):
             command = f"echo begun | rev; until [ -e {node.work}/go ]; do sleep 0.1; done; echo '>b<' | rev"
             page = self.show(node, "new")
             page.write("Name", "a")
-            page.write("Schedule", "MAILTO=ops\n0 4 * * * backup")
-            page.sees("several lines of a crontab")
             page.write("Description", f"30 2 1 1 * {command}")
             page.script("document.activeElement.select()")
             page.edit("cut")
@@ -51,7 +49,7 @@ class Everyday(PageCase):
             page.press_moving("Save")
             page.sees("No run yet")
             job = node.get("/api/v1/jobs/a").json
-            self.assertEqual((job["schedule"], job["config"]), ("30 2 1 1 *", {"command": command, "strict": False}))
+            self.assertEqual((job["schedule"], job["config"]), ("30 2 1 1 *", {"command": command, "strict": False, "cwd": "~", "env": {"PATH": "/usr/bin:/bin"}}))
 
             page.press_moving("Run now")
             page.sees("(?s)Newest run.*Running.*nugeb")
@@ -72,6 +70,33 @@ class Everyday(PageCase):
             page.sees("a is paused until")
             pause, = node.get("/api/v1/pauses").json["pauses"]
             self.assertEqual(round((instant(pause["until"]) - instant(pause["from"])) / 86400), 3)
+
+    def test_a_whole_crontab_is_pasted(self):
+        with Node() as node:
+            def jobs():
+                return {job["name"]: job for job in node.get("/api/v1/jobs").json["jobs"]}
+
+            page = self.show(node, "new")
+            page.write("Schedule", "0 8 1-7 * */7 nobody cat%one%two")
+            page.press_moving("The word after the schedule is the user")
+            page.sees("(?s)names the user nobody.*day_match: vixie")
+            page.sees(r"stdin: .*\s+one\s+two")
+
+            page.write("Schedule", "0 8 1-7 * */7 report now\n61 * * * * late one\n@daily docker system prune\n@reboot start tunnel\n5 4 * * * backup all")
+            page.press_moving("Bring in the whole crontab")
+            page.sees("can be a user or a program")
+            page.press("No, as crontab -l prints them", "label")
+            page.sees("(?s)report-now runs report now.*Next .*61 is out of range.*prune asks.*its machine starts.*3 lines do not convert.*Create 2 jobs")
+            wait_for(lambda: page.script("return !document.querySelector('form button[type=submit]').disabled"), "the button")
+            page.script("const button = document.querySelector('form button[type=submit]'); button.click(); button.click()")
+            page.sees("(?s)The job report-now does this work.*2 jobs are created")
+            self.assertEqual({name: job["day_match"] for name, job in jobs().items()}, {"report-now": "vixie", "backup-all": "any"})
+
+            page.write("Crontab", "5 4 * * * backup all\n5 5 * * * backup all")
+            page.sees("Create 1 job")
+            page.press_moving("Create 1 job")
+            page.sees("1 job is created")
+            self.assertEqual(sorted(job["schedule"] for job in jobs().values()), ["0 8 1-7 * */7", "5 4 * * *", "5 5 * * *"])
 
     def test_a_waiting_run_and_a_deadline_at_risk(self):
         with Node() as node:

@@ -125,7 +125,7 @@ async function sendSurely(method, path, options) {
   }
 }
 
-const QUESTIONS = ["schedules/validate", "jobs:format", "jobs:check", "files:read"]; // POSTs that change nothing
+const QUESTIONS = ["schedules/validate", "jobs:format", "jobs:check", "files:read", "crontabs:convert"]; // POSTs that change nothing
 
 const MAKES_SECRET = /^(tokens|node-tokens|host-tokens|hosts\/[^/]+\/replace)$/;
 

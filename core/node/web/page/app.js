@@ -50,6 +50,7 @@ const VIEWS = [
   [/^cron\/adopt$/, later("Adopt"), "administrator"],
   [/^cron\/(\w+)$/, later("CronEntry"), "administrator"],
   [/^import$/, later("Import"), "editor"],
+  [/^import\/crontab$/, later("Crontab"), "editor"],
   [/^settings$/, later("Settings")],
   [/^settings\/pauses$/, later("Pauses")],
   [/^settings\/notifiers$/, later("Notifiers")],

@@ -16,6 +16,7 @@ export {Cluster} from "./views/cluster.js";
 export {RunCommand} from "./views/command.js";
 export {Copies} from "./views/copies.js";
 export {Cron, CronEntry} from "./views/cron.js";
+export {Crontab} from "./views/crontab.js";
 export {Editor} from "./views/editor.js";
 export {FirstStart} from "./views/first.js";
 export {Forecast} from "./views/forecast.js";

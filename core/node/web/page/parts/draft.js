@@ -7,6 +7,9 @@ const drafts = new Map();
 /** After the text was saved, or where somebody leaves without saving on purpose. */
 export const forgetDraft = (place) => drafts.delete(place);
 
+/** Hands a text to the form at this address. */
+export const keepDraft = (place, draft) => drafts.set(place, draft);
+
 /**
  * Like useState(null), for what a form holds. null drops the text.
  * @param {string} place the form's address

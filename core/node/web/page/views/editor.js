@@ -14,11 +14,11 @@ import {BeforeSave, useSavePlan} from "../parts/plan.js";
 import {NewNotifier, test} from "./notifiers.js";
 import {cloned, fromFile, gainsNull, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents, withChanges} from "../document.js";
 import {located} from "../corrections.js";
-import {isCrontab, splitCrontabLine} from "../crontab-line.js";
 import {withRoomForDelay} from "../edits.js";
 import {NAME_LISTS} from "../fields.js";
 import {Advice} from "../parts/advice.js";
 import {Folded} from "../parts/controls.js";
+import {PASTE, useCrontabLine, withLine} from "../parts/crontab.js";
 import {ExecutorOptions} from "../parts/executor-options.js";
 import {ALERTS, HookFields, JobFields, OtherFields, RETRIES} from "../parts/job-fields.js";
 import {defaultsOf, formatJob, readFile, useFormatted, useJobFields} from "../parts/job-file.js";
@@ -134,46 +134,19 @@ function Ping({job, schedule, setJob, errorOf}) {
 /** A part of the form. `page`: of the manual. */
 const Card = ({title, page, children}) => h("section", {className: "card"}, h("div", {className: "title"}, h("h2", null, title), h(Help, {page, about: title})), children);
 
-const lineNote = ({config, hasPercent}) =>
-  [
-    "The crontab line has filled in the schedule and the command. Strict is off, as under cron. Check the time zone, the timeout, the user and the working directory.",
-    config.user && `The line names the user ${config.user}, so the job runs as that user.`,
-    hasPercent && "Cron ends a command at %, and passes the rest as input. Here, % stays in the command.",
-  ].filter(Boolean).join(" ");
-
 function Schedule({job, set, onLine, meaning, errorOf, notes, now}) {
-  const [taken, setTaken] = useState(null); // a crontab line
   const zoneError = errorOf("timezone") || errorAt(meaning?.error, "timezone");
   const lines = [].concat(job.schedule || ""); // one schedule a line: Enter adds one
-  const lineIn = (text) => job.executor === "shell" && splitCrontabLine(text);
-  const offered = lineIn(lines.join("\n"));
-  const isWhole = isCrontab(lines.join("\n"));
-  const lineError = isWhole ? "These are several lines of a crontab. Paste only the line of one job." : offered && "This is a crontab line with a command.";
-  const take = (line) => {
-    setTaken(line);
-    onLine(line);
-  };
-  /** A whole line replaces the suggested schedule, wherever the cursor is. It replaces no command unasked. */
-  const paste = (event) => {
-    const text = event.clipboardData.getData("text");
-    const line = lineIn(text);
-    if (!line) return;
-    event.preventDefault();
-    if (workOf(job)) set("schedule", text.trim());
-    else take(line);
-  };
-  const change = (event) => {
-    const next = event.target.value.split("\n");
-    setTaken(null);
+  const setText = (text) => {
+    const next = text.split(/\r?\n/);
     set("schedule", next.length === 1 ? next[0] : next);
   };
+  const crontab = useCrontabLine({job, text: lines.join("\n"), isInvalid: Boolean(meaning?.error), onText: setText, onLine});
   return h(Fragment, null,
-    h(Field, {label: "Schedule", error: lineError || errorOf("schedule") || (!zoneError && meaning?.error?.message)}, (common) =>
+    h(Field, {label: "Schedule", error: crontab.error || errorOf("schedule") || (!zoneError && meaning?.error?.message)}, (common) =>
       h(Fragment, null,
-        h("textarea", {...common, className: "big", rows: lines.length, value: lines.join("\n"), onChange: change, onPaste: paste}),
-        offered && h("p", null, h(Button, {onClick: () => take(offered)}, "Use its schedule and command")),
-        isWhole && h("p", null, h("a", {href: "#/manual/guides/leaving-cron"}, "Bring in a whole crontab")),
-        taken && h("p", {className: "notice", role: "status"}, lineNote(taken)),
+        h("textarea", {...common, className: "big", rows: lines.length, value: lines.join("\n"), onChange: ({target}) => setText(target.value), onPaste: crontab.paste}),
+        crontab.shown,
         meaning?.next?.length > 0 &&
           h("p", {className: "beside"}, meaning.isNarrowed ? `${capital(meaning.description)}.` : `${capital(meaning.description)}. Next ${meaning.next.slice(0, 2).map((one) => exactly(Date.parse(one), now)).join(", then ")}.`),
         h("p", {className: "examples"},
@@ -428,8 +401,7 @@ function JobForm({name, query, described, now}) {
   const chooseWork = (next) => change(withWork(job, next, edit?.shelf));
   const set = (one, next) => setJob({...job, [one]: next});
   const setConfig = (config) => setJob({...job, config});
-  // Cron has no `strict`, and "stop; work; start" relies on that.
-  const onLine = ({schedule, config}) => change({line: config.command, job: {...job, schedule, config: {...job.config, argv: undefined, strict: false, ...config}}});
+  const onLine = (line) => change({line: workOf(line), job: withLine(job, line, !name && !original)});
   const errors = problem?.errors ?? (edit ? earlyErrors : []);
   const errorOf = (...paths) => refusalsAt(paths, errors, {job, setJob, described});
   const {warnings} = review;
@@ -442,7 +414,7 @@ function JobForm({name, query, described, now}) {
     setProblem(null);
     try {
       const last = edit?.written && (await readJob(edit.written.text)); // the node may not have read the last key yet
-      const isLine = Boolean(edit?.line) && edit.line === job.config?.command; // cron runs it, so Chronos does too
+      const isLine = Boolean(edit?.line) && edit.line === workOf(job); // cron runs it, so Chronos does too
       const newest = withRoomForDelay(last ? fromFile(last.job, job) : ignoring(job, isLine ? errors : []), base);
       const saved = await store(name, from, from === base ? newest : {...newest, version: from.version});
       forgetDraft(place);
@@ -473,7 +445,7 @@ function JobForm({name, query, described, now}) {
   };
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), name && h(Fragment, null, " / ", h("a", {href: `#/jobs/${name}`}, name))),
-    h(Title, {lead: original ? cloneNotes(job) : !name && h(Fragment, null, "Or take jobs ", h("a", {href: "#/import"}, "from files"), ".")}, name ? `Edit ${name}` : deleted ? `Create ${deleted.name} again` : original ? `Clone ${original}` : "New job"),
+    h(Title, {lead: original ? cloneNotes(job) : !name && h(Fragment, null, "Or take jobs ", h("a", {href: "#/import"}, "from files"), " or ", h("a", {href: `#/${PASTE}`}, "from a crontab"), ".")}, name ? `Edit ${name}` : deleted ? `Create ${deleted.name} again` : original ? `Clone ${original}` : "New job"),
     isAdding && h(NewNotifier, {onMade: addNotifier, onClose: () => setAdding(false)}),
     name && stored?.managed_by && h(UndoneByApply, {of: stored.managed_by}),
     isOld && h(OldDraft, {onDrop: () => setEdit(null)}),

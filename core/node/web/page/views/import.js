@@ -3,6 +3,7 @@ import {Fragment, h, useState} from "../h.js";
 import {together} from "../api.js";
 import {planRequest, textOf} from "../files.js";
 import {capital, number} from "../words.js";
+import {convert, hasJobs, openCrontab, PASTE} from "../parts/crontab.js";
 import {Field} from "../parts/form.js";
 import {readFile} from "../parts/job-file.js";
 import {Action, Button, Check, explain, Mark} from "../parts/parts.js";
@@ -70,6 +71,18 @@ function whyStopped(problem, hasStored) {
   return hasStored ? capital(reason) : `Nothing is stored. ${reason}`;
 }
 
+/** A single file that turns out to be a crontab continues in the view for crontabs. */
+async function readJobFile(file, isAlone) {
+  const text = await textOf(file);
+  try {
+    return await readFile({name: file.name, text});
+  } catch (error) {
+    const mayBeCrontab = isAlone && error.cause === "file_unreadable" && !/\.(ya?ml|json|ndjson|jsonl)$/.test(file.name);
+    if (mayBeCrontab && hasJobs(await convert({text}).catch(() => null))) openCrontab(text);
+    throw error;
+  }
+}
+
 const forgetChoice = ({target}) => (target.value = ""); // else the same file, corrected, would be no change
 
 const NOTHING = {items: null, plan: null, isDone: false, isBusy: false, problem: null, mayHaveStored: false};
@@ -90,7 +103,7 @@ export function Import() {
   };
   const readItems = async (files) => {
     setWarnings([]);
-    const all = await Promise.all(files.map(async (file) => readFile({name: file.name, text: await textOf(file)})));
+    const all = await Promise.all(files.map((file) => readJobFile(file, files.length === 1)));
     setWarnings(all.flatMap((one) => one.warnings));
     return all.flatMap((one) => one.items);
   };
@@ -113,9 +126,9 @@ export function Import() {
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
     h("h1", null, "Jobs from files"),
     h("p", {className: "lead"}, "You see what they change before anything is stored. A file is YAML or JSON, as this page and chronosctl write it. It may have calendars, locks, variables, notifiers and teams, too."),
-    h("p", {className: "quiet"}, "For a crontab, paste each line into the schedule of a ", h("a", {href: "#/new"}, "new job"), ", or ", h("a", {href: "#/manual/guides/leaving-cron?section=import-the-crontabs"}, "convert the whole file"), " on its machine."),
+    h("p", {className: "quiet"}, "You can also ", h("a", {href: `#/${PASTE}`}, "paste a crontab"), "."),
     h("form", {className: "form", onSubmit: save},
-      h(Field, {label: "File", type: "file", multiple: true, accept: ".yaml,.yml,.json,.ndjson", disabled: isBusy, onChange: read, onClick: forgetChoice}),
+      h(Field, {label: "File", type: "file", multiple: true, disabled: isBusy, onChange: read, onClick: forgetChoice}),
       h(Check, {text: "Only add what is missing: leave what exists as it is", checked: keeps, disabled: isBusy, onChange: changeKeeps}),
       problem && h("p", {className: "field problem", role: "alert"}, whyStopped(problem, mayHaveStored)),
       isBusy && h("p", {className: "field quiet", role: "status"}, plan ? "Storing the files" : "Comparing the files with the cluster"),
