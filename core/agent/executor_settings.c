@@ -46,6 +46,13 @@ enum status executor_options_read(const struct tree *value, char out[EXECUTOR_SE
         is_valid &= member->kind == TREE_MAPPING || tree_is_null(member);
     if (!is_valid)
         return error_set(err, STATUS_INVALID, "write the name of each executor, and its keys below it");
+
+    /* Only a node keeps its webhooks away from such an address. */
+    const struct tree *container = tree_member(value, "container");
+    const struct tree *socket = container != NULL ? tree_member(container, "socket") : NULL;
+    if (socket != NULL && socket->kind == TREE_SCALAR && strstr(socket->text, "://") != NULL)
+        return error_set(err, STATUS_INVALID, "container.socket: on a host, write the path of a socket");
+
     struct buffer text;
     buffer_init(&text, EXECUTOR_SETTINGS_SIZE - 1);
     struct json_writer w = json_writer_on(&text);

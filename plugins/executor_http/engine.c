@@ -629,8 +629,7 @@ int32_t engine_review(struct engine *e, const struct chronos_run *run, struct ch
     if (denied[0] == '\0') {
         return CHRONOS_OK;
     }
-    return plugin_error(err, CHRONOS_INVALID, 0,
-                        "this node denies webhooks to %s; executors.http.allow_networks can allow it", denied);
+    return plugin_error(err, CHRONOS_INVALID, 0, "this node denies webhooks to %s%s", denied, networks_advice(denied));
 }
 
 void engine_resume_claims(struct engine *e)

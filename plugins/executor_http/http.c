@@ -81,6 +81,12 @@ static int32_t make_networks(const struct chronos_host *host, struct networks *n
     if (!networks_init(networks)) {
         return plugin_error(err, CHRONOS_NOMEM, 0, "no memory for the HTTP executor");
     }
+
+    const char *engine;
+    if (host->ops->config_string(host, "deny_engine", &engine) == CHRONOS_OK) {
+        (void)engine_address_parse(engine, &networks->engine); /* No webhook reaches the path of a socket. */
+    }
+
     int32_t status = read_networks(host, "deny_networks", networks, err);
     return status != CHRONOS_OK ? status : read_networks(host, "allow_networks", networks, err);
 }

@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include <arpa/inet.h>
+#include <netdb.h>
 #include <netinet/in.h>
 
 #include <chronos/plugin_error.h>
@@ -158,8 +160,95 @@ static bool is_denied_as_loopback(const struct networks *n, const struct address
     return is_denied(n, &loopback);
 }
 
-static bool judge(const struct networks *n, struct address *a, char ret[ADDRESS_TEXT_SIZE])
+/* Reads the address and returns the port, or -1 for a family that is not IP. */
+static long read_address(const struct sockaddr *address, struct address *ret)
 {
+    *ret = (struct address){.family = address->sa_family};
+    if (ret->family == AF_INET) {
+        const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)address;
+        memcpy(ret->bytes, &v4->sin_addr, 4);
+        return ntohs(v4->sin_port);
+    }
+    if (ret->family == AF_INET6) {
+        const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)(const void *)address;
+        memcpy(ret->bytes, &v6->sin6_addr, 16);
+        return ntohs(v6->sin6_port);
+    }
+    return -1;
+}
+
+/* ---- The container engine ---- */
+
+static const char engine_words[] = "the container engine";
+
+/* Gives all addresses that lead to the same server one form: those of loopback, and IPv4 inside IPv6. */
+static struct address normalize(struct address a)
+{
+    static const uint8_t zero[15];
+    struct address inner;
+    int bits = 128;
+
+    unmap(&a, &bits);
+    if (embedded(&a, &inner)) {
+        a = inner;
+    }
+    const bool is_loopback = a.family == AF_INET ? a.bytes[0] == 127 || a.bytes[0] == 0
+                                                 : memcmp(a.bytes, zero, sizeof(zero)) == 0 && a.bytes[15] <= 1;
+    return is_loopback ? (struct address){.family = AF_INET} : a;
+}
+
+/* The name is looked up each time, because a new container of the proxy has a new address. The proxy may also have
+ * addresses that its name does not give, so Docker's own port is denied on all of them. */
+static bool is_engine(const struct engine_address *engine, const struct address *a, long port)
+{
+    if (port != engine->port || port == 0) {
+        return false;
+    }
+    if (port == ENGINE_USUAL_PORT) {
+        return true;
+    }
+
+    char host[ENGINE_HOST_SIZE];
+    struct addrinfo *found = NULL;
+    const char *name = engine->host + (engine->host[0] == '[');
+    (void)snprintf(host, sizeof(host), "%.*s", (int)strcspn(name, "]"), name);
+    const int failure = getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
+    if (failure != 0) {
+        return failure != EAI_NONAME; /* Otherwise no proxy runs. */
+    }
+
+    const struct address wanted = normalize(*a);
+    bool is_found = false;
+    for (const struct addrinfo *one = found; one != NULL; one = one->ai_next) {
+        struct address of_engine;
+        (void)read_address(one->ai_addr, &of_engine);
+        is_found |= matches(&(struct network){.address = normalize(of_engine), .bits = 128}, &wanted);
+    }
+    freeaddrinfo(found);
+    return is_found;
+}
+
+/* Always true. */
+static bool deny_engine(char ret[ADDRESS_TEXT_SIZE])
+{
+    (void)snprintf(ret, ADDRESS_TEXT_SIZE, "%s", engine_words);
+    return true;
+}
+
+const char *networks_advice(const char *denied)
+{
+    return strcmp(denied, engine_words) == 0 ? ", because that would give root on its machine"
+                                             : "; executors.http.allow_networks can allow it";
+}
+
+/* ---- Addresses and origins ---- */
+
+static bool judge(const struct networks *n, struct address *a, long port, char ret[ADDRESS_TEXT_SIZE])
+{
+    if (is_engine(&n->engine, a, port)) {
+        return deny_engine(ret);
+    }
+
     int bits = 128;
     struct address inner;
 
@@ -174,17 +263,14 @@ static bool judge(const struct networks *n, struct address *a, char ret[ADDRESS_
 
 bool networks_deny(const struct networks *n, const struct sockaddr *address, char ret[ADDRESS_TEXT_SIZE])
 {
-    struct address a = {.family = address->sa_family};
+    struct address a;
 
-    if (a.family == AF_INET) {
-        memcpy(a.bytes, &((const struct sockaddr_in *)(const void *)address)->sin_addr, 4);
-    } else if (a.family == AF_INET6) {
-        memcpy(a.bytes, &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, 16);
-    } else {
+    const long port = read_address(address, &a);
+    if (port < 0) {
         (void)snprintf(ret, ADDRESS_TEXT_SIZE, "an address that is not IP");
         return true;
     }
-    return judge(n, &a, ret);
+    return judge(n, &a, port, ret);
 }
 
 bool networks_deny_origin(const struct networks *n, const char *origin, char ret[ADDRESS_TEXT_SIZE])
@@ -194,6 +280,16 @@ bool networks_deny_origin(const struct networks *n, const char *origin, char ret
     char text[ADDRESS_TEXT_SIZE];
 
     begin = begin == NULL ? origin : begin + 3;
+    const char *colon = strrchr(begin, ':');
+    const long port = colon != NULL ? strtol(colon + 1, NULL, 10) : 0;
+    if (port != 0 && port == n->engine.port) {
+        const size_t host_size = (size_t)(colon - begin);
+        const bool has_name = host_size == strlen(n->engine.host) && strncasecmp(begin, n->engine.host, host_size) == 0;
+        if (has_name || port == ENGINE_USUAL_PORT) {
+            return deny_engine(ret);
+        }
+    }
+
     if (*begin == '[') {
         a.family = AF_INET6;
         begin++;
@@ -204,5 +300,5 @@ bool networks_deny_origin(const struct networks *n, const char *origin, char ret
     }
     memcpy(text, begin, size);
     text[size] = '\0';
-    return inet_pton(a.family, text, a.bytes) == 1 && judge(n, &a, ret);
+    return inet_pton(a.family, text, a.bytes) == 1 && judge(n, &a, port, ret);
 }

@@ -64,6 +64,8 @@ static const struct chronos_option http_options[] = {
      "Networks that webhooks may not reach, such as \"10.0.0.0/8\", besides link-local and metadata addresses."},
     {"allow_networks", CHRONOS_OPTION_STRING, CHRONOS_OPTION_LIST, NULL, "0..256",
      "Exceptions from denied networks. The longest matching prefix decides."},
+    {"deny_engine", CHRONOS_OPTION_STRING, 0, NULL, "1..107",
+     "tcp://HOST:PORT of a container engine that webhooks may never reach. A node sets it to executors.container.socket."},
 };
 
 #define HTTP_DESCRIPTION                                                                                               \

@@ -371,9 +371,8 @@ static struct chronos_result unsent(int32_t retry, int64_t retry_after_ms, const
 void outcome_of_denial(const struct transfer *t, struct chronos_result *result, char message[MESSAGE_SIZE])
 {
     *result = unsent(CHRONOS_RETRY_NO, 0, message);
-    (void)snprintf(message, MESSAGE_SIZE,
-                   "%s %s: this node denies webhooks to %s; executors.http.allow_networks can allow it",
-                   request_method_name(t->method), t->origin, t->denied);
+    (void)snprintf(message, MESSAGE_SIZE, "%s %s: this node denies webhooks to %s%s", request_method_name(t->method),
+                   t->origin, t->denied, networks_advice(t->denied));
 }
 
 void outcome_of_pause(const struct transfer *t, enum breaker_scope scope, int64_t wait_ms,

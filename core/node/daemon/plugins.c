@@ -564,9 +564,23 @@ static void remember_files(struct loading *loading)
         report_key(loading, "plugins", &err);
 }
 
+/* Tells the HTTP executor where the container engine is, because a request to it could start any container. */
+static enum status hide_engine_from_webhooks(const struct config *config, struct error *err)
+{
+    cJSON *http = json_get(config->executors.options, "http");
+    const char *socket = json_get_text(json_get(config->executors.options, "container"), "socket");
+    if (http == NULL || socket[0] == '\0' || socket[0] == '/')
+        return STATUS_OK;
+
+    cJSON_DeleteItemFromObjectCaseSensitive(http, "deny_engine");
+    return cJSON_AddStringToObject(http, "deny_engine", socket) != NULL ? STATUS_OK : error_no_memory(err);
+}
+
 static enum status load_all(const struct config *config, bool is_strict, config_report report, void *report_arg,
                             struct plugins *ret, struct error *err)
 {
+    TRY(hide_engine_from_webhooks(config, err));
+
     struct loading loading = {
         .config = config, .report = report, .report_arg = report_arg, .first = err, .is_strict = is_strict};
     enum status status = plugin_registry_new(&loading.plugins.registry, err);
