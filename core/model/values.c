@@ -8,6 +8,7 @@
 
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/scalar.h"
+#include "lib/base/json_get.h"
 #include "state/level.h"
 
 /* Members are int64_t, uint32_t or enums. */
@@ -283,11 +284,34 @@ void job_group_end(const struct job_group_start *start, bool is_kept, struct jso
     out->out->size = start->size; /* The rest of the document overwrites the group. */
 }
 
+enum { CONTAINER_OPTIONS_LEVEL = 10 };
+
+/* The container executor of an earlier level would refuse each run with one of these options. */
+static void check_container_level(const struct fields *document)
+{
+    static const char *const options[] = {"hostname", "volumes_from", "env_file", "pull"};
+    const cJSON *config = json_get(document->object, "config");
+    if (!json_has_string(document->object, "executor", "container") && json_get(document->object, "container") == NULL)
+        return;
+
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        const bool is_old = strcmp(options[i], "pull") == 0 && !json_has_string(config, "pull", "newer");
+        if (is_old || json_get_given(config, options[i]) == NULL)
+            continue;
+
+        char pointer[ERROR_FIELD_SIZE];
+        (void)snprintf(pointer, sizeof pointer, "/config/%s", options[i]);
+        field_errors_add(document->errors, pointer, NEEDS_LEVEL, (unsigned)CONTAINER_OPTIONS_LEVEL);
+    }
+}
+
 void job_values_check_level(const struct fields *document, uint32_t feature_level)
 {
     if (feature_level >= FEATURE_LEVEL)
         return;
 
+    if (feature_level < CONTAINER_OPTIONS_LEVEL)
+        check_container_level(document);
     for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++)
         if (field->level > feature_level && field->parent == NULL && field_get(document, field->name) != NULL)
             field_refuse(document, field->name, NEEDS_LEVEL, field->level);

@@ -12,10 +12,11 @@ FROM debian:bookworm-slim
 COPY --from=build /packages/chronos_*.deb /packages/chronos-common_*.deb /packages/chronosctl_*.deb /packages/chronos-executor-container_*.deb /packages/chronos-executor-kubernetes_*.deb /packages/
 # The user comes before the package, so that it has this number. PID 1 is tini, because the daemon does not collect the background processes
 # that jobs leave behind; they would stay as zombies. The package makes a token, which is deleted here: all containers would share it.
+# wget is for the labels `job-local` of ofelia, whose image has it.
 RUN groupadd --gid 10001 chronos \
     && useradd --uid 10001 --gid 10001 --home-dir /var/lib/chronos --no-create-home --shell /usr/sbin/nologin chronos \
     && apt-get update -q \
-    && apt-get install -q -y --no-install-recommends ca-certificates systemd-standalone-sysusers tini \
+    && apt-get install -q -y --no-install-recommends ca-certificates systemd-standalone-sysusers tini wget \
         /packages/chronos_*.deb /packages/chronos-common_*.deb /packages/chronosctl_*.deb /packages/chronos-executor-container_*.deb /packages/chronos-executor-kubernetes_*.deb \
     && apt-get clean && rm -rf /packages /var/lib/apt/lists/* \
     && rm -f /etc/chronos/admin.token /etc/chronos/tokens /etc/chronos/installation.yaml /etc/chronos/service.env \

@@ -8,9 +8,11 @@
 #include <chronos/ext/check.h>
 #include <chronos/ext/draft/reattach.h>
 #include <chronos/plugin_error.h>
+#include <chronos/secret_reference.h>
 
 #include "../bundled.h"
 #include "container_job.h"
+#include "engine.h"
 #include "leftovers.h"
 #include "owner.h"
 #include "options.h"
@@ -49,8 +51,21 @@ static void init_curl(void)
     (void)curl_global_init(CURL_GLOBAL_DEFAULT); /* a failure shows when an engine is asked */
 }
 
+static void container_check_settings(const struct chronos_host *host, chronos_refuse refuse, void *arg)
+{
+    const char *socket = engine_socket(host);
+
+    if (!text_has_secret(socket) && !engine_socket_is_valid(socket)) {
+        refuse(arg, "socket", ENGINE_ADDRESS_FORM);
+    }
+}
+
 static int32_t container_create(const struct chronos_host *host, void **self, struct chronos_error *err)
 {
+    if (!engine_socket_is_valid(engine_socket(host))) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "socket: " ENGINE_ADDRESS_FORM);
+    }
+
     (void)pthread_once(&curl_once, init_curl);
     struct containers *containers = calloc(1, sizeof(*containers));
 
@@ -133,6 +148,7 @@ static const struct chronos_component container_component = {
     .create = container_create,
     .destroy = container_destroy,
     .get_extension = container_get_extension,
+    .check = container_check_settings,
 };
 
 BUNDLED_PLUGIN("executor_container", &container_component, "compiler " __VERSION__)

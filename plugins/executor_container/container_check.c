@@ -2,6 +2,8 @@
  * reads. */
 #include <stdio.h>
 
+#include "../run_params.h"
+#include "new_container.h"
 #include "target.h"
 #include "volumes.h"
 
@@ -9,7 +11,7 @@ static bool check_existing(struct work *w)
 {
     struct target target;
 
-    if (!target_find(w, &target)) {
+    if (!target_find(w, w->job->existing, &target)) {
         return false;
     }
     return target_is_usable(w, &target);
@@ -40,7 +42,11 @@ static bool check_new(struct work *w)
     if (!volumes_exist(w)) {
         return false;
     }
-    return check_image(w);
+
+    char *request = new_container_write_request(w); /* It looks for the containers of volumes_from. */
+    const bool is_complete = request != NULL;
+    text_free_secret(request);
+    return is_complete && check_image(w);
 }
 
 void container_check(struct work *w)

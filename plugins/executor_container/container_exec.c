@@ -1,12 +1,9 @@
-/* Runs a command in a container that is already running.
- *
- * An engine cannot signal such a command, and lets it continue if its client leaves. So a shell in the container
- * supervises it, and reads this run's connection as its input: a line means SIGTERM, and the end of the input means
- * SIGKILL. The kernel ends that input also if the node crashes.
+/* Runs a command in a container that is already running. A shell supervises it, as exec_request.h describes.
  *
  * If that shell does not start because the container has none, the command runs directly, and nothing can stop it. */
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -14,9 +11,10 @@
 #include <cjson/cJSON.h>
 
 #include "../run_params.h"
+#include "exec_request.h"
 #include "target.h"
 
-enum { LOOK_MS = 50, EARLY_OUTPUT_MAX = 1024 };
+enum { LOOK_MS = 50, GREETING_MAX = 16, EARLY_OUTPUT_MAX = 1024 };
 
 struct command {
     struct work *work;
@@ -30,6 +28,8 @@ struct command {
     bool awaits_greeting;
     char early[EARLY_OUTPUT_MAX];
     size_t early_size;
+    char greeting[GREETING_MAX]; /* the digits of the shell's process id */
+    size_t greeting_size;
 };
 
 /* ---- Output ---- */
@@ -42,28 +42,57 @@ static void pass_early_output(struct command *command)
     command->early_size = 0;
 }
 
+/* Takes the beginning of the standard output as the greeting, if it is one. Returns the number of bytes taken. */
+static size_t take_greeting(struct command *command, const char *data, size_t size)
+{
+    size_t taken = 0;
+
+    while (taken < size && data[taken] >= '0' && data[taken] <= '9' && command->greeting_size < GREETING_MAX - 1) {
+        command->greeting[command->greeting_size++] = data[taken++];
+    }
+    if (taken < size && data[taken] == '\n' && command->greeting_size > 0) {
+        command->awaits_greeting = false;
+        taken++;
+    }
+    return taken;
+}
+
+/* Leaves out the zero bytes of the heartbeat. */
+static void pass_errors(const struct command *command, const char *data, size_t size)
+{
+    const bool has_heartbeat = engine_is_over_tcp(&command->work->engine) && !command->is_direct;
+
+    for (size_t at = 0; at < size; at++) {
+        const size_t part = has_heartbeat ? strnlen(data + at, size - at) : size;
+        if (part > 0) {
+            run_output(command->work->thread, CHRONOS_STREAM_STDERR, data + at, part);
+        }
+        at += part;
+    }
+}
+
 static void on_text(void *arg, int stream, const char *data, size_t size)
 {
     struct command *command = arg;
     const bool is_error = stream == 2;
 
-    if (command->awaits_greeting && size > 0) {
-        const bool is_greeting = !is_error && data[0] == '\n';
-        if (!is_greeting && size <= sizeof(command->early) - command->early_size) {
-            memcpy(command->early + command->early_size, data, size);
-            command->early_size += size;
-            return;
-        }
-        command->awaits_greeting = false;
-        pass_early_output(command);
-        if (is_greeting) {
-            data++;
-            size--;
-        }
+    if (command->awaits_greeting && !is_error) {
+        const size_t taken = take_greeting(command, data, size);
+        data += taken;
+        size -= taken;
+    }
+    if (command->awaits_greeting && size <= sizeof(command->early) - command->early_size) {
+        memcpy(command->early + command->early_size, data, size);
+        command->early_size += size;
+        return;
     }
 
-    if (size > 0) {
-        run_output(command->work->thread, is_error ? CHRONOS_STREAM_STDERR : CHRONOS_STREAM_STDOUT, data, size);
+    command->awaits_greeting = false;
+    pass_early_output(command);
+    if (is_error) {
+        pass_errors(command, data, size);
+    } else if (size > 0) {
+        run_output(command->work->thread, CHRONOS_STREAM_STDOUT, data, size);
     }
 }
 
@@ -81,13 +110,40 @@ static int on_socket(void *arg, curl_socket_t socket, curlsocktype purpose)
     return command->connection >= 0 ? CURL_SOCKOPT_OK : CURL_SOCKOPT_ERROR;
 }
 
+/* The supervising shell must know the container's variables, to pass all of them on. NULL: it has ended the run. */
+static char *write_request(struct work *w, const struct command *command)
+{
+    char path[ENGINE_PATH_SIZE];
+    cJSON *container = NULL;
+
+    (void)snprintf(path, sizeof(path), "/containers/%s/json", command->target->id);
+    const bool needs_variables = !command->is_direct && command->target->state != TARGET_UNKNOWN;
+    if (needs_variables && work_look_up(w, path, "the container cannot be looked up", &container) == LOOKUP_FAILED) {
+        return NULL;
+    }
+
+    const cJSON *variables = engine_member(engine_member(container, "Config"), "Env");
+    char *request = command->is_direct
+                        ? strdup(w->job->request)
+                        : exec_request_supervised(w->job->request, variables, engine_is_over_tcp(&w->engine));
+    cJSON_Delete(container);
+    if (request == NULL) {
+        (void)run_ends(w->end, CHRONOS_OUTCOME_FAILED, "no memory for a request");
+    }
+    return request;
+}
+
 static bool create(struct work *w, const struct command *command)
 {
     struct engine_call call = {.easy = NULL};
     char path[ENGINE_PATH_SIZE];
+    char *request = write_request(w, command);
+    if (request == NULL) {
+        return false;
+    }
 
     (void)snprintf(path, sizeof(path), "/containers/%s/exec", command->target->id);
-    bool is_good = work_begin(w, &call, "POST", path, command->is_direct ? w->job->direct_request : w->job->request);
+    bool is_good = work_begin(w, &call, "POST", path, request);
     if (is_good) {
         is_good = work_finish_call(w, &call, true);
     }
@@ -98,6 +154,7 @@ static bool create(struct work *w, const struct command *command)
         is_good = work_keep_id(w, call.body != NULL ? call.body : "");
     }
     engine_end(&w->engine, &call);
+    text_free_secret(request);
     return is_good;
 }
 
@@ -115,13 +172,50 @@ static bool start(struct work *w, struct command *command)
     return true;
 }
 
+/* Sends a request, and waits for its end, but only a short time after the grace period. */
+static void post(struct work *w, struct engine_call *call, const char *path, const char *json)
+{
+    engine_end(&w->engine, call);
+    if (json != NULL && engine_begin(&w->engine, call, "POST", path, json)) {
+        (void)work_finish_call(w, call, false); /* without a response, there is no body */
+    }
+}
+
+/* Signals the command with a second one. If that fails, the end of the connection still kills it. */
+static void send_signal(struct work *w, const struct command *command, bool kills)
+{
+    struct engine_call call = {.easy = NULL};
+    char path[ENGINE_PATH_SIZE];
+
+    const long supervisor = strtol(command->greeting, NULL, 10);
+    if (supervisor <= 1) {
+        return; /* `kill -1` would signal every process of the container. */
+    }
+
+    char *request = exec_request_signal(w->job->request, supervisor, kills);
+    (void)snprintf(path, sizeof(path), "/containers/%s/exec", command->target->id);
+    post(w, &call, path, request);
+    cJSON *created = call.status == 201 && call.body != NULL ? cJSON_Parse(call.body) : NULL;
+    if (created != NULL) {
+        (void)snprintf(path, sizeof(path), "/exec/%s/start", engine_text(created, "Id"));
+        post(w, &call, path, "{\"Detach\":true}");
+    }
+
+    cJSON_Delete(created);
+    engine_end(&w->engine, &call);
+    text_free_secret(request);
+}
+
 static void pass_wish(struct work *w, struct command *command)
 {
     const enum run_wish wish = run_wish(w->thread);
     long status = 0;
 
     (void)curl_easy_getinfo(command->output.easy, CURLINFO_RESPONSE_CODE, &status);
-    const bool is_too_early = wish == RUN_CANCEL && status == 0; /* the engine would take the line for HTTP */
+    const bool needs_second_command = engine_is_over_tcp(&w->engine) && !command->is_direct;
+    /* Before its response, the engine would take the line for HTTP. The second command needs the greeting. */
+    const bool is_ready = needs_second_command ? !command->awaits_greeting : status != 0;
+    const bool is_too_early = wish == RUN_CANCEL && !is_ready && !command->is_direct;
     if (wish == command->told || is_too_early) {
         return;
     }
@@ -129,6 +223,11 @@ static void pass_wish(struct work *w, struct command *command)
     command->told = wish;
     if (command->is_direct) { /* it has the grace period to end by itself */
         w->give_up_ns = wish == RUN_FORCE ? run_now_ns(w->thread) : 0;
+        return;
+    }
+    if (needs_second_command && !command->awaits_greeting) {
+        send_signal(w, command, wish == RUN_FORCE);
+        w->give_up_ns = wish == RUN_FORCE ? run_now_ns(w->thread) + (int64_t)CONFIRM_MS * NS_PER_MS : 0;
         return;
     }
     if (wish == RUN_CANCEL) {
@@ -143,7 +242,7 @@ static void follow(struct work *w, struct command *command)
 {
     for (engine_turn(&w->engine); !command->output.is_over; engine_turn(&w->engine)) {
         pass_wish(w, command);
-        if (w->give_up_ns != 0 && run_now_ns(w->thread) >= w->give_up_ns) {
+        if (command->output.is_over || (w->give_up_ns != 0 && run_now_ns(w->thread) >= w->give_up_ns)) {
             return;
         }
         engine_wait(&w->engine, run_wake_fd(w->thread), run_wish(w->thread) == RUN_GO_ON ? WAIT_MS : LOOK_MS);
@@ -151,8 +250,10 @@ static void follow(struct work *w, struct command *command)
     }
 }
 
-/* False: the engine has no exit code. *ret_is_unknown: the engine has no record of the command (404). */
-static bool read_exit_code(struct work *w, bool *ret_is_unknown)
+enum progress { COMMAND_ENDED, COMMAND_RUNNING, COMMAND_FORGOTTEN, COMMAND_UNKNOWN };
+
+/* Asks the engine about the command, and keeps the exit code of one that has ended. */
+static enum progress read_progress(struct work *w)
 {
     struct engine_call call = {.easy = NULL};
     char path[ENGINE_PATH_SIZE];
@@ -164,14 +265,35 @@ static bool read_exit_code(struct work *w, bool *ret_is_unknown)
 
     cJSON *answer = call.body != NULL ? cJSON_Parse(call.body) : NULL;
     const cJSON *code = cJSON_GetObjectItemCaseSensitive(answer, "ExitCode");
-    const bool has_ended = cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(answer, "Running")) && cJSON_IsNumber(code);
-    if (has_ended) {
+    enum progress progress = call.status == 404 ? COMMAND_FORGOTTEN : COMMAND_UNKNOWN;
+    if (cJSON_IsTrue(engine_member(answer, "Running"))) {
+        progress = COMMAND_RUNNING;
+    } else if (cJSON_IsFalse(engine_member(answer, "Running")) && cJSON_IsNumber(code)) {
+        progress = COMMAND_ENDED;
         w->end->exit_code = code->valueint;
     }
-    *ret_is_unknown = call.status == 404;
     cJSON_Delete(answer);
     engine_end(&w->engine, &call);
-    return has_ended;
+    return progress;
+}
+
+/* Without a shell there is no heartbeat, so a proxy cuts a silent command. That continues, but its further output is
+ * lost. Waits for its end. */
+static void follow_without_output(struct work *w, struct command *command)
+{
+    for (int64_t cut_ns = run_now_ns(w->thread); read_progress(w) == COMMAND_RUNNING;) {
+        w->end->is_output_lost |= command->output.failed != CURLE_OK || work_may_be_cut(w, cut_ns);
+        pass_wish(w, command);
+        if (w->give_up_ns != 0) {
+            break;
+        }
+        run_wait(w->thread, -1, 0, run_now_ns(w->thread) + (int64_t)CUT_AFTER_MS / 2 * NS_PER_MS);
+    }
+
+    w->end->is_output_lost |= command->output.failed != CURLE_OK;
+    if (w->end->is_output_lost) {
+        run_say(w->thread, "\n[chronos: log lost: the socket proxy cut the connection of the silent command]\n");
+    }
 }
 
 /* ---- The end ---- */
@@ -209,7 +331,7 @@ static bool was_killed_with_container(struct work *w, const struct command *comm
     const int64_t until_ns = run_now_ns(w->thread) + (int64_t)CONFIRM_MS * NS_PER_MS;
 
     const bool was_killed = w->end->exit_code == EXIT_KILLED || w->end->exit_code < 0; /* the second with Podman */
-    if (!was_killed || command->target->state == TARGET_UNKNOWN) {
+    if (!(was_killed || command->awaits_greeting) || command->target->state == TARGET_UNKNOWN) {
         return false;
     }
     while (!target_has_stopped(w, command->target)) {
@@ -227,11 +349,10 @@ static void conclude(struct work *w, const struct command *command)
 {
     const int64_t until_ns = run_now_ns(w->thread) + (int64_t)CONFIRM_MS * NS_PER_MS;
 
-    bool is_unknown = false;
-    while (!read_exit_code(w, &is_unknown)) {
+    for (enum progress progress = read_progress(w); progress != COMMAND_ENDED; progress = read_progress(w)) {
         /* Podman forgets the commands of a container that stops. A lost run would be repeated, although this one has
          * only failed, as it does with Docker. */
-        if (is_unknown) {
+        if (progress == COMMAND_FORGOTTEN) {
             end_as_stopped(w, command);
             return;
         }
@@ -243,7 +364,13 @@ static void conclude(struct work *w, const struct command *command)
         run_wait(w->thread, -1, 0, now_ns + (int64_t)LOOK_MS * NS_PER_MS);
     }
 
-    if (w->end->exit_code == 0) {
+    if (w->end->exit_code == 0 && command->is_direct && command->told != RUN_GO_ON) {
+        w->end->retry = CHRONOS_RETRY_NO; /* It got no signal, so a further attempt would repeat its work. */
+        w->end->cause = CAUSE_PARTLY_COMMITTED;
+        (void)run_ends(w->end, CHRONOS_OUTCOME_CANCELLED,
+                       "the container %.100s has no /bin/sh to stop the command, which then exited with 0",
+                       command->target->name);
+    } else if (w->end->exit_code == 0) { /* The supervising shell never exits with 0 after a signal. */
         (void)run_ends(w->end, CHRONOS_OUTCOME_SUCCESS, "%s", "");
     } else if (command->told != RUN_GO_ON) {
         (void)run_ends(w->end, CHRONOS_OUTCOME_CANCELLED, "%s", "");
@@ -290,6 +417,9 @@ static bool execute(struct work *w, const struct target *target, bool is_direct)
         (void)work_fails(w, &command.output, "the command cannot start");
     }
     w->end->is_output_lost = w->frames.left > 0 || w->frames.head_size > 0;
+    if (is_direct && !is_refused && command.output.is_over && engine_is_over_tcp(&w->engine)) {
+        follow_without_output(w, &command);
+    }
     w->frames.arg = NULL;
     engine_end(&w->engine, &command.output);
     if (command.connection >= 0) {

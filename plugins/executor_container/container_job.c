@@ -28,8 +28,7 @@ static bool is_image(const char *text)
     return text[0] != '-' && text[strspn(text, signs)] == '\0';
 }
 
-/* Returns the size of the name of a container, project, service or volume with which the text begins, or 0. */
-static size_t name_size(const char *text)
+size_t container_name_size(const char *text)
 {
     static const char signs[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
@@ -42,20 +41,34 @@ static bool is_volume(const char *text)
         return strstr(text, ":/") != NULL;
     }
 
-    const size_t size = name_size(text);
+    const size_t size = container_name_size(text);
     return size > 0 && size <= VOLUME_NAME_MAX && strncmp(text + size, ":/", strlen(":/")) == 0;
 }
 
-/* True for NAME and for PROJECT/SERVICE. */
-static bool names_container(const char *text)
+/* Returns what follows NAME or PROJECT/SERVICE, or NULL if the text begins with neither. */
+static const char *skip_container(const char *text)
 {
-    size_t size = name_size(text);
+    size_t size = container_name_size(text);
 
     if (size > 0 && text[size] == '/') {
         text += size + 1;
-        size = name_size(text);
+        size = container_name_size(text);
     }
-    return size > 0 && text[size] == '\0';
+    return size > 0 ? text + size : NULL;
+}
+
+static bool names_container(const char *text)
+{
+    const char *rest = skip_container(text);
+
+    return rest != NULL && rest[0] == '\0';
+}
+
+static bool names_volumes_of_container(const char *text)
+{
+    const char *rest = skip_container(text);
+
+    return rest != NULL && rest - text < TARGET_NAME_SIZE && (rest[0] == '\0' || words_have(":ro :rw ", rest));
 }
 
 static int32_t check_param(const struct chronos_param *param, bool saving, struct chronos_error *err)
@@ -81,6 +94,16 @@ static int32_t check_param(const struct chronos_param *param, bool saving, struc
         return plugin_error(err, CHRONOS_INVALID, 0,
                             "%s: write the name or id of a container, or PROJECT/SERVICE of Compose", param->name);
     }
+    if (param_is(param, "volumes_from") && !names_volumes_of_container(text)) {
+        return plugin_error(err, CHRONOS_INVALID, 0,
+                            "volumes_from: write a container or PROJECT/SERVICE of Compose, such as db or shop/db:ro");
+    }
+    if (param_is(param, "env_file") && !saving) { /* Otherwise the node has replaced it by its variables. */
+        return plugin_error(err, CHRONOS_INVALID, 0, "env_file: restart the agent to complete its upgrade");
+    }
+    if (param_is(param, "env_file") && text[0] != '/') {
+        return plugin_error(err, CHRONOS_INVALID, 0, "env_file: write an absolute path");
+    }
     if (param_is(param, "environment") && (param->key[0] == '\0' || strchr(param->key, '=') != NULL)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "environment: a name must not be empty or contain =");
     }
@@ -101,9 +124,10 @@ static int32_t check_existing(const struct chronos_run *run, struct chronos_erro
     static const struct {
         const char *name;
         bool fits_exec;
-    } options[] = {{"image", false},      {"entrypoint", false}, {"network", false}, {"memory", false},
-                   {"cpus", false},       {"volumes", false},    {"exec", true},     {"args", true},
-                   {"environment", true}, {"user", true},        {"directory", true}};
+    } options[] = {{"image", false},        {"entrypoint", false}, {"network", false},  {"memory", false},
+                   {"cpus", false},         {"volumes", false},    {"exec", true},      {"args", true},
+                   {"environment", true},   {"user", true},        {"directory", true}, {"hostname", false},
+                   {"volumes_from", false}, {"env_file", true}};
     const bool is_exec = mode_of(run) == MODE_EXEC;
 
     for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
@@ -176,14 +200,26 @@ static bool add_variable(cJSON *list, const char *name, const char *value)
     return fits;
 }
 
-static bool is_in_environment(const struct chronos_run *run, const char *name)
+static bool is_in_map(const struct chronos_run *run, const char *option, const char *name)
 {
     for (uint32_t i = 0; i < run->n_params; i++) {
-        if (param_is(&run->params[i], "environment") && strcmp(run->params[i].key, name) == 0) {
+        if (param_is(&run->params[i], option) && strcmp(run->params[i].key, name) == 0) {
             return true;
         }
     }
     return false;
+}
+
+/* Whether the parameter is a variable that no other one overrides. The node passes those of `env_file` as "env". */
+static bool is_effective_variable(const struct chronos_run *run, const struct chronos_param *param)
+{
+    if (param_is_run_variable(param)) {
+        return !is_in_map(run, "environment", param->key) && !is_in_map(run, "env", param->key);
+    }
+    if (param_is(param, "env")) {
+        return !is_in_map(run, "environment", param->key);
+    }
+    return param_is(param, "environment");
 }
 
 /* Those of shell jobs, then the job's own. */
@@ -214,8 +250,7 @@ static bool add_environment(cJSON *request, const struct chronos_run *run)
     }
     for (uint32_t i = 0; i < run->n_params && fits; i++) {
         const struct chronos_param *param = &run->params[i];
-        const bool is_default = param_is_run_variable(param) && !is_in_environment(run, param->key);
-        if (is_default || param_is(param, "environment")) {
+        if (is_effective_variable(run, param)) {
             fits = add_variable(list, param->key, param_text(param));
         }
     }
@@ -249,6 +284,8 @@ static char *write_request(const struct chronos_run *run)
     if (host != NULL && add_text(request, "Image", run_param_text(run, "image")) &&
         add_text(request, "User", run_param_text(run, "user")) &&
         add_text(request, "WorkingDir", run_param_text(run, "directory")) &&
+        add_text(request, "Hostname", run_param_text(run, "hostname")) &&
+        add_list(host, "VolumesFrom", run, "volumes_from") &&
         add_text(host, "NetworkMode", run_param_text(run, "network")) &&
         add_list(request, "Entrypoint", run, "entrypoint") && add_list(request, "Cmd", run, "args") &&
         add_list(host, "Binds", run, "volumes") && add_environment(request, run) && add_limits(host, run) &&
@@ -259,44 +296,14 @@ static char *write_request(const struct chronos_run *run)
     return text;
 }
 
-/* See container_exec.c. Not every runtime makes this shell the leader of a process group, and setsid leaves the group.
- * So a variable also marks the command's processes. The shell may kill its watcher in the middle of kill_all, so the
- * watcher first tells it to do the same. The empty line tells the node that the shell has started. */
-static const char supervisor[] =
-    "echo\n"
-    "exec 3<&0 </dev/null\n"
-    "_mark=_CHRONOS_RUN=$CHRONOS_EXECUTION_ID-$$- _cancelled=\n"
-    "signal_marked() {\n"
-    "  for _file in $(grep -ls \"$_mark\" /proc/[0-9]*/environ); do\n"
-    "    _file=${_file#/proc/}\n"
-    "    kill -$1 \"${_file%/*}\"\n"
-    "  done\n"
-    "}\n"
-    "stop_all() { kill -15 -$$ || { kill -15 $$; signal_marked 15; }; }\n"
-    "kill_all() { signal_marked 9; kill -9 -$$ || signal_marked 9; }\n"
-    "trap _cancelled=1 TERM\n"
-    "(trap '' TERM; while read -r _line; do stop_all; done; kill -15 $$; kill_all) <&3 >/dev/null 2>&1 &\n"
-    "(export \"$_mark\"; exec \"$@\") 3<&-\n"
-    "_code=$?\n"
-    "exec 2>/dev/null\n"
-    "kill -9 $!\n"
-    "wait\n"
-    "[ -z \"$_cancelled\" ] || kill_all\n"
-    "exit $_code\n";
-
-static char *write_exec_request(const struct chronos_run *run, bool has_shell)
+static char *write_exec_request(const struct chronos_run *run)
 {
-    const char *const shell[] = {"/bin/sh", "-c", supervisor, "chronos"};
     cJSON *request = cJSON_Parse("{\"AttachStdout\":true,\"AttachStderr\":true}");
 
     if (request == NULL) {
         return NULL;
     }
-    bool fits = cJSON_AddBoolToObject(request, "AttachStdin", has_shell) != NULL;
-    if (has_shell) {
-        fits &= cJSON_AddItemToObjectCS(request, "Cmd", cJSON_CreateStringArray(shell, sizeof(shell) / sizeof(*shell)));
-    }
-    fits &= add_list(request, "Cmd", run, "args");
+    bool fits = add_list(request, "Cmd", run, "args");
     fits &= add_text(request, "User", run_param_text(run, "user"));
     fits &= add_text(request, "WorkingDir", run_param_text(run, "directory"));
     fits &= add_environment(request, run);
@@ -331,10 +338,9 @@ static bool copy_options(struct container_job *job, const struct chronos_run *ru
         return text_copy(&job->existing, run_param_text(run, "start"));
     }
     if (job->mode == MODE_EXEC) {
-        job->request = write_exec_request(run, true);
-        job->direct_request = write_exec_request(run, false);
+        job->request = write_exec_request(run);
         job->existing = strdup(run_param_text(run, "exec"));
-        return job->request != NULL && job->direct_request != NULL && job->existing != NULL;
+        return job->request != NULL && job->existing != NULL;
     }
 
     job->request = write_request(run);
@@ -366,6 +372,7 @@ int32_t container_job_new(const struct chronos_run *run, void **ret, struct chro
     }
     job->pull = pull == NULL || strcmp(pull, "missing") == 0 ? PULL_MISSING
                 : strcmp(pull, "always") == 0                ? PULL_ALWAYS
+                : strcmp(pull, "newer") == 0                 ? PULL_NEWER
                                                              : PULL_NEVER;
     *ret = job;
     return CHRONOS_OK;
@@ -379,7 +386,6 @@ void container_job_free(void *given)
         return;
     }
     text_free_secret(job->request); /* its environment may have secrets */
-    text_free_secret(job->direct_request);
     free(job->image);
     free(job->existing);
     free(job->accepted_warnings);

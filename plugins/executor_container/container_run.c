@@ -3,18 +3,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include <cjson/cJSON.h>
 
 #include <chronos/ext/draft/reattach.h>
+#include <chronos/plugin_log.h>
 
 #include "../run_params.h"
 #include "archive.h"
 #include "engine.h"
 #include "frames.h"
+#include "new_container.h"
 #include "node_login.h"
 #include "owner.h"
 #include "pull_stream.h"
+#include "stops.h"
 #include "target.h"
 #include "volumes.h"
 #include "work.h"
@@ -102,6 +106,20 @@ enum lookup work_look_up(struct work *w, const char *path, const char *what, cJS
     return result;
 }
 
+int64_t work_wall_ns(void)
+{
+    struct timespec now;
+
+    (void)clock_gettime(CLOCK_REALTIME, &now); /* This clock exists. */
+    return (int64_t)now.tv_sec * 1000 * NS_PER_MS + now.tv_nsec;
+}
+
+bool work_may_be_cut(const struct work *w, int64_t silent_since_ns)
+{
+    return engine_is_over_tcp(&w->engine) &&
+           run_now_ns(w->thread) - silent_since_ns >= (int64_t)CUT_AFTER_MS * NS_PER_MS;
+}
+
 /* ---- Image ---- */
 
 struct pull {
@@ -174,7 +192,9 @@ static bool pull(struct work *w)
 {
     struct pull p = {.header = NULL};
 
-    run_say(w->thread, "getting the image\n");
+    if (w->job->pull != PULL_NEWER) {
+        run_say(w->thread, "getting the image\n");
+    }
     image_name_parse(w->job->image, &p.name);
     /* Podman's registries.conf may lead a short name to a registry that must not get the login for Docker Hub. */
     if (!(p.name.is_short && w->engine.is_podman) && node_login_find(&p.name, w->thread, &p.login, p.problem)) {
@@ -211,9 +231,9 @@ bool work_keep_id(struct work *w, const char *body)
 static bool create(struct work *w, bool may_pull)
 {
     struct engine_call call = {.easy = NULL};
-    char *request = volumes_write_request(w);
+    char *request = new_container_write_request(w);
     if (request == NULL) {
-        return run_ends(w->end, CHRONOS_OUTCOME_FAILED, "no memory for a request");
+        return false;
     }
 
     /* Not ended by a cancel: the engine might make a container whose id the plugin never gets. */
@@ -242,6 +262,29 @@ static void keep_owner(struct work *w)
     }
 }
 
+/* Tries to pull, and else creates the container from the local image. The engine's reason goes only to the log, because
+ * its words would be a warning of each run of an image that no registry has. */
+static bool create_from_newest(struct work *w)
+{
+    struct run_end *end = w->end, of_pull = *end;
+
+    w->end = &of_pull;
+    const bool is_pulled = pull(w);
+    w->end = end;
+    if (is_pulled) {
+        return create(w, false);
+    }
+    if (run_wish(w->thread) != RUN_GO_ON) {
+        return false;
+    }
+
+    if (!create(w, true)) {
+        return run_ends(end, CHRONOS_OUTCOME_FAILED, "%s", of_pull.message); /* unless it has an end */
+    }
+    plugin_log(run_host(w->thread), CHRONOS_LOG_INFO, "a run takes the local image: %s", of_pull.message);
+    return true;
+}
+
 static bool prepare(struct work *w)
 {
     keep_owner(w);
@@ -250,6 +293,9 @@ static bool prepare(struct work *w)
     }
     if (!volumes_exist(w)) {
         return false;
+    }
+    if (w->job->pull == PULL_NEWER) {
+        return create_from_newest(w);
     }
     if (w->job->pull == PULL_ALWAYS && !pull(w)) {
         return false;
@@ -273,11 +319,6 @@ static void on_text(void *arg, int stream, const char *data, size_t size)
 void work_on_frames(void *arg, const char *data, size_t size)
 {
     frames_add(arg, data, size);
-}
-
-static void on_terminal(void *arg, const char *data, size_t size)
-{
-    run_output(arg, CHRONOS_STREAM_STDOUT, data, size);
 }
 
 /* ---- Outputs: the engine copies the file, so it needs no folder in common with the node ---- */
@@ -333,22 +374,75 @@ static bool get_outputs(struct work *w)
 /* ---- Until its end ---- */
 
 struct calls {
+    struct work *work;
     struct engine_call output, wait, stop;
-    enum run_wish told; /* what the engine has been asked for */
+    struct stops stops;
+    enum run_wish told;  /* what the engine has been asked for */
+    bool is_interrupted; /* it was asked before it reported the end of the container */
+
+    /* For requests that a proxy cuts. The first three times are monotonic. */
+    int64_t wait_begun_ns;
+    int64_t silent_since_ns; /* of `output` */
+    int64_t output_ended_ns; /* 0: it has not ended, or will not be resumed */
+    int64_t resume_at_ns;    /* the real time from which the log has output that is missing here; 0: not chosen yet */
+    bool is_output_final;    /* `output` began after the end of the container, or will not be resumed */
 };
+
+static void on_output(void *arg, const char *data, size_t size)
+{
+    struct calls *calls = arg;
+    struct work *w = calls->work;
+
+    calls->silent_since_ns = run_now_ns(w->thread);
+    calls->resume_at_ns = 0;
+    if (w->has_terminal) {
+        run_output(w->thread, CHRONOS_STREAM_STDOUT, data, size);
+    } else {
+        frames_add(&w->frames, data, size);
+    }
+}
+
+static bool begin_output(struct work *w, struct calls *calls, const char *method, const char *action)
+{
+    char path[PATH_SIZE];
+
+    path_of(w, action, path);
+    engine_end(&w->engine, &calls->output);
+    calls->output = (struct engine_call){.on_data = on_output, .arg = calls};
+    calls->silent_since_ns = run_now_ns(w->thread);
+    return work_begin(w, &calls->output, method, path, NULL);
+}
+
+static bool begin_wait(struct work *w, struct calls *calls)
+{
+    char path[PATH_SIZE];
+
+    path_of(w, "/wait", path);
+    engine_end(&w->engine, &calls->wait);
+    calls->wait_begun_ns = run_now_ns(w->thread);
+    return work_begin(w, &calls->wait, "POST", path, NULL);
+}
+
+/* False: the response to `wait` has no exit code. */
+static bool read_exit_code(const struct calls *calls, int32_t *ret)
+{
+    cJSON *answer = calls->wait.body != NULL ? cJSON_Parse(calls->wait.body) : NULL;
+    const cJSON *code = engine_member(answer, "StatusCode");
+
+    const bool is_known = calls->wait.failed == CURLE_OK && calls->wait.status == 200 && cJSON_IsNumber(code);
+    if (is_known) {
+        *ret = code->valueint;
+    }
+    cJSON_Delete(answer);
+    return is_known;
+}
 
 /* Follows the output from the first byte: Podman's logs can end before the last lines are in them. */
 static bool attach(struct work *w, struct calls *calls)
 {
-    char path[PATH_SIZE];
     long status = 0;
 
-    calls->output = (struct engine_call){.on_data = work_on_frames, .arg = &w->frames};
-    if (w->has_terminal) {
-        calls->output = (struct engine_call){.on_data = on_terminal, .arg = w->thread};
-    }
-    path_of(w, "/attach?stream=1&stdout=1&stderr=1", path);
-    if (!work_begin(w, &calls->output, "POST", path, NULL)) {
+    if (!begin_output(w, calls, "POST", "/attach?stream=1&stdout=1&stderr=1")) {
         return false;
     }
     for (engine_turn(&w->engine); status == 0 && !calls->output.is_over; engine_turn(&w->engine)) {
@@ -373,7 +467,8 @@ static bool start(struct work *w)
     bool is_good = work_begin(w, &call, "POST", path, NULL) && work_finish_call(w, &call, false);
     if (is_good && call.status == 304) {
         is_good = run_ends(w->end, CHRONOS_OUTCOME_FAILED, "the container is already running, so it was not started");
-    } else if (is_good && call.status == 0) { /* a wait could give the exit code of an earlier start */
+    } else if (is_good &&
+               (call.status == 0 || call.status == 504)) { /* a wait could give the exit code of an earlier start */
         is_good =
             run_ends(w->end, CHRONOS_OUTCOME_LOST, "%s did not say whether the container started", w->engine.socket);
     } else if (is_good && call.status >= 300) {
@@ -393,6 +488,7 @@ static void pass_wish(struct work *w, struct calls *calls)
         return;
     }
     calls->told = wish;
+    calls->is_interrupted |= !calls->wait.is_over;
     engine_end(&w->engine, &calls->stop);
     path_of(w, wish == RUN_FORCE ? "/kill" : "/stop?t=3600", path); /* the grace period is the run's own */
     (void)work_begin(w, &calls->stop, "POST", path, NULL);
@@ -401,15 +497,60 @@ static void pass_wish(struct work *w, struct calls *calls)
     }
 }
 
+/* Continues output that a proxy has cut for its silence. The container's log has the rest, from the middle of that
+ * silence on. Such a cut can look like the usual end, so this waits a moment for the end of the container. */
+static void resume_output(struct work *w, struct calls *calls)
+{
+    if (!calls->output.is_over || calls->is_output_final) {
+        return;
+    }
+    if (calls->output_ended_ns == 0) {
+        calls->is_output_final = !work_may_be_cut(w, calls->silent_since_ns) || !engine_was_accepted(&calls->output);
+        calls->output_ended_ns = run_now_ns(w->thread);
+    }
+    if (calls->resume_at_ns == 0) {
+        calls->resume_at_ns = work_wall_ns() - (calls->output_ended_ns - calls->silent_since_ns) / 2;
+    }
+
+    calls->is_output_final |= calls->wait.is_over && calls->output.failed == CURLE_OK;
+    const bool has_waited = work_may_be_cut(w, calls->output_ended_ns) || calls->wait.is_over;
+    if (calls->is_output_final || !has_waited) {
+        return;
+    }
+
+    char action[PATH_SIZE / 2], since[ENGINE_TIME_SIZE];
+    (void)snprintf(action, sizeof(action), "/logs?follow=1&stdout=1&stderr=1&since=%s",
+                   engine_format_time(calls->resume_at_ns, since));
+    calls->output_ended_ns = 0;
+    calls->is_output_final = calls->wait.is_over;
+    (void)begin_output(w, calls, "GET", action); /* After a failure, the run has an end. */
+}
+
+/* Begins the requests again that a proxy has cut. Returns whether the container and its output have ended. */
+static bool keep_following(struct work *w, struct calls *calls)
+{
+    int32_t code = 0;
+
+    const bool is_wait_cut = calls->wait.is_over && engine_was_accepted(&calls->wait) && !read_exit_code(calls, &code);
+    if (is_wait_cut && work_may_be_cut(w, calls->wait_begun_ns)) {
+        (void)begin_wait(w, calls); /* After a failure, the run has an end. */
+    }
+    resume_output(w, calls);
+    stops_follow(w, &calls->stops);
+    return w->end->outcome != 0 || (calls->wait.is_over && calls->output.is_over);
+}
+
 /* False: the engine does not confirm the end of a cancelled container. */
 static bool follow(struct work *w, struct calls *calls)
 {
-    for (engine_turn(&w->engine); !calls->wait.is_over || !calls->output.is_over; engine_turn(&w->engine)) {
+    for (engine_turn(&w->engine); !keep_following(w, calls); engine_turn(&w->engine)) {
         pass_wish(w, calls);
         if (w->give_up_ns != 0 && run_now_ns(w->thread) >= w->give_up_ns) {
             return false;
         }
-        engine_wait(&w->engine, run_wake_fd(w->thread), calls->told == RUN_GO_ON ? WAIT_MS : 200);
+
+        const bool has_timer = calls->told != RUN_GO_ON || (calls->output.is_over && !calls->is_output_final);
+        engine_wait(&w->engine, run_wake_fd(w->thread), has_timer ? 200 : WAIT_MS);
         run_woken(w->thread);
     }
     return true;
@@ -449,38 +590,37 @@ static void conclude_killed(struct work *w)
     }
 }
 
-static void conclude(struct work *w, const struct calls *calls)
+/* Many programs exit with 0 on SIGTERM, so that code counts only if nobody has stopped the container. */
+static void conclude(struct work *w, struct calls *calls)
 {
-    cJSON *answer = calls->wait.body != NULL ? cJSON_Parse(calls->wait.body) : NULL;
-    const cJSON *code = cJSON_GetObjectItemCaseSensitive(answer, "StatusCode");
-
-    if (calls->wait.failed != CURLE_OK || calls->wait.status != 200 || !cJSON_IsNumber(code)) {
+    if (!read_exit_code(calls, &w->end->exit_code)) {
         (void)run_ends(w->end, CHRONOS_OUTCOME_LOST, "%s did not say how the container ended", w->engine.socket);
-    } else {
-        w->end->exit_code = code->valueint;
     }
-    cJSON_Delete(answer);
     if (w->end->outcome != 0) {
         return;
     }
-    if (calls->told != RUN_GO_ON && w->end->exit_code != 0) {
+
+    const bool has_ended_before = calls->stop.is_over && calls->stop.status == 304 && w->end->exit_code == 0;
+    if (calls->is_interrupted && !has_ended_before) {
         (void)run_ends(w->end, CHRONOS_OUTCOME_CANCELLED, "%s", "");
     } else if (w->end->exit_code == 0) {
-        (void)run_ends(w->end, get_outputs(w) ? CHRONOS_OUTCOME_SUCCESS : CHRONOS_OUTCOME_CANCELLED, "%s", "");
+        if (stops_rule_out(w, &calls->stops)) {
+            (void)run_ends(w->end, get_outputs(w) ? CHRONOS_OUTCOME_SUCCESS : CHRONOS_OUTCOME_CANCELLED, "%s", "");
+            return;
+        }
     } else if (w->end->exit_code == EXIT_KILLED) {
         conclude_killed(w);
     } else {
         (void)run_ends(w->end, CHRONOS_OUTCOME_FAILED, "exit code %d", w->end->exit_code);
     }
-    if (w->end->exit_code != 0) {
-        (void)get_outputs(w); /* the run keeps its end */
-    }
+    (void)get_outputs(w); /* the run keeps its end */
 }
 
 /* The container goes on after its output has broken off, so its exit code does not show that. */
 static void check_output(struct work *w, const struct calls *calls)
 {
-    w->end->is_output_lost = calls->output.failed != CURLE_OK || w->frames.left > 0 || w->frames.head_size > 0;
+    const bool is_complete = calls->output.failed == CURLE_OK && calls->output.status == 200;
+    w->end->is_output_lost = !is_complete || w->frames.left > 0 || w->frames.head_size > 0;
     if (w->end->is_output_lost) {
         run_say(w->thread, "\n[chronos: log lost: the engine broke off the output]\n");
     }
@@ -488,11 +628,10 @@ static void check_output(struct work *w, const struct calls *calls)
 
 static void start_and_follow(struct work *w)
 {
-    struct calls calls = {.told = RUN_GO_ON};
-    char path[PATH_SIZE];
+    struct calls calls = {.work = w, .told = RUN_GO_ON, .stops = {.since_ns = work_wall_ns()}};
 
-    path_of(w, "/wait", path);
-    if (attach(w, &calls) && start(w) && work_begin(w, &calls.wait, "POST", path, NULL)) {
+    stops_follow(w, &calls.stops);
+    if (attach(w, &calls) && start(w) && begin_wait(w, &calls)) {
         if (follow(w, &calls)) {
             check_output(w, &calls);
             conclude(w, &calls);
@@ -504,6 +643,7 @@ static void start_and_follow(struct work *w)
     engine_end(&w->engine, &calls.output);
     engine_end(&w->engine, &calls.wait);
     engine_end(&w->engine, &calls.stop);
+    stops_end(w, &calls.stops);
 }
 
 static void remove_container(struct work *w)
@@ -537,7 +677,7 @@ static void run_existing(struct work *w)
     if (!work_agree_on_version(w)) {
         return;
     }
-    if (!target_find(w, &target)) {
+    if (!target_find(w, w->job->existing, &target)) {
         return;
     }
     if (!target_is_usable(w, &target)) {

@@ -12,6 +12,7 @@
 
 /* For an engine that names no version, and the newest that these requests are known to fit (Docker 29.0). */
 enum { VERSION_USUAL = 40, VERSION_NEWEST = 52 };
+enum { CONNECT_MS = 30000, NS_PER_S = 1000000000, HTTP_FORBIDDEN = 403, HTTP_GATEWAY_TIMEOUT = 504 };
 
 const char *engine_default_socket(void)
 {
@@ -33,7 +34,26 @@ const char *engine_socket(const struct chronos_host *host)
 bool engine_init(struct engine *engine, const char *path)
 {
     *engine = (struct engine){.multi = curl_multi_new(), .socket = path, .version = VERSION_USUAL};
+    (void)engine_address_parse(path, &engine->tcp); /* otherwise it is a path */
     return engine->multi != NULL;
+}
+
+bool engine_socket_is_valid(const char *socket)
+{
+    struct engine_address address;
+
+    return !engine_address_has_scheme(socket) || engine_address_parse(socket, &address);
+}
+
+bool engine_is_over_tcp(const struct engine *engine)
+{
+    return engine->tcp.port != 0;
+}
+
+const char *engine_format_time(int64_t ns, char out[ENGINE_TIME_SIZE])
+{
+    (void)snprintf(out, ENGINE_TIME_SIZE, "%lld.%09d", (long long)(ns / NS_PER_S), (int)(ns % NS_PER_S));
+    return out;
 }
 
 void engine_deinit(struct engine *engine)
@@ -94,22 +114,28 @@ static const char ping[] = "/_ping";
 static bool set_up(struct engine *engine, struct engine_call *call, const char *method, const char *path,
                    const char *json)
 {
-    char url[ENGINE_PATH_SIZE + 32];
+    char host[ENGINE_HOST_SIZE + 24] = "engine", url[ENGINE_PATH_SIZE + sizeof(host) + 32];
     bool ok = true;
 
+    if (engine_is_over_tcp(engine)) {
+        (void)snprintf(host, sizeof(host), "%s:%ld", engine->tcp.host, engine->tcp.port);
+        SET(CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
+        SET(CURLOPT_FORBID_REUSE, 1L); /* libcurl repeats a request if a proxy closes a reused connection */
+    } else {
+        SET(CURLOPT_UNIX_SOCKET_PATH, engine->socket);
+    }
     if (path == ping) { /* without a version, which the engine might refuse */
-        (void)snprintf(url, sizeof(url), "http://engine%s", ping);
+        (void)snprintf(url, sizeof(url), "http://%s%s", host, ping);
         SET(CURLOPT_HEADERFUNCTION, on_ping_header);
         SET(CURLOPT_HEADERDATA, engine);
     } else {
-        ok = snprintf(url, sizeof(url), "http://engine/v1.%d%s", engine->version, path) < (int)sizeof(url);
+        ok &= snprintf(url, sizeof(url), "http://%s/v1.%d%s", host, engine->version, path) < (int)sizeof(url);
     }
     call->headers = curl_slist_append(
         NULL, call->archive_size > 0 ? "Content-Type: application/x-tar" : "Content-Type: application/json");
     ok =
         ok && call->headers != NULL && (call->header == NULL || curl_slist_append(call->headers, call->header) != NULL);
     SET(CURLOPT_URL, url);
-    SET(CURLOPT_UNIX_SOCKET_PATH, engine->socket);
     SET(CURLOPT_OPENSOCKETFUNCTION, curl_open_socket);
     SET(CURLOPT_PROXY, ""); /* whatever the environment says */
     SET(CURLOPT_NOSIGNAL, 1L);
@@ -201,6 +227,29 @@ void engine_end(struct engine *engine, struct engine_call *call)
     *call = (struct engine_call){.easy = NULL};
 }
 
+bool engine_was_accepted(const struct engine_call *call)
+{
+    if (call->status == 0) {
+        return call->failed == CURLE_GOT_NOTHING || call->failed == CURLE_RECV_ERROR;
+    }
+    return call->status == 200 || call->status == HTTP_GATEWAY_TIMEOUT;
+}
+
+/* Names the request that a proxy has refused, without the version and the query. */
+static void describe_refusal(const struct engine_call *call, char *out, size_t size)
+{
+    const char *url = NULL;
+
+    (void)curl_easy_getinfo(call->easy, CURLINFO_EFFECTIVE_URL, &url);
+    const char *path = url != NULL ? strchr(url + strlen("http://"), '/') : NULL;
+    if (path != NULL && strncmp(path, "/v1.", strlen("/v1.")) == 0) {
+        path = strchr(path + 1, '/');
+    }
+    path = path != NULL ? path : "this request";
+    (void)snprintf(out, size, "it answered with status 403; a socket proxy must allow %.*s", (int)strcspn(path, "?"),
+                   path);
+}
+
 char *engine_reason(const struct engine_call *call)
 {
     cJSON *answer = call->body != NULL ? cJSON_Parse(call->body) : NULL;
@@ -210,12 +259,17 @@ char *engine_reason(const struct engine_call *call)
 
     if (call->failed == CURLE_COULDNT_CONNECT && curl_easy_getinfo(call->easy, CURLINFO_OS_ERRNO, &error) == CURLE_OK &&
         error != 0) {
-        (void)snprintf(own, sizeof(own), "%s; does the engine run, and may the node write to its socket?",
-                       strerror((int)error));
+        const char *address = NULL;
+        (void)curl_easy_getinfo(call->easy, CURLINFO_EFFECTIVE_URL, &address);
+        const bool is_path = address == NULL || strncmp(address, "http://engine/", strlen("http://engine/")) == 0;
+        (void)snprintf(own, sizeof(own), "%s; does the %s?", strerror((int)error),
+                       is_path ? "engine run, and may the node write to its socket" : "socket proxy run");
     } else if (call->failed == CURLE_WRITE_ERROR) { /* see on_data */
         (void)snprintf(own, sizeof(own), "the answer is too large");
     } else if (call->failed != CURLE_OK) {
         (void)snprintf(own, sizeof(own), "%s", curl_easy_strerror(call->failed));
+    } else if (call->status == HTTP_FORBIDDEN) {
+        describe_refusal(call, own, sizeof(own));
     } else {
         (void)snprintf(own, sizeof(own), "it answered with status %ld", call->status);
     }

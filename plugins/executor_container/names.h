@@ -9,7 +9,6 @@
 #define COMPOSE_SERVICE "com.docker.compose.service"
 #define COMPOSE_NUMBER "com.docker.compose.container-number"
 #define COMPOSE_ONE_OFF "com.docker.compose.oneoff" /* "True" for a container of `compose run` */
-#define COMPOSE_HASH "com.docker.compose.config-hash"
 #define COMPOSE_VOLUME "com.docker.compose.volume"
 
 /* Labels that the executor puts on the containers that it creates. */

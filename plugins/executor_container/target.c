@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "compose.h"
 #include "own_container.h"
 
 enum {
@@ -74,7 +75,35 @@ static const char *label_of(const cJSON *listed, const char *label)
     return engine_text(engine_member(listed, "Labels"), label);
 }
 
-/* Lists the containers of the services that have this name, in all projects. */
+static bool is_inherited(const void *image, const cJSON *label)
+{
+    const cJSON *same = engine_member(engine_member(engine_member(image, "Config"), "Labels"), label->string);
+
+    return cJSON_Compare(same, label, true);
+}
+
+/* Asks the engine for the image of a container, and compares their labels. */
+static enum compose_role find_role(struct work *w, const cJSON *labels, const char *name, const char *image_id)
+{
+    char path[ENGINE_PATH_SIZE];
+    cJSON *image = NULL;
+
+    (void)snprintf(path, sizeof(path), "/images/%s/json", image_id);
+    const bool is_known = work_look_up(w, path, NULL, &image) == LOOKUP_FOUND;
+    const struct compose_facts facts = {labels, name + strspn(name, "/"), is_known ? is_inherited : NULL, image};
+    const enum compose_role role = compose_role_of(&facts);
+    cJSON_Delete(image);
+    return role;
+}
+
+static enum compose_role role_of_listed(struct work *w, const cJSON *listed)
+{
+    const char *name = cJSON_GetStringValue(cJSON_GetArrayItem(engine_member(listed, "Names"), 0));
+
+    return find_role(w, engine_member(listed, "Labels"), name != NULL ? name : "", engine_text(listed, "ImageID"));
+}
+
+/* Lists the containers that claim to be a service of this name, in all projects. */
 static enum lookup list_service(struct work *w, const char *service, const char *what, cJSON **ret)
 {
     char path[ENGINE_PATH_SIZE];
@@ -94,48 +123,42 @@ static bool is_preferred(const cJSON *one, const cJSON *other)
     return strtol(label_of(one, COMPOSE_NUMBER), NULL, 10) < strtol(label_of(other, COMPOSE_NUMBER), NULL, 10);
 }
 
-/* Returns whether `compose up` has created the container. Compose writes the project and the service into the images
- * that it builds, so each container of such an image has these two labels, but not the following ones. */
-static bool is_replica(const cJSON *listed)
+/* Returns one replica of the listed service, or NULL. `project` NULL: of any project. If several containers only claim
+ * to be a replica, one may be a copy, so none counts. */
+static const cJSON *choose_replica(struct work *w, const cJSON *list, const char *project)
 {
-    const char *one_off = label_of(listed, COMPOSE_ONE_OFF);
-    if (one_off[0] != '\0') {
-        return strcmp(one_off, "True") != 0;
-    }
-
-    return label_of(listed, COMPOSE_NUMBER)[0] != '\0' || label_of(listed, COMPOSE_HASH)[0] != '\0';
-}
-
-/* Returns one replica of the listed service, or NULL. `project` NULL: of any project. */
-static const cJSON *choose_replica(const cJSON *list, const char *project)
-{
-    const cJSON *chosen = NULL, *listed;
+    const cJSON *chosen = NULL, *claimed = NULL, *listed;
+    int claim_count = 0;
 
     cJSON_ArrayForEach(listed, list) {
         const bool is_of_project = project == NULL || strcmp(label_of(listed, COMPOSE_PROJECT), project) == 0;
-        if (!is_of_project || !is_replica(listed)) {
+        if (!is_of_project || (chosen != NULL && !is_preferred(listed, chosen))) {
             continue;
         }
-        if (chosen == NULL || is_preferred(listed, chosen)) {
+
+        const enum compose_role role = role_of_listed(w, listed);
+        if (role == COMPOSE_ROLE_REPLICA) {
             chosen = listed;
+        } else if (role == COMPOSE_ROLE_CLAIMED) {
+            claimed = listed;
+            claim_count++;
         }
     }
-    return chosen;
+    return chosen == NULL && claim_count == 1 ? claimed : chosen;
 }
 
-static bool read_replica(struct work *w, const cJSON *listed, struct target *ret)
+static bool read_replica(struct work *w, const char *name, const cJSON *listed, struct target *ret)
 {
     const enum lookup found = read_target(w, engine_text(listed, "Id"), no_lookup, ret);
 
     if (found == LOOKUP_MISSING) { /* Compose has replaced it since the list was made. */
         *ret = (struct target){.state = TARGET_CHANGING, .status = "removing"};
-        (void)snprintf(ret->name, sizeof(ret->name), "%s", w->job->existing);
+        (void)snprintf(ret->name, sizeof(ret->name), "%s", name);
     }
     return found != LOOKUP_FAILED;
 }
 
-/* Gives the Compose project of the container in which the node runs, or "". */
-static void find_own_project(struct work *w, char out[TARGET_NAME_SIZE])
+void target_find_own_project(struct work *w, char out[TARGET_NAME_SIZE])
 {
     char id[CONTAINER_ID_SIZE];
     cJSON *container = NULL;
@@ -143,26 +166,32 @@ static void find_own_project(struct work *w, char out[TARGET_NAME_SIZE])
     if (own_container_id(id)) {
         (void)inspect(w, id, NULL, &container); /* The container may belong to another engine. */
     }
-    (void)snprintf(out, TARGET_NAME_SIZE, "%s", label_of(engine_member(container, "Config"), COMPOSE_PROJECT));
+
+    const cJSON *labels = engine_member(engine_member(container, "Config"), "Labels");
+    (void)snprintf(out, TARGET_NAME_SIZE, "%s", engine_text(labels, COMPOSE_PROJECT));
+    if (out[0] != '\0' &&
+        find_role(w, labels, engine_text(container, "Name"), engine_text(container, "Image")) == COMPOSE_ROLE_NONE) {
+        out[0] = '\0';
+    }
     cJSON_Delete(container);
 }
 
 /* Ends the run, and names a service of the same name in another project. Always false. */
-static bool fail_as_missing(struct work *w, const cJSON *list)
+static bool fail_as_missing(struct work *w, const char *name, const cJSON *list)
 {
-    const cJSON *similar = choose_replica(list, NULL);
+    const cJSON *similar = choose_replica(w, list, NULL);
     if (similar == NULL) {
-        return run_ends(w->end, CHRONOS_OUTCOME_FAILED, "no such container or Compose service: %s", w->job->existing);
+        return run_ends(w->end, CHRONOS_OUTCOME_FAILED, "no such container or Compose service: %s", name);
     }
 
     return run_ends(w->end, CHRONOS_OUTCOME_FAILED,
-                    "no such container: %.150s; for the Compose service, write %.100s/%.150s", w->job->existing,
+                    "no such container: %.150s; for the Compose service, write %.100s/%.150s", name,
                     label_of(similar, COMPOSE_PROJECT), label_of(similar, COMPOSE_SERVICE));
 }
 
 /* ---- Finding ---- */
 
-static bool find_service(struct work *w, const char *slash, struct target *ret)
+static bool find_service(struct work *w, const char *name, const char *slash, struct target *ret)
 {
     char project[TARGET_NAME_SIZE];
     cJSON *list = NULL;
@@ -171,18 +200,16 @@ static bool find_service(struct work *w, const char *slash, struct target *ret)
         return false;
     }
 
-    (void)snprintf(project, sizeof(project), "%.*s", (int)(slash - w->job->existing), w->job->existing);
-    const cJSON *replica = choose_replica(list, project);
-    const bool is_found = replica != NULL ? read_replica(w, replica, ret) : fail_as_missing(w, list);
+    (void)snprintf(project, sizeof(project), "%.*s", (int)(slash - name), name);
+    const cJSON *replica = choose_replica(w, list, project);
+    const bool is_found = replica != NULL ? read_replica(w, name, replica, ret) : fail_as_missing(w, name, list);
     cJSON_Delete(list);
     return is_found;
 }
 
 /* Continues after the engine has refused to describe the container. */
-static bool find_unseen(struct work *w, struct target *ret)
+static bool find_unseen(struct work *w, const char *name, struct target *ret)
 {
-    const char *name = w->job->existing;
-
     if (w->job->mode == MODE_EXEC && !w->job->is_check) {
         *ret = (struct target){.state = TARGET_UNKNOWN};
         (void)snprintf(ret->id, sizeof(ret->id), "%s", name);
@@ -192,15 +219,14 @@ static bool find_unseen(struct work *w, struct target *ret)
 
     const enum lookup found = read_target(w, name, no_lookup, ret);
     if (found == LOOKUP_MISSING) {
-        return fail_as_missing(w, NULL);
+        return fail_as_missing(w, name, NULL);
     }
     return found == LOOKUP_FOUND;
 }
 
 /* An engine also takes a name such as "db" for the beginning of an id. So a service comes before such a match. */
-static bool find_by_name(struct work *w, struct target *ret)
+static bool find_by_name(struct work *w, const char *name, struct target *ret)
 {
-    const char *name = w->job->existing;
     const enum lookup found = read_target(w, name, NULL, ret);
     const bool is_unmistakable = strcmp(ret->name, name) == 0 || strlen(name) >= SHORT_ID_DIGITS;
     if (found == LOOKUP_FOUND && is_unmistakable) {
@@ -210,34 +236,34 @@ static bool find_by_name(struct work *w, struct target *ret)
     char project[TARGET_NAME_SIZE];
     cJSON *list = NULL;
     (void)list_service(w, name, NULL, &list); /* Without a list, the first response decides. */
-    find_own_project(w, project);
-    const cJSON *replica = project[0] != '\0' ? choose_replica(list, project) : NULL;
+    target_find_own_project(w, project);
+    const cJSON *replica = project[0] != '\0' ? choose_replica(w, list, project) : NULL;
 
     bool is_found = true;
     if (replica != NULL) {
-        is_found = read_replica(w, replica, ret);
-    } else if (found == LOOKUP_MISSING || choose_replica(list, NULL) != NULL) {
-        is_found = fail_as_missing(w, list);
+        is_found = read_replica(w, name, replica, ret);
+    } else if (found == LOOKUP_MISSING || choose_replica(w, list, NULL) != NULL) {
+        is_found = fail_as_missing(w, name, list);
     } else if (found == LOOKUP_FAILED) {
-        is_found = find_unseen(w, ret);
+        is_found = find_unseen(w, name, ret);
     }
     cJSON_Delete(list);
     return is_found;
 }
 
-bool target_find(struct work *w, struct target *ret)
+bool target_find(struct work *w, const char *name, struct target *ret)
 {
-    const char *slash = strchr(w->job->existing, '/');
+    const char *slash = strchr(name, '/');
 
     *ret = (struct target){.state = TARGET_STOPPED};
-    return slash != NULL ? find_service(w, slash, ret) : find_by_name(w, ret);
+    return slash != NULL ? find_service(w, name, slash, ret) : find_by_name(w, name, ret);
 }
 
 bool target_await(struct work *w, struct target *ret)
 {
     const int64_t until_ns = run_now_ns(w->thread) + (int64_t)TARGET_WAIT_S * 1000 * NS_PER_MS;
 
-    for (bool is_first = true; target_find(w, ret); is_first = false) {
+    for (bool is_first = true; target_find(w, w->job->existing, ret); is_first = false) {
         const int64_t now_ns = run_now_ns(w->thread);
         if (ret->state != TARGET_CHANGING || now_ns >= until_ns) {
             return true;

@@ -1,4 +1,5 @@
-/* Finds the existing container that `exec` or `start` names: by its name or id, or as a service of Compose. */
+/* Finds the existing container that `exec`, `start` or `volumes_from` names: by its name or id, or as a service of
+ * Compose. */
 #ifndef EXECUTOR_CONTAINER_TARGET_H
 #define EXECUTOR_CONTAINER_TARGET_H
 
@@ -26,11 +27,14 @@ struct target {
 };
 
 /* These return false after they have ended the run. */
-bool target_find(struct work *w, struct target *ret);
-/* Like target_find, but waits up to TARGET_WAIT_S for a container that is changing. */
+bool target_find(struct work *w, const char *name, struct target *ret);
+/* Finds the job's own container, and waits up to TARGET_WAIT_S for a container that is changing. */
 bool target_await(struct work *w, struct target *ret);
 /* Refuses a container whose state or settings do not fit the job's `exec` or `start`. */
 bool target_is_usable(struct work *w, const struct target *target);
+
+/* Gives the Compose project of the container in which the node runs, or "". */
+void target_find_own_project(struct work *w, char out[TARGET_NAME_SIZE]);
 
 /* True if the container has been stopped, restarted or removed since it was found. */
 bool target_has_stopped(struct work *w, const struct target *target);

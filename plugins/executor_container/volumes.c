@@ -117,7 +117,7 @@ static bool sees_files_of_engine(struct work *w)
     char id[CONTAINER_ID_SIZE];
     cJSON *info = NULL;
 
-    if (own_container_id(id)) {
+    if (own_container_id(id) || engine_is_over_tcp(&w->engine)) {
         return false;
     }
     (void)work_look_up(w, "/info", NULL, &info); /* Without a response, the node claims nothing. */
@@ -186,19 +186,17 @@ static bool add_mount(cJSON *host, char *bind)
     return fits;
 }
 
-char *volumes_write_request(const struct work *w)
+bool volumes_use_mounts(const struct work *w, cJSON *host)
 {
     char warning[RUN_MESSAGE_SIZE];
 
     (void)find_missing(w->job, warning);
     if (w->engine.is_podman || warning_is_accepted(w->job->accepted_warnings, warning)) {
-        return strdup(w->job->request);
+        return true;
     }
 
-    cJSON *request = cJSON_Parse(w->job->request);
-    cJSON *host = cJSON_GetObjectItemCaseSensitive(request, "HostConfig");
     cJSON *binds = cJSON_GetObjectItemCaseSensitive(host, "Binds");
-    bool fits = request != NULL;
+    bool fits = true;
     for (cJSON *bind = cJSON_GetArrayItem(binds, 0), *next; fits && bind != NULL; bind = next) {
         next = bind->next;
         if (fits_mounts(bind->valuestring)) {
@@ -206,8 +204,5 @@ char *volumes_write_request(const struct work *w)
             cJSON_Delete(cJSON_DetachItemViaPointer(binds, bind));
         }
     }
-
-    char *text = fits ? cJSON_PrintUnformatted(request) : NULL;
-    cJSON_Delete(request);
-    return text;
+    return fits;
 }

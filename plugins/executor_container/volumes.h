@@ -8,8 +8,8 @@
 /* Ends the run if a named volume or a directory is missing, and then returns false. Only a node that sees the engine's
  * files can tell that of a directory. */
 bool volumes_exist(struct work *w);
-/* Returns the job's request that creates its container, in the form in which Docker refuses a missing directory itself.
- * Podman has no such form. The caller frees the text. NULL: out of memory. */
-char *volumes_write_request(const struct work *w);
+/* Gives the directories in HostConfig the form in which Docker refuses a missing one itself. Podman has no such form.
+ * False: out of memory. */
+bool volumes_use_mounts(const struct work *w, cJSON *host);
 
 #endif

@@ -11,8 +11,9 @@ enum {
     ID_SIZE = 80,
     NS_PER_MS = 1000000,
     WAIT_MS = 60000,
-    EXIT_KILLED = 137, /* 128 and SIGKILL */
-    CONFIRM_MS = 3000, /* after the end of the grace period; the node gives up later */
+    EXIT_KILLED = 137,   /* 128 and SIGKILL */
+    CONFIRM_MS = 3000,   /* after the end of the grace period; the node gives up later */
+    CUT_AFTER_MS = 1000, /* no proxy has a shorter idle timeout */
 };
 
 struct work {
@@ -34,6 +35,9 @@ bool work_begin(struct work *w, struct engine_call *call, const char *method, co
 bool work_finish_call(struct work *w, struct engine_call *call, bool stops);
 bool work_fails(struct work *w, const struct engine_call *call, const char *what);
 bool work_keep_id(struct work *w, const char *body);
+int64_t work_wall_ns(void); /* the real time, which the engine has too */
+/* Whether a proxy may have ended a request for its silence, if that began at this monotonic time. */
+bool work_may_be_cut(const struct work *w, int64_t silent_since_ns);
 void work_on_frames(void *arg, const char *data, size_t size);
 /* Reads an object of the engine; the caller frees `*ret`. A failure ends the run with `what` and the engine's reason.
  * With `what` NULL, neither a failure nor a cancel ends the run. */

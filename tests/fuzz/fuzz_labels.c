@@ -3,6 +3,7 @@
 #include "check.h"
 #include "executor_container/labels/collect.h"
 #include "executor_container/labels/container.h"
+#include "executor_container/labels/preview.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -18,6 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct collect_input input = {containers, images, NULL, "", "UTC", "own", 1000};
     auto_json cJSON *file = labels_collect(&input);
     CHECK(broken_law_of_labels(file) == NULL);
+    cJSON_Delete(labels_preview(containers, images, "", ""));
 
     cJSON_DeleteItemFromArray(containers, 1);
     input.previous = file;

@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         auto_buffer struct buffer remarks = {.limit = 1 << 20};
         auto_json cJSON *job = NULL;
         const struct ofelia_job from = {
-            json_get_text(section, "type"), json_get(section, "keys"), "UTC", NULL, &remarks, &remarks};
+            json_get_text(section, "type"), json_get(section, "keys"), "UTC", NULL, &remarks, &remarks, NULL};
         if (ofelia_translate(&from, &job, &err) == STATUS_OK)
             CHECK(!work_has_reference(job));
         (void)ofelia_advise_notifier(from.keys, OFELIA_MAIL, &remarks);

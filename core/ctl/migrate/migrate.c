@@ -14,7 +14,6 @@
 #include "lib/crontab/system.h"
 #include "ctl/migrate/kube_internal.h"
 #include "ctl/migrate/mail.h"
-#include "ctl/migrate/ofelia.h"
 #include "ctl/migrate/systemd.h"
 #include "ctl/migrate/text.h"
 #include "lib/crontab/systemd/timers.h"
@@ -154,20 +153,6 @@ static int convert_dkron(struct invocation *invocation, struct migration *migrat
     return migration_finish(invocation, migration, "DKRON");
 }
 
-static int convert_ofelia(struct invocation *invocation, struct migration *migration, struct migrate_text *text)
-{
-    const char *zone = arguments_text(&invocation->arguments, "timezone");
-    const int code = check_flags(invocation, migration);
-    if (code != EXIT_CODE_OK)
-        return code;
-
-    if (zone == NULL)
-        migration_note(migration, "the jobs use UTC; if ofelia's container has another time zone, add --timezone ZONE");
-    migration->nothing = "the file has no job";
-    migrate_ofelia(migration, text, zone != NULL ? zone : "UTC");
-    return migration_finish(invocation, migration, NULL);
-}
-
 static int read_form(const struct invocation *invocation, enum kube_form *ret)
 {
     static const char *const names[] = {
@@ -272,11 +257,6 @@ static int run_migrate_crontab(struct invocation *invocation)
 static int run_migrate_dkron(struct invocation *invocation)
 {
     return migrate(invocation, MIGRATE_DOCUMENT, convert_dkron);
-}
-
-static int run_migrate_ofelia(struct invocation *invocation)
-{
-    return migrate(invocation, MIGRATE_DOCUMENT, convert_ofelia);
 }
 
 static int run_migrate_kubernetes(struct invocation *invocation)
@@ -448,29 +428,6 @@ const struct command command_migrate_dkron = {
                 "chronosctl migrate dkron jobs.json --dry-run\n",
     .details = "FILE is what dkron's API returns at /v1/jobs. Standard error and comments in the file say where the\n"
                "converted jobs behave differently.\n",
-};
-
-static const struct flag migrate_ofelia_flags[] = {
-    {"timezone", 0, FLAG_TEXT, "ZONE", "time zone of ofelia's container (default UTC)"},
-    MIGRATE_TAG_FLAG,
-    {"dry-run", 0, FLAG_SWITCH, NULL, "write no file; show each job's next due times"},
-    END_OF_FLAGS,
-};
-
-const struct command command_migrate_ofelia = {
-    .group = "migrate",
-    .name = "ofelia",
-    .operands = "FILE",
-    .operands_min = 1,
-    .operands_max = 1,
-    .flags = migrate_ofelia_flags,
-    .run = run_migrate_ofelia,
-    .is_local = true,
-    .summary = "Make a job file from the ini file of ofelia",
-    .examples = "chronosctl migrate ofelia ofelia.ini > jobs.yaml\n"
-                "chronosctl migrate ofelia ofelia.ini --timezone Europe/Berlin --dry-run\n",
-    .details = "Standard error and comments in the file say where the converted jobs behave differently. Labels of\n"
-               "containers need no conversion, because `chronos --jobs docker:` reads them.\n",
 };
 
 static const struct flag migrate_kubernetes_flags[] = {

@@ -232,7 +232,8 @@ enum status run_params(const struct plugin_instance *instance, struct attempt *a
     enum status status = resolve_all(component->schema, attempt, &c, &params, err);
     if (status == STATUS_OK)
         status = plugin_params_check_files(&params, config_files_check, &attempt->files, err);
-    if (status == STATUS_OK && component->isolated == NULL && strcmp(component->id, "shell") == 0)
+    const bool has_env_file = strcmp(component->id, "shell") == 0 || strcmp(component->id, "container") == 0;
+    if (status == STATUS_OK && component->isolated == NULL && has_env_file)
         status = env_file_read(&params, &instance->host, inherited_of(attempt->job), &attempt->files, collect,
                                &c.secrets, &env_file, err);
     if (status == STATUS_OK)

@@ -7,6 +7,27 @@
 #include "lib/base/json_get.h"
 #include "state/sources/jobs_file.h"
 
+enum status jobs_labels_read_docker_host(const char **ret, struct error *err)
+{
+    const char *host = getenv("DOCKER_HOST"), *verifies = getenv("DOCKER_TLS_VERIFY");
+    *ret = NULL;
+    if (host == NULL || host[0] == '\0')
+        return STATUS_OK;
+
+    const bool needs_tls = verifies != NULL && verifies[0] != '\0';
+    const bool is_plain_tcp = strncmp(host, "tcp://", strlen("tcp://")) == 0 && !needs_tls && strchr(host, '@') == NULL;
+    if (strncmp(host, "unix:///", strlen("unix:///")) == 0)
+        *ret = host + strlen("unix://");
+    else if (is_plain_tcp)
+        *ret = host;
+    else /* The message omits the value, which may have a password. */
+        return error_set(err, STATUS_INVALID,
+                         "DOCKER_HOST must be unix:///PATH, or tcp://HOST:PORT without a login and TLS; in Compose, "
+                         "remove DOCKER_HOST, and add `/var/run/docker.sock:/var/run/docker.sock` to the volumes of "
+                         "this service");
+    return STATUS_OK;
+}
+
 /* The subject equals that of the program's own problems with this job, so a job has one problem. False: no memory. */
 static bool add_problem(struct jobs_content *content, const char *job, struct error *cause)
 {

@@ -30,6 +30,8 @@ enum labels_status {
     LABELS_UNUSABLE = '!', /* a person must change the setup */
 };
 
+/* Gives DOCKER_HOST in the form of the option `socket`, or NULL if it is not set. INVALID: it needs SSH or TLS. */
+must_use enum status jobs_labels_read_docker_host(const char **ret, struct error *err);
 /* Appends the jobs to the manifest, and sets `label_problems` and `label_commands`. */
 must_use enum status jobs_labels_read(const struct jobs_settings *settings, struct jobs_content *content,
                                       struct error *err);

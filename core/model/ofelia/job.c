@@ -22,10 +22,13 @@ static const struct {
     const char *applied; /* besides COMMON_KEYS */
     const char *unused;  /* these do not change the work in ofelia either */
 } keys_of[] = {
-    [WORK_EXEC] = {" container user environment ", " tty "},
-    [WORK_START] = {" container ", " command image user environment volume network hostname pull delete tty "},
-    [WORK_IMAGE] = {" image container user environment volume network pull ", " delete tty "},
-    [WORK_LOCAL] = {" dir environment ", " "},
+    [WORK_EXEC] = {" container user environment env-file working-dir ", " tty "},
+    [WORK_START] = {" container ", " command image user environment env-file volume volumes-from network hostname "
+                                   "entrypoint working-dir pull delete tty "},
+    [WORK_IMAGE] = {" image container user environment env-file volume volumes-from network hostname entrypoint "
+                    "working-dir pull ",
+                    " delete tty "},
+    [WORK_LOCAL] = {" dir working-dir environment env-file ", " "},
 };
 
 /* --- values --- */
@@ -103,6 +106,20 @@ static void write_option(struct json_writer *w, const char *option, const char *
     write_literal(w, text);
 }
 
+/* ofelia runs in the root directory, so a relative path begins there. Writes nothing for an empty path. */
+static void write_path(struct json_writer *w, const char *option, const char *path)
+{
+    auto_buffer struct buffer absolute = {.limit = JOB_DOCUMENT_MAX};
+    if (path[0] == '\0')
+        return;
+
+    buffer_appendf(&absolute, "%s%s", path[0] == '/' ? "" : "/", path);
+    if (absolute.failed)
+        w->out->failed = absolute.failed;
+    else
+        write_option(w, option, absolute.data);
+}
+
 /* --- keys --- */
 
 bool ofelia_is_report_key(const char *key)
@@ -134,7 +151,7 @@ static enum status check_key(const struct ofelia_job *job, enum work work, const
         TRY(read_switch(job->keys, key, &is_on, err));
     if (!is_on)
         return STATUS_OK;
-    if (command_is_among(key, " privileged env-from volumes-from "))
+    if (command_is_among(key, " privileged env-from "))
         return error_set(err, STATUS_INVALID,
                          "%s is not supported; create a container that has it, and start that with job-run", key);
 
@@ -152,6 +169,29 @@ static enum status check_key(const struct ofelia_job *job, enum work work, const
 
 /* --- the work --- */
 
+static void write_words(struct json_writer *w, const char *option, const struct buffer *words)
+{
+    json_key(w, option);
+    json_array_begin(w);
+    for (size_t at = 0; at < words->size; at += strlen(words->data + at) + 1)
+        write_literal(w, words->data + at);
+    json_array_end(w);
+}
+
+static enum status write_entrypoint(const struct ofelia_job *job, struct json_writer *w, struct error *err)
+{
+    auto_buffer struct buffer words = {.limit = JOB_DOCUMENT_MAX};
+    if (json_get(job->keys, "entrypoint") == NULL)
+        return STATUS_OK;
+    if (ofelia_split_command(ofelia_value(job->keys, "entrypoint"), &words, err) != STATUS_OK)
+        return error_wrap(err, "entrypoint");
+
+    if (words.size == 0) /* For the engine, one empty word removes the entrypoint of the image. */
+        buffer_append_char(&words, '\0');
+    write_words(w, "entrypoint", &words);
+    return STATUS_OK;
+}
+
 static enum status write_command(const struct ofelia_job *job, struct json_writer *w, const char *option,
                                  bool is_required, struct error *err)
 {
@@ -164,11 +204,7 @@ static enum status write_command(const struct ofelia_job *job, struct json_write
 
     if (strpbrk(command, "$;*") != NULL && strpbrk(command, "'\"\\") == NULL)
         buffer_append_string(job->notes, "\nthe command gets no shell, so $, ; and * are plain text");
-    json_key(w, option);
-    json_array_begin(w);
-    for (size_t at = 0; at < words.size; at += strlen(words.data + at) + 1)
-        write_literal(w, words.data + at);
-    json_array_end(w);
+    write_words(w, option, &words);
     return STATUS_OK;
 }
 
@@ -212,18 +248,31 @@ static enum status write_environment(const struct ofelia_job *job, struct json_w
     return STATUS_OK;
 }
 
-static enum status write_volumes(const struct ofelia_job *job, struct json_writer *w, struct error *err)
+static enum status write_env_file(const struct ofelia_job *job, struct json_writer *w, struct error *err)
 {
     auto_json cJSON *list = NULL;
-    TRY(read_list(job->keys, "volume", &list, err));
+    TRY(read_list(job->keys, "env-file", &list, err));
+    if (cJSON_GetArraySize(list) > 1)
+        return error_set(err, STATUS_INVALID, "env-file: a job reads one file; join the files");
+
+    if (list->child != NULL)
+        write_path(w, "env_file", list->child->valuestring);
+    return STATUS_OK;
+}
+
+static enum status write_list(const struct ofelia_job *job, const char *key, struct json_writer *w, const char *option,
+                              struct error *err)
+{
+    auto_json cJSON *list = NULL;
+    TRY(read_list(job->keys, key, &list, err));
     if (list->child == NULL)
         return STATUS_OK;
 
-    json_key(w, "volumes");
+    json_key(w, option);
     json_array_begin(w);
-    const cJSON *volume;
-    cJSON_ArrayForEach(volume, list)
-        write_literal(w, volume->valuestring);
+    const cJSON *item;
+    cJSON_ArrayForEach(item, list)
+        write_literal(w, item->valuestring);
     json_array_end(w);
     return STATUS_OK;
 }
@@ -235,23 +284,34 @@ static enum status write_image(const struct ofelia_job *job, struct json_writer 
         return error_set(err, STATUS_INVALID, "job-run needs image or container");
     write_option(w, "image", image);
     write_option(w, "network", ofelia_value(job->keys, "network"));
+    write_option(w, "hostname", ofelia_value(job->keys, "hostname"));
+    TRY(write_entrypoint(job, w, err));
 
     bool pulls = false;
     TRY(read_switch(job->keys, "pull", &pulls, err));
-    if (pulls)
-        json_member_string(w, "pull", "always");
+    if (pulls || ofelia_value(job->keys, "pull")[0] == '\0')
+        json_member_string(w, "pull", "newer");
 
-    /* By default, ofelia tries to pull, and then uses a local image. `always` would fail for an image without a
-     * registry. */
-    if (ofelia_value(job->keys, "pull")[0] == '\0')
-        buffer_append_string(job->notes, "\nthe image is pulled only if it is missing; set pull to true or false");
-    return write_volumes(job, w, err);
+    TRY(write_list(job, "volume", w, "volumes", err));
+    return write_list(job, "volumes-from", w, "volumes_from", err);
+}
+
+/* The default is 0, because the name root needs an /etc/passwd. "default" is the fork's word for the container's user.
+ */
+static void write_user(const struct ofelia_job *job, struct json_writer *w)
+{
+    const char *user = ofelia_value(job->keys, "user");
+    if (user[0] == '\0' && job->default_user != NULL)
+        user = job->default_user;
+
+    if (strcmp(user, "default") != 0)
+        write_option(w, "user", user[0] != '\0' ? user : "0");
 }
 
 static enum status write_container(const struct ofelia_job *job, enum work work, struct json_writer *w,
                                    struct error *err)
 {
-    const char *named = ofelia_value(job->keys, "container"), *user = ofelia_value(job->keys, "user");
+    const char *named = ofelia_value(job->keys, "container");
     const char *container = named[0] != '\0' ? named : job->container;
     if (work == WORK_START) {
         write_option(w, "start", named);
@@ -266,18 +326,31 @@ static enum status write_container(const struct ofelia_job *job, enum work work,
         return error_set(err, STATUS_INVALID, "container is missing");
 
     TRY(write_command(job, w, "args", work == WORK_EXEC, err));
-    write_option(w, "user", user[0] != '\0' ? user : "0"); /* the name root needs an /etc/passwd */
+    write_user(job, w);
+    write_option(w, "directory", ofelia_value(job->keys, "working-dir"));
+    TRY(write_env_file(job, w, err));
     return write_environment(job, w, "environment", err);
+}
+
+static enum status write_local(const struct ofelia_job *job, struct json_writer *w, struct error *err)
+{
+    const char *directory = ofelia_value(job->keys, "dir"), *other = ofelia_value(job->keys, "working-dir");
+    if (directory[0] != '\0' && other[0] != '\0')
+        return error_set(err, STATUS_INVALID, "write dir or working-dir, but not both");
+    if (directory[0] == '\0')
+        directory = other[0] != '\0' ? other : "/";
+
+    json_member_string(w, "executor", "shell");
+    TRY(write_command(job, w, "argv", true, err));
+    write_path(w, "cwd", directory);
+    TRY(write_env_file(job, w, err));
+    return write_environment(job, w, "env", err);
 }
 
 static enum status write_work(const struct ofelia_job *job, enum work work, struct json_writer *w, struct error *err)
 {
-    if (work == WORK_LOCAL) {
-        json_member_string(w, "executor", "shell");
-        TRY(write_command(job, w, "argv", true, err));
-        write_option(w, "cwd", ofelia_value(job->keys, "dir"));
-        return write_environment(job, w, "env", err);
-    }
+    if (work == WORK_LOCAL)
+        return write_local(job, w, err);
 
     json_key(w, "container");
     json_object_begin(w);
@@ -296,10 +369,9 @@ static enum status write_schedule(const struct ofelia_job *job, struct json_writ
     if (schedule.text[0] == '\0')
         return error_set(err, STATUS_INVALID, "schedule is missing");
 
-    if (schedule.has_five_fields)
-        buffer_append_string(job->notes, "\nthe five fields of the schedule begin with the minute, but in ofelia 0.3 "
-                                         "with the second; six fields mean the same in both programs");
     json_member_string(w, "schedule", schedule.text);
+    if (schedule.needs_both_days)
+        json_member_string(w, "day_match", "vixie");
     json_member_string(w, "timezone", schedule.zone[0] != '\0' ? schedule.zone : job->zone);
     return STATUS_OK;
 }

@@ -19,7 +19,9 @@ struct ofelia_job {
 
     /* Both get lines that each follow a newline. */
     struct buffer *notes;   /* differences that do not change the work */
-    struct buffer *ignored; /* keys that Chronos does not apply, so the work may differ */
+    struct buffer *ignored; /* keys that Chronos does not apply, so the job must not run */
+
+    const char *default_user; /* from the global key default-user; NULL or "": root */
 };
 
 /* *ret has no name; free it with cJSON_Delete. INVALID: Chronos cannot run this job, and the message names the key. */

@@ -1,18 +1,24 @@
-/* Cron expressions and names such as @daily mean the same in both programs. Only the prefix for a time zone and the
- * durations of @every, which are those of Go, need a conversion. */
+/* Most cron expressions, and names such as @daily, mean the same in both programs. The prefix for a time zone, the
+ * durations of @every, which are those of Go, and a few forms that Chronos would refuse need a conversion. */
 #include "model/ofelia/schedule.h"
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/schedule/schedule.h"
+#include "lib/shell/command_uses.h"
 
 #define SPACES " \t\r\n"
 #define EVERY "@every "
+#define NEVER "@manually"
 
 enum { CRON_FIELDS = 5, MS_PER_S = 1000 };
 static const double seconds_max = 1e10, rounding_s = 1e-6;
+
+/* --- intervals --- */
 
 /* Reads a number such as 1.5, and moves *at past it. Returns a negative number if it has no digit. */
 static double take_decimal(const char **at)
@@ -76,9 +82,112 @@ static enum status convert_interval(struct ofelia_schedule *schedule, struct err
     return STATUS_OK;
 }
 
+/* --- cron expressions --- */
+
+/* Rewrites the fields of the time that only ofelia accepts: "?", and a step that exceeds the range and so gives 0. */
+static void rewrite_time_fields(char *text, bool has_seconds)
+{
+    static const long highest[] = {59, 59, 23};
+    char *field = text;
+    for (size_t i = has_seconds ? 0 : 1; i < sizeof highest / sizeof *highest; i++) {
+        if (field[0] == '?')
+            field[0] = '*';
+
+        char *end = NULL;
+        const long step = strncmp(field, "*/", strlen("*/")) == 0 ? strtol(field + strlen("*/"), &end, 10) : 0;
+        if (step > highest[i] && end == strchr(field, ' ')) {
+            field[0] = '0';
+            memmove(field + 1, end, strlen(end) + 1);
+        }
+        field = strchr(field, ' ') + 1; /* The fields of the day follow. */
+    }
+}
+
+/* Compiles an expression. Appends it in words, if `out` is not NULL. NOT_FOUND: it has no time, like 31 February. */
+static enum status examine(const char *text, struct buffer *out, struct error *err)
+{
+    const struct schedule_options options = {.day_match = DAY_MATCH_VIXIE};
+    struct zone_table *zones = NULL;
+    const struct zone *zone = NULL;
+    struct schedule *schedule = NULL;
+    TRY(zone_table_new((struct zone_loader){.load = NULL}, &zones, err));
+
+    enum status status = zone_table_get(zones, "UTC", &zone, err);
+    if (status == STATUS_OK)
+        status = schedule_parse(&text, 1, zone, options, 0, &schedule, err);
+    if (status == STATUS_OK && schedule_check_reachable(schedule, 0, err) != STATUS_OK)
+        status = STATUS_NOT_FOUND;
+    if (status == STATUS_OK && out != NULL)
+        schedule_describe(schedule, out);
+
+    schedule_free(schedule);
+    zone_table_free(zones);
+    return status;
+}
+
+/* In ofelia, both day fields must match if one is a star with a step. That matters only if both are restricted. */
+static bool has_day_with_step(const char *text, size_t field_count)
+{
+    const char *day = text, *weekday = strrchr(text, ' ') + 1;
+    for (size_t i = 0; i + 3 < field_count; i++)
+        day = strchr(day, ' ') + 1;
+
+    const bool has_step = strncmp(day, "*/", strlen("*/")) == 0 || strncmp(weekday, "*/", strlen("*/")) == 0;
+    const bool has_any_day = strchr("*?", day[0]) != NULL && day[1] == ' ';
+    return has_step && !has_any_day && !command_is_among(weekday, " * ? ");
+}
+
+static void find_other_reading(struct ofelia_schedule *schedule)
+{
+    const size_t size = strlen(schedule->text);
+    if (schedule->zone[0] != '\0' || size + sizeof " *" > sizeof schedule->other_reading)
+        return; /* ofelia 0.3 knows no prefix. */
+
+    struct error ignored; /* Then there is no other reading. */
+    memcpy(schedule->other_reading, schedule->text, size);
+    memcpy(schedule->other_reading + size, " *", sizeof " *");
+    rewrite_time_fields(schedule->other_reading, true);
+    if (examine(schedule->other_reading, NULL, &ignored) != STATUS_OK)
+        schedule->other_reading[0] = '\0';
+}
+
+static enum status convert_expression(struct ofelia_schedule *schedule, size_t field_count, struct error *err)
+{
+    if (field_count == CRON_FIELDS)
+        find_other_reading(schedule);
+    rewrite_time_fields(schedule->text, field_count > CRON_FIELDS);
+
+    const enum status status = examine(schedule->text, NULL, err);
+    if (status == STATUS_INVALID && schedule->other_reading[0] != '\0')
+        return error_wrap(err, "for the times of ofelia 0.3, write \"%s\"; five fields begin with the minute",
+                          schedule->other_reading);
+
+    if (status == STATUS_NOT_FOUND)
+        memcpy(schedule->text, NEVER, sizeof NEVER);
+    else
+        schedule->needs_both_days = has_day_with_step(schedule->text, field_count);
+    return STATUS_OK;
+}
+
+void ofelia_describe_readings(const struct ofelia_schedule *schedule, struct buffer *out)
+{
+    struct error ignored; /* The conversion has compiled both. */
+    buffer_append_string(out, "runs as in cron, ");
+    if (strcmp(schedule->text, NEVER) == 0)
+        buffer_append_string(out, "never");
+    else if (examine(schedule->text, out, &ignored) == STATUS_OK)
+        buffer_appendf(out, " (\"0 %s\")", schedule->text);
+
+    buffer_append_string(out, ", but in ofelia 0.3 ");
+    if (examine(schedule->other_reading, out, &ignored) == STATUS_OK)
+        buffer_appendf(out, " (\"%s\")", schedule->other_reading);
+}
+
+/* --- the schedule --- */
+
 enum status ofelia_convert_schedule(const char *text, struct ofelia_schedule *ret, struct error *err)
 {
-    *ret = (struct ofelia_schedule){.has_five_fields = false};
+    *ret = (struct ofelia_schedule){.needs_both_days = false};
     if (strlen(text) > JOB_SCHEDULE_TEXT_MAX)
         return error_set(err, STATUS_INVALID, "it has more than %d bytes", JOB_SCHEDULE_TEXT_MAX);
 
@@ -99,8 +208,11 @@ enum status ofelia_convert_schedule(const char *text, struct ofelia_schedule *re
         text += field_size;
     }
 
-    ret->has_five_fields = field_count == CRON_FIELDS;
+    if (field_count == 1 && command_is_among(ret->text, " @triggered @manual @none ")) /* of the fork */
+        memcpy(ret->text, NEVER, sizeof NEVER);
     if (strncmp(ret->text, EVERY, strlen(EVERY)) == 0)
         return convert_interval(ret, err);
+    if (field_count == CRON_FIELDS || field_count == CRON_FIELDS + 1)
+        return convert_expression(ret, field_count, err);
     return STATUS_OK;
 }

@@ -37,7 +37,8 @@ static enum status take_quoted(const char **at, struct buffer *out, struct error
     while (**at != quote) {
         if (**at == '\0')
             return error_set(err, STATUS_INVALID, "a quote is not closed");
-        if (**at == '\\' && quote == '\'')
+        const bool is_for_cron = (*at)[0] == '\\' && (*at)[1] == '%'; /* sh -c drops this backslash too */
+        if (**at == '\\' && quote == '\'' && !is_for_cron)
             return error_set(err, STATUS_INVALID,
                              "ofelia drops a backslash between single quotes, but a shell keeps it; use double quotes, "
                              "and write \\\\ for a backslash");

@@ -1,5 +1,5 @@
 # The program behind `chronos --jobs docker:`. Unlike a plugin, it uses modules of the core. The daemon finds it in ../lib/chronos.
-add_library(container_labels STATIC collect.c container.c definitions.c report.c)
+add_library(container_labels STATIC collect.c container.c definitions.c preview.c report.c ../compose.c)
 target_include_directories(container_labels PUBLIC ${PROJECT_SOURCE_DIR}/plugins)
 target_link_libraries(container_labels PRIVATE chronos_flags PUBLIC chronos_model chronos_shell)
 

@@ -14,6 +14,7 @@ struct collection {
     struct container *containers;
     size_t count;
     bool has_own;
+    struct label_settings settings;
     struct report report;
     cJSON *sources;
 };
@@ -55,10 +56,14 @@ static struct container *find_own(const struct collection *c)
     return reader_count == 1 ? reader : NULL;
 }
 
-/* Sorts by source, and puts the container that speaks for a source first. */
+/* Sorts by source, and puts the container that speaks for a source first. Services come before other containers, whose
+ * images could otherwise give a job the name of a service's job. */
 static int compare_containers(const void *first, const void *second)
 {
     const struct container *a = first, *b = second;
+    const bool is_service = strchr(a->target, '/') != NULL;
+    if (is_service != (strchr(b->target, '/') != NULL))
+        return is_service ? -1 : 1;
     const int by_target = strcmp(a->target, b->target);
     if (by_target != 0)
         return by_target;
@@ -66,6 +71,8 @@ static int compare_containers(const void *first, const void *second)
         return a->is_own ? -1 : 1;
     if (a->is_one_off != b->is_one_off)
         return a->is_one_off ? 1 : -1;
+    if (a->is_only_claimed != b->is_only_claimed)
+        return a->is_only_claimed ? 1 : -1;
 
     const int64_t a_created = json_get_int(a->json, "Created", 0), b_created = json_get_int(b->json, "Created", 0);
     if (a_created != b_created)
@@ -87,6 +94,7 @@ static void read_containers(struct collection *c)
     if (own != NULL) {
         own->is_own = true;
         own->is_one_off = false;
+        c->settings.default_user = own->inherited != NULL ? definitions_default_user(own) : NULL;
     }
     qsort(c->containers, c->count, sizeof *c->containers, compare_containers);
 }
@@ -99,7 +107,7 @@ static bool speaks_for_source(const struct collection *c, const struct container
 
 static void keep_images(const struct collection *c)
 {
-    cJSON *images = cJSON_AddObjectToObject(c->report.file, "images");
+    cJSON *images = cJSON_AddObjectToObject(c->report.file, IMAGES_FIELD);
     for (const struct container *one = c->containers; one < c->containers + c->count; one++) {
         const char *id = json_get_text(one->json, "ImageID");
         if (one->inherited != NULL && json_get(images, id) == NULL)
@@ -109,10 +117,13 @@ static void keep_images(const struct collection *c)
 
 /* --- sources --- */
 
-/* Adds the jobs that a source had in the previous file, and returns their names. */
+/* Adds the jobs that a source had in the previous file, and returns its new object. */
 static cJSON *keep_jobs(struct collection *c, const cJSON *source)
 {
-    cJSON *kept = cJSON_CreateArray();
+    cJSON *copy = cJSON_CreateObject(), *kept = cJSON_AddArrayToObject(copy, "jobs");
+    if (cJSON_IsObject(json_get(source, "readings")))
+        (void)cJSON_AddItemToObject(copy, "readings", cJSON_Duplicate(json_get(source, "readings"), true));
+
     const cJSON *names = json_get(source, "jobs"), *jobs = json_get(c->input->previous, "jobs"), *name, *job;
     cJSON_ArrayForEach(name, names) {
         cJSON_ArrayForEach(job, jobs) {
@@ -127,15 +138,15 @@ static cJSON *keep_jobs(struct collection *c, const cJSON *source)
                                err.message);
         }
     }
-    return kept;
+    return copy;
 }
 
 /* Reports the jobs of a container, and gives them and its problems the command that applies corrected labels. Outside
- * of Compose, that command is unknown, so it shows the labels. Returns the names of the jobs. */
+ * of Compose, that command is unknown, so it shows the labels. Returns the object of the source. */
 static cJSON *report_labels(struct collection *c, const struct container *container)
 {
     const int earlier_count = cJSON_GetArraySize(c->report.problems);
-    cJSON *names = definitions_report(container, c->input->zone, &c->report);
+    cJSON *source = definitions_report(container, &c->settings, &c->report);
 
     char command[2 * TARGET_NAME_SIZE];
     const char *slash = strchr(container->target, '/');
@@ -146,12 +157,12 @@ static cJSON *report_labels(struct collection *c, const struct container *contai
                        container->target);
 
     const cJSON *one;
-    cJSON_ArrayForEach(one, names)
+    cJSON_ArrayForEach(one, json_get(source, "jobs"))
         report_command(&c->report, one->valuestring, command);
     for (one = cJSON_GetArrayItem(c->report.problems, earlier_count); one != NULL; one = one->next)
         if (!json_has_true(one, "needs_notifier"))
             report_command(&c->report, json_get_text(one, "subject"), command);
-    return names;
+    return source;
 }
 
 static void add_source(struct collection *c, const struct container *container)
@@ -159,9 +170,9 @@ static void add_source(struct collection *c, const struct container *container)
     if (!container_has_scheduler_labels(container->json))
         return;
 
-    cJSON *names;
+    cJSON *source;
     if (container->inherited != NULL) {
-        names = report_labels(c, container);
+        source = report_labels(c, container);
     } else {
         char subject[TARGET_NAME_SIZE + sizeof "image of "];
         (void)snprintf(subject, sizeof subject, "image of %s", container->target);
@@ -169,15 +180,14 @@ static void add_source(struct collection *c, const struct container *container)
                        "the engine lacks the image of %s, so its labels are not trusted, and its earlier jobs stay; "
                        "create the container again",
                        container_name(container));
-        names = keep_jobs(c, json_get(json_get(c->input->previous, "sources"), container->target));
+        source = keep_jobs(c, json_get(json_get(c->input->previous, "sources"), container->target));
     }
-    if (names->child == NULL) {
-        cJSON_Delete(names);
+    if (json_get(source, "jobs")->child == NULL) {
+        cJSON_Delete(source);
         return;
     }
 
-    cJSON *source = cJSON_AddObjectToObject(c->sources, container->target);
-    (void)cJSON_AddItemToObject(source, "jobs", names);
+    (void)cJSON_AddItemToObject(c->sources, container->target, source);
     if (container->is_own)
         (void)cJSON_AddTrueToObject(source, "is_own");
 }
@@ -186,7 +196,7 @@ static void add_source(struct collection *c, const struct container *container)
 static bool has_target(const struct collection *c, const struct container *own, const char *name)
 {
     char service[2 * TARGET_NAME_SIZE];
-    (void)snprintf(service, sizeof service, "%.*s/%s", (int)strcspn(own->target, "/"), own->target, name);
+    (void)snprintf(service, sizeof service, "%.*s/%s", target_project_size(own->target), own->target, name);
 
     for (const struct container *one = c->containers; one < c->containers + c->count; one++) {
         const bool is_named = strcmp(container_name(one), name) == 0 || strncmp(id_of(one), name, strlen(name)) == 0;
@@ -256,18 +266,52 @@ static void add_removed_source(struct collection *c, const cJSON *previous)
     if (age_ms >= REMOVED_KEEPS_PROBLEM_MS)
         return;
 
-    cJSON *source = cJSON_AddObjectToObject(c->sources, previous->string);
+    const bool keeps_jobs = age_ms < REMOVED_KEEPS_JOBS_MS && json_get(previous, "jobs") != NULL;
+    cJSON *source = keeps_jobs ? keep_jobs(c, previous) : cJSON_CreateObject();
     (void)cJSON_AddNumberToObject(source, "removed_ms", (double)removed_ms);
-    if (age_ms < REMOVED_KEEPS_JOBS_MS && json_get(previous, "jobs") != NULL) {
-        (void)cJSON_AddItemToObject(source, "jobs", keep_jobs(c, previous));
+    (void)cJSON_AddItemToObject(c->sources, previous->string, source);
+    if (keeps_jobs)
         return;
-    }
 
     char subject[TARGET_NAME_SIZE + sizeof "removal of "];
     (void)snprintf(subject, sizeof subject, "removal of %s", previous->string);
     report_problem(&c->report, subject,
                    "the container %s was removed, so its jobs do not run; create it again, or dismiss this problem",
                    previous->string);
+}
+
+/* --- schedules with five fields --- */
+
+/* Each project has one problem, which shows its first such job. The log shows all. The problem stays while a removed
+ * container keeps its jobs, so that a dismissal outlasts `compose down`. */
+static void report_readings(struct collection *c)
+{
+    auto_json cJSON *projects = cJSON_CreateObject(); /* subject: an array with a sentence for each job */
+    const cJSON *source, *reading;
+    cJSON_ArrayForEach(source, c->sources) {
+        char subject[TARGET_NAME_SIZE + sizeof "schedules of "];
+        (void)snprintf(subject, sizeof subject, "schedules of %.*s", target_project_size(source->string),
+                       source->string);
+
+        cJSON_ArrayForEach(reading, json_get(source, "readings")) {
+            char sentence[ERROR_MESSAGE_SIZE];
+            (void)snprintf(sentence, sizeof sentence, "%s %s", reading->string, json_get_text(reading, "text"));
+            report_note(&c->report, "five fields: %s", sentence);
+            if (json_get(projects, subject) == NULL)
+                (void)cJSON_AddArrayToObject(projects, subject);
+            (void)cJSON_AddItemToArray(json_get(projects, subject), cJSON_CreateString(sentence));
+        }
+    }
+
+    const cJSON *project;
+    cJSON_ArrayForEach(project, projects) {
+        char others[ERROR_MESSAGE_SIZE / 4] = "";
+        if (project->child->next != NULL)
+            (void)snprintf(others, sizeof others, "; the log shows all %d such jobs", cJSON_GetArraySize(project));
+        report_problem(&c->report, project->string,
+                       "five fields are ambiguous: %s%s; write the six fields that you mean, or dismiss this problem",
+                       project->child->valuestring, others);
+    }
 }
 
 /* --- other schedulers --- */
@@ -331,7 +375,8 @@ static void report_other_schedulers(struct collection *c)
 
 cJSON *labels_collect(const struct collect_input *input)
 {
-    struct collection c = {.input = input, .report = report_new()};
+    struct collection c = {
+        .input = input, .settings = {.zone = input->zone, .filter = input->filter}, .report = report_new()};
     c.sources = cJSON_AddObjectToObject(c.report.file, "sources");
 
     read_containers(&c);
@@ -344,6 +389,7 @@ cJSON *labels_collect(const struct collect_input *input)
     const cJSON *sources = json_get(input->previous, "sources");
     for (const cJSON *source = cJSON_IsObject(sources) ? sources->child : NULL; source != NULL; source = source->next)
         add_removed_source(&c, source);
+    report_readings(&c);
 
     free(c.containers);
     return c.report.file;

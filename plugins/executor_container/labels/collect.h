@@ -19,8 +19,11 @@ struct collect_input {
     int64_t now_ms;
 };
 
-/* The caller frees the result. Its private fields are `images`, and `sources` with an object for each container or
- * service that has jobs: their names in `jobs`, and perhaps `is_own` and `removed_ms`. */
+/* The field of the file that caches image_digests. Earlier releases wrote fewer digests under another name. */
+#define IMAGES_FIELD "image_labels"
+
+/* The caller frees the result. Its private fields are IMAGES_FIELD, and `sources` with an object for each container or
+ * service that has jobs: the fields from definitions_report, and perhaps `is_own` and `removed_ms`. */
 cJSON *labels_collect(const struct collect_input *input);
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../compose.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "lib/base/json_get.h"
@@ -72,7 +73,7 @@ cJSON *image_digests(const cJSON *labels)
 {
     auto_buffer struct buffer text = {.limit = (size_t)CONTAINER_LABELS_MAX * DIGEST_SIZE};
     for (const cJSON *label = cJSON_IsObject(labels) ? labels->child : NULL; label != NULL; label = label->next) {
-        const bool is_mark = command_is_among(label->string, " " COMPOSE_ONE_OFF " " COMPOSE_HASH " " RUN_LABEL " ");
+        const bool is_mark = compose_label_is_mark(label->string) || strcmp(label->string, RUN_LABEL) == 0;
         if (!is_mark && !is_of_scheduler(label->string))
             continue;
         char digest[DIGEST_SIZE];
@@ -112,6 +113,16 @@ bool container_has_scheduler_labels(const cJSON *json)
     return false;
 }
 
+bool container_needs_image(const cJSON *json)
+{
+    return json_get(labels_of(json), COMPOSE_SERVICE) != NULL || container_has_scheduler_labels(json);
+}
+
+int target_project_size(const char *target)
+{
+    return (int)strcspn(target, "/");
+}
+
 static bool is_name(const char *text)
 {
     return text[0] != '\0' && text[strspn(text, NAME_CHARACTERS)] == '\0';
@@ -137,6 +148,11 @@ static bool has_own_label(const struct container *container, const char *key)
     return label != NULL && !container_inherits(container, label);
 }
 
+static bool is_inherited(const void *container, const cJSON *label)
+{
+    return container_inherits(container, label);
+}
+
 struct container container_read(const cJSON *json, const cJSON *images)
 {
     struct container container = {
@@ -144,16 +160,17 @@ struct container container_read(const cJSON *json, const cJSON *images)
     const char *project = json_get_text(container.labels, COMPOSE_PROJECT);
     const char *service = json_get_text(container.labels, COMPOSE_SERVICE);
 
-    /* Compose writes the project and the service into the images that it builds, but these labels only on containers.
-     * An image that claims to be a service would otherwise get its commands executed in that service. */
-    const bool is_of_compose = has_own_label(&container, COMPOSE_ONE_OFF) || has_own_label(&container, COMPOSE_HASH);
-    if (is_of_compose && is_name(project) && is_name(service))
+    /* An image that claims to be a service would otherwise get its commands executed in that service. */
+    const struct compose_facts facts = {container.labels, container_name(&container),
+                                        container.inherited != NULL ? is_inherited : NULL, &container};
+    const enum compose_role role = compose_role_of(&facts);
+    if (role != COMPOSE_ROLE_NONE && is_name(project) && is_name(service))
         (void)snprintf(container.target, sizeof container.target, "%s/%s", project, service);
     else
         (void)snprintf(container.target, sizeof container.target, "%s", container_name(&container));
 
-    const bool is_of_run = is_of_compose && json_has_string(container.labels, COMPOSE_ONE_OFF, "True");
-    container.is_one_off = is_of_run || has_own_label(&container, RUN_LABEL);
+    container.is_only_claimed = role == COMPOSE_ROLE_CLAIMED;
+    container.is_one_off = role == COMPOSE_ROLE_ONE_OFF || has_own_label(&container, RUN_LABEL);
     return container;
 }
 
@@ -201,6 +218,25 @@ bool container_matches(const struct container *container, const char *filter)
         at += size;
     }
     return true;
+}
+
+bool filter_has_key(const char *filter, const char *key)
+{
+    for (const char *at = strstr(filter, TERM); at != NULL; at = strstr(at, TERM)) {
+        at += strlen(TERM);
+        if (strcspn(at, TERM_ENDS "=") == strlen(key) && strncmp(at, key, strlen(key)) == 0)
+            return true;
+    }
+    return false;
+}
+
+void filter_append_terms(const char *command, struct buffer *out)
+{
+    for (const char *at = strstr(command, TERM); at != NULL; at = strstr(at, TERM)) {
+        const size_t size = strcspn(at, TERM_ENDS);
+        buffer_appendf(out, ",%.*s", (int)size, at);
+        at += size;
+    }
 }
 
 /* --- other schedulers --- */

@@ -12,14 +12,16 @@
 #include "lib/base/limits.h"
 #include "lib/shell/command_uses.h"
 #include "model/ofelia/job.h"
+#include "model/ofelia/schedule.h"
 
 struct reading {
     const struct container *container;
-    const char *zone;
+    const struct label_settings *settings;
     struct report *report;
-    cJSON *jobs;   /* "TYPE.NAME": an object with `keys`, and perhaps `is_inherited` */
+    cJSON *jobs;   /* "TYPE.NAME": an object with `keys`, and perhaps `is_inherited` and `has_schedule_of_ofelia` */
     cJSON *global; /* the keys of labels that name no job, without those of the image */
     cJSON *names;  /* of the reported jobs */
+    cJSON *readings;
     const char *other_scheduler;
     char subject[TARGET_NAME_SIZE + sizeof "container "];
 };
@@ -32,17 +34,38 @@ static cJSON *object_at(cJSON *parent, const char *key)
     return object != NULL ? object : cJSON_AddObjectToObject(parent, key);
 }
 
-/* A label with "chronos." replaces the same label with "ofelia.". */
-static void put_key(cJSON *keys, char *key, const cJSON *label)
+/* Of several labels for one key, the one with the highest rank counts. */
+enum label_rank { RANK_OFELIA_OF_IMAGE, RANK_CHRONOS_OF_IMAGE, RANK_OFELIA_OF_USER, RANK_CHRONOS_OF_USER, RANK_COUNT };
+
+static bool is_of_ofelia(const cJSON *label)
+{
+    return strncmp(label->string, "ofelia.", strlen("ofelia.")) == 0;
+}
+
+static enum label_rank rank_of(const struct container *container, const cJSON *label)
+{
+    if (container_inherits(container, label))
+        return is_of_ofelia(label) ? RANK_OFELIA_OF_IMAGE : RANK_CHRONOS_OF_IMAGE;
+    return is_of_ofelia(label) ? RANK_OFELIA_OF_USER : RANK_CHRONOS_OF_USER;
+}
+
+/* Changes `key` to lower case, and sets it unless it is set. Returns whether it has. */
+static bool put_key(cJSON *keys, char *key, const cJSON *label)
 {
     for (char *at = key; *at != '\0'; at++)
         *at = (char)tolower((unsigned char)*at);
 
-    const bool is_weaker = strncmp(label->string, "ofelia.", strlen("ofelia.")) == 0;
-    if (is_weaker && json_get(keys, key) != NULL)
-        return;
-    cJSON_DeleteItemFromObjectCaseSensitive(keys, key);
+    if (json_get(keys, key) != NULL)
+        return false;
     (void)cJSON_AddStringToObject(keys, key, cJSON_IsString(label) ? label->valuestring : "");
+    return true;
+}
+
+/* Whether the label only marks its container for the filter, as ofelia.group=shop does. */
+static bool is_for_filter(const struct reading *r, const cJSON *label, const char *rest)
+{
+    const bool has_meaning = strcmp(rest, "enabled") == 0 || strncmp(rest, "job-", strlen("job-")) == 0;
+    return !has_meaning && filter_has_key(r->settings->filter, label->string);
 }
 
 static void take_label(struct reading *r, const cJSON *label)
@@ -51,7 +74,7 @@ static void take_label(struct reading *r, const cJSON *label)
     if (!is_inherited && r->other_scheduler == NULL)
         r->other_scheduler = label_other_scheduler(label->string);
     const char *rest = label_without_prefix(label->string);
-    if (rest == NULL)
+    if (rest == NULL || is_for_filter(r, label, rest))
         return;
 
     auto_json cJSON *copy = cJSON_CreateString(rest);
@@ -59,18 +82,22 @@ static void take_label(struct reading *r, const cJSON *label)
     const bool names_job = last_dot != NULL && last_dot != strchr(path, '.');
     if (!names_job) {
         if (!is_inherited)
-            put_key(r->global, path, label);
+            (void)put_key(r->global, path, label);
         return;
     }
 
     *last_dot = '\0';
     cJSON *job = object_at(r->jobs, path);
-    put_key(object_at(job, "keys"), last_dot + 1, label);
+    if (!put_key(object_at(job, "keys"), last_dot + 1, label))
+        return;
     if (is_inherited && json_get(job, "is_inherited") == NULL)
         (void)cJSON_AddTrueToObject(job, "is_inherited");
+    if (is_of_ofelia(label) && strcmp(last_dot + 1, "schedule") == 0)
+        (void)cJSON_AddTrueToObject(job, "has_schedule_of_ofelia");
 }
 
-/* False: the labels exceed the limits. */
+/* Takes the user's labels first, so their jobs also get a name that a job of the image would have. False: the labels
+ * exceed the limits. */
 static bool take_labels(struct reading *r)
 {
     size_t count = 0, size = 0;
@@ -82,7 +109,15 @@ static bool take_labels(struct reading *r)
         }
         if (count > CONTAINER_LABELS_MAX || size > CONTAINER_LABELS_BYTES_MAX)
             return false;
-        take_label(r, label);
+    }
+
+    for (int rank = RANK_COUNT - 1; rank >= 0; rank--) {
+        cJSON_ArrayForEach(label, r->container->labels) {
+            const bool matters =
+                label_without_prefix(label->string) != NULL || label_other_scheduler(label->string) != NULL;
+            if (matters && (int)rank_of(r->container, label) == rank)
+                take_label(r, label);
+        }
     }
     return true;
 }
@@ -148,7 +183,8 @@ static void check_global_keys(const struct reading *r)
     cJSON_ArrayForEach(key, r->global) {
         if (strcmp(key->string, "save-folder") == 0)
             report_note(r->report, "%s: save-folder has no effect; Chronos keeps the output with each run", r->subject);
-        if (!command_is_among(key->string, " enabled service ") && !ofelia_is_report_key(key->string))
+        const char *known = r->container->is_own ? " enabled service default-user " : " enabled service ";
+        if (!command_is_among(key->string, known) && !ofelia_is_report_key(key->string))
             report_problem(r->report, r->subject,
                            "Chronos does not know its label \"%s\"; a job has labels such as "
                            "chronos.job-exec.NAME.schedule",
@@ -203,6 +239,11 @@ static enum status confine(const struct container *container, const char *type, 
         return error_set(err, STATUS_INVALID, "%s define a job there", remedy);
 
     cJSON *keys = json_get(job, "keys");
+    if (json_get(keys, "env-file") != NULL)
+        return error_set(err, STATUS_INVALID, "%s have env-file, which reads a file there", remedy);
+    if (json_get(keys, "volumes-from") != NULL)
+        return error_set(err, STATUS_INVALID, "%s have volumes-from", remedy);
+
     const char *named = ofelia_value(keys, "container");
     if (named[0] != '\0' && !names_itself(container, named))
         return error_set(err, STATUS_INVALID, "%s name another container", remedy);
@@ -221,10 +262,31 @@ static enum status add_job(const struct reading *r, const struct ofelia_job *fro
 
     cJSON *job = NULL;
     TRY(ofelia_translate(from, &job, err));
+    if (from->ignored->size > 0) {
+        cJSON_Delete(job);
+        return error_set(err, STATUS_INVALID, "a key could change its work");
+    }
+
     (void)cJSON_AddStringToObject(job, "name", name);
     TRY(report_job(r->report, job, err));
     (void)cJSON_AddItemToArray(r->names, cJSON_CreateString(name));
     return STATUS_OK;
+}
+
+static void keep_other_reading(const struct reading *r, const cJSON *keys, const char *name)
+{
+    struct ofelia_schedule schedule;
+    struct error ignored; /* The job has passed the same conversion. */
+    if (ofelia_convert_schedule(ofelia_value(keys, "schedule"), &schedule, &ignored) != STATUS_OK)
+        return;
+    if (schedule.other_reading[0] == '\0')
+        return;
+
+    auto_buffer struct buffer text = {.limit = JOB_DOCUMENT_MAX};
+    ofelia_describe_readings(&schedule, &text);
+    cJSON *reading = cJSON_AddObjectToObject(r->readings, name);
+    (void)cJSON_AddStringToObject(reading, "schedule", schedule.other_reading);
+    (void)cJSON_AddStringToObject(reading, "text", text.size > 0 ? text.data : "");
 }
 
 static void report_definition(const struct reading *r, cJSON *job)
@@ -239,7 +301,8 @@ static void report_definition(const struct reading *r, cJSON *job)
 
     auto_buffer struct buffer notes = {.limit = JOB_DOCUMENT_MAX};
     auto_buffer struct buffer ignored = {.limit = JOB_DOCUMENT_MAX};
-    const struct ofelia_job from = {type, json_get(job, "keys"), r->zone, r->container->target, &notes, &ignored};
+    const struct ofelia_job from = {type,     json_get(job, "keys"),    r->settings->zone, r->container->target, &notes,
+                                    &ignored, r->settings->default_user};
     struct error err;
     enum status status = confine(r->container, type, job, &err);
     if (status == STATUS_OK)
@@ -251,12 +314,8 @@ static void report_definition(const struct reading *r, cJSON *job)
         return;
     }
 
-    /* Its subject differs, so a dismissal does not hide that the job stops later. */
-    char subject[JOB_NAME_MAX + sizeof "keys of "];
-    (void)snprintf(subject, sizeof subject, "keys of %s", name.data);
-    if (ignored.size > 0)
-        report_problem(r->report, subject, "%.*s, so %s runs without it", (int)strcspn(ignored.data + 1, "\n"),
-                       ignored.data + 1, name.data);
+    if (json_has_true(job, "has_schedule_of_ofelia"))
+        keep_other_reading(r, from.keys, name.data);
     for (char *rest = notes.size > 0 ? notes.data + 1 : NULL; rest != NULL;)
         report_note(r->report, "%s: %s", name.data, strsep(&rest, "\n"));
     if (!json_has_true(job, "is_inherited"))
@@ -265,21 +324,35 @@ static void report_definition(const struct reading *r, cJSON *job)
 
 /* --- the container --- */
 
-cJSON *definitions_report(const struct container *container, const char *zone, struct report *report)
+const char *definitions_default_user(const struct container *container)
 {
+    static const char *const keys[] = {"chronos.default-user", "ofelia.default-user"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        const cJSON *label = json_get(container->labels, keys[i]);
+        if (cJSON_IsString(label) && !container_inherits(container, label))
+            return label->valuestring;
+    }
+    return NULL;
+}
+
+cJSON *definitions_report(const struct container *container, const struct label_settings *settings,
+                          struct report *report)
+{
+    cJSON *source = cJSON_CreateObject();
     auto_json cJSON *jobs = cJSON_CreateObject();
     auto_json cJSON *global = cJSON_CreateObject();
     struct reading r = {.container = container,
-                        .zone = zone,
+                        .settings = settings,
                         .report = report,
                         .jobs = jobs,
                         .global = global,
-                        .names = cJSON_CreateArray()};
+                        .names = cJSON_AddArrayToObject(source, "jobs")};
+    r.readings = cJSON_AddObjectToObject(source, "readings");
     (void)snprintf(r.subject, sizeof r.subject, "container %s", container->target);
     if (!take_labels(&r)) {
         report_problem(report, r.subject, "its jobs do not run, because it has more than %d labels or %d KiB for them",
                        CONTAINER_LABELS_MAX, CONTAINER_LABELS_BYTES_MAX >> 10);
-        return r.names;
+        return source;
     }
 
     const bool is_enabled = check_enabled(&r);
@@ -289,11 +362,11 @@ cJSON *definitions_report(const struct container *container, const char *zone, s
                        "`chronos.enabled=no`",
                        r.other_scheduler);
     if (!is_enabled)
-        return r.names;
+        return source;
 
     check_global_keys(&r);
     cJSON *job;
     cJSON_ArrayForEach(job, jobs)
         report_definition(&r, job);
-    return r.names;
+    return source;
 }

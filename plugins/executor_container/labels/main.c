@@ -1,6 +1,8 @@
-/* chronos-docker-jobs: polls the engine, and keeps the file of jobs up to date. Only the daemon starts it, with its
+/* chronos-docker-jobs: polls the engine, and keeps the file of jobs up to date. The daemon starts it, with its
  * settings as one argument and a socket as descriptor 3. A byte on that socket asks for a poll, and its end ends the
- * program. After a failed poll, the file stays as it is. */
+ * program. After a failed poll, the file stays as it is.
+ *
+ * For `chronosctl migrate ofelia`, it polls once, and sends the result of preview.h on that socket. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -16,21 +18,23 @@
 #include "collect.h"
 #include "container.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/fd.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 #include "model/jobs_file/labels.h"
+#include "preview.h"
 
 #define IMAGE_ID_CHARACTERS "0123456789abcdefsh:"
 
 enum { NODE_SOCKET = 3, POLL_MS = 5000, REQUEST_MS = 10000, LOCK_TRIES = 20, LOCK_PAUSE_MS = 100 };
-enum { HTTP_OK = 200, HTTP_NOT_FOUND = 404 };
+enum { HTTP_OK = 200, HTTP_NOT_FOUND = 404, HTTP_SERVER_ERROR = 500 };
 
 struct source {
     const char *path, *filter, *zone, *socket; /* `socket` NULL: the default */
     char mounted_id[CONTAINER_ID_SIZE];
-    bool has_lock;
+    bool is_preview, has_lock;
     cJSON *file;        /* the last one; NULL: none */
     struct buffer text; /* of that file on disk */
 };
@@ -40,6 +44,11 @@ struct source {
 /* INVALID: only a person can make the socket usable. */
 static enum status check_socket(const struct source *source, const char *path, struct error *err)
 {
+    if (!engine_socket_is_valid(path)) /* The message omits the address, which may have a password. */
+        return error_set(err, STATUS_INVALID, "the engine's address is not valid; " ENGINE_ADDRESS_FORM);
+    if (engine_address_has_scheme(path))
+        return STATUS_OK;
+
     struct stat facts;
     const bool is_denied = access(path, W_OK) != 0 && errno == EACCES;
     if (is_denied)
@@ -56,14 +65,13 @@ static enum status check_socket(const struct source *source, const char *path, s
                      wanted, wanted);
 }
 
-/* Ends a request that has begun. `ret` NULL: the body does not matter. NOT_FOUND; NOT_READY for any other failure. */
+/* Ends a request that has begun. `ret` NULL: the body does not matter. NOT_READY. */
 static enum status finish(struct engine *engine, struct engine_call *call, cJSON **ret, struct error *err)
 {
     enum status status = STATUS_OK;
     if (!engine_finish(engine, call, REQUEST_MS) || call->status != HTTP_OK) {
         auto_free char *reason = engine_reason(call);
-        status = error_set(err, call->status == HTTP_NOT_FOUND ? STATUS_NOT_FOUND : STATUS_NOT_READY, "%s: %s",
-                           engine->socket, reason != NULL ? reason : "out of memory");
+        status = error_set(err, STATUS_NOT_READY, "%s: %s", engine->socket, reason != NULL ? reason : "out of memory");
     } else if (ret != NULL) {
         *ret = engine_response_parse(call->body, call->size);
         if (*ret == NULL)
@@ -82,14 +90,15 @@ static enum status get(struct engine *engine, const char *path, cJSON **ret, str
     return finish(engine, &call, ret, err);
 }
 
-/* Adds the labels of an image, unless the engine lacks it. An image never changes, so the last file is a cache. */
+/* Adds the labels of an image, unless the engine lacks it or cannot read it. An image never changes, so the last file
+ * is a cache. */
 static enum status add_image(const struct source *source, struct engine *engine, const char *id, cJSON *images,
                              struct error *err)
 {
     const bool is_id = id[0] != '\0' && id[strspn(id, IMAGE_ID_CHARACTERS)] == '\0' && strlen(id) < TARGET_NAME_SIZE;
     if (!is_id || json_get(images, id) != NULL)
         return STATUS_OK;
-    const char *known = json_get_string(json_get(source->file, "images"), id);
+    const char *known = json_get_string(json_get(source->file, IMAGES_FIELD), id);
     if (known != NULL) {
         (void)cJSON_AddStringToObject(images, id, known);
         return STATUS_OK;
@@ -98,12 +107,32 @@ static enum status add_image(const struct source *source, struct engine *engine,
     char path[ENGINE_PATH_SIZE];
     (void)snprintf(path, sizeof path, "/images/%s/json", id);
     auto_json cJSON *image = NULL;
-    const enum status status = get(engine, path, &image, err);
-    if (status == STATUS_NOT_FOUND)
+    struct engine_call call = {.easy = NULL};
+    if (!engine_begin(engine, &call, "GET", path, NULL))
+        return error_no_memory(err);
+    (void)engine_finish(engine, &call, REQUEST_MS); /* finish reports a failure */
+    if (call.status == HTTP_NOT_FOUND || call.status == HTTP_SERVER_ERROR) {
+        engine_end(engine, &call);
         return STATUS_OK;
-    TRY(status);
+    }
+    TRY(finish(engine, &call, &image, err));
 
     (void)cJSON_AddItemToObject(images, id, image_digests(json_get(json_get(image, "Config"), "Labels")));
+    return STATUS_OK;
+}
+
+/* Gives a container of ofelia the member PREVIEW_ZONE_FIELD, if it has the variable TZ. */
+static enum status add_zone(struct engine *engine, cJSON *container, struct error *err)
+{
+    char path[ENGINE_PATH_SIZE];
+    (void)snprintf(path, sizeof path, "/containers/%.*s/json", TARGET_NAME_SIZE, json_get_text(container, "Id"));
+    auto_json cJSON *details = NULL;
+    TRY(get(engine, path, &details, err));
+
+    const cJSON *variable;
+    cJSON_ArrayForEach(variable, json_get(json_get(details, "Config"), "Env"))
+        if (cJSON_IsString(variable) && strncmp(variable->valuestring, "TZ=", strlen("TZ=")) == 0)
+            (void)cJSON_AddStringToObject(container, PREVIEW_ZONE_FIELD, variable->valuestring + strlen("TZ="));
     return STATUS_OK;
 }
 
@@ -125,10 +154,13 @@ static enum status list_containers(const struct source *source, cJSON **ret, cJS
     if (!cJSON_IsArray(*ret))
         return error_set(err, STATUS_NOT_READY, "%s: the response is no list of containers", socket);
 
-    const cJSON *container;
-    cJSON_ArrayForEach(container, *ret)
-        if (container_has_scheduler_labels(container))
+    cJSON *container;
+    cJSON_ArrayForEach(container, *ret) {
+        if (container_needs_image(container))
             TRY(add_image(source, &engine, json_get_text(container, "ImageID"), images, err));
+        if (source->is_preview && preview_is_ofelia(container))
+            TRY(add_zone(&engine, container, err));
+    }
     return STATUS_OK;
 }
 
@@ -153,11 +185,17 @@ static enum status lock_file(const struct source *source, struct error *err)
     return error_set(err, STATUS_INVALID, "another node uses this data directory, and has locked %s", path);
 }
 
-static enum status open_file(struct source *source, struct error *err)
+static enum status check_filter(const struct source *source, struct error *err)
 {
     if (!filter_is_valid(source->filter))
         return error_set(err, STATUS_INVALID,
                          "write the filter as docker:label=KEY or docker:label=KEY=VALUE, with commas between several");
+    return STATUS_OK;
+}
+
+static enum status open_file(struct source *source, struct error *err)
+{
+    TRY(check_filter(source, err));
     TRY(lock_file(source, err));
     source->has_lock = true;
 
@@ -206,6 +244,36 @@ static enum status poll_engine(struct source *source, struct error *err)
     return write_file(source, err);
 }
 
+/* --- chronosctl --- */
+
+static enum status make_preview(const struct source *source, cJSON **ret, struct error *err)
+{
+    auto_json cJSON *containers = NULL;
+    auto_json cJSON *images = cJSON_CreateObject();
+    TRY(check_filter(source, err));
+    TRY(list_containers(source, &containers, images, err));
+
+    *ret = labels_preview(containers, images, source->filter, source->zone);
+    return STATUS_OK;
+}
+
+/* Sends the preview, or an object with `error`. */
+static int send_preview(const struct source *source)
+{
+    auto_json cJSON *preview = NULL;
+    struct error err;
+    if (make_preview(source, &preview, &err) != STATUS_OK) {
+        preview = cJSON_CreateObject();
+        (void)cJSON_AddStringToObject(preview, "error", err.message);
+    }
+
+    auto_buffer struct buffer text = {.limit = LABELS_FILE_BYTES_MAX};
+    json_print(&text, preview);
+    if (text.failed)
+        return EXIT_FAILURE;
+    return fd_write_all(NODE_SOCKET, buffer_bytes(&text)) ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
 /* --- the node --- */
 
 static void send_status(enum status status, const struct error *err)
@@ -239,7 +307,8 @@ int main(int argc, char **argv)
 {
     cJSON_InitHooks(&(cJSON_Hooks){allocate_or_end, free});
     auto_json cJSON *settings = argc == 2 ? cJSON_Parse(argv[1]) : NULL;
-    if (json_get_string(settings, "file") == NULL) {
+    const bool is_preview = json_has_true(settings, "preview");
+    if (json_get_string(settings, "file") == NULL && !is_preview) {
         (void)fprintf(stderr, LABELS_PROGRAM ": only the daemon starts this program (chronos --jobs docker:)\n");
         return EXIT_FAILURE;
     }
@@ -250,7 +319,10 @@ int main(int argc, char **argv)
                             .filter = json_get_text(settings, "filter"),
                             .zone = json_get_text(settings, "zone"),
                             .socket = json_get_string(settings, "socket"),
+                            .is_preview = is_preview,
                             .text = {.limit = LABELS_FILE_BYTES_MAX}};
+    if (is_preview)
+        return send_preview(&source);
     (void)own_container_id(source.mounted_id); /* on a host, it stays empty */
 
     do {

@@ -98,9 +98,9 @@ class Labels(Case):
         labels |= job("zone", schedule="CRON_TZ=Mars/Base @daily") | job("local", "job-local") | job("other", container="vault")
         files = f"jobs: [{{name: shop.db.taken, schedule: '@manually', command: date}}]\nnotifiers: [{{name: ops, webhook: '{receiver.url}'}}]\n"
         node = self.make(container("db", labels), files=files).start()
-        running = ["shop.db.good", "shop.db.taken", "shop.db.typo"]
+        running = ["shop.db.good", "shop.db.taken"]
         causes = {"shop.db.minute": "61 is out of range", "shop.db.pipe": "sh -c", "shop.db.taken": "jobs.yaml has a job", "shop.db.zone": "timezone",
-                  "keys of shop.db.typo": "no-overlaps", "shop.db.local": "only labels on the container of Chronos", "shop.db.other": "another container"}
+                  "shop.db.typo": "no-overlaps", "shop.db.local": "only labels on the container of Chronos", "shop.db.other": "another container"}
         problems = self.await_state(running, causes)
         for subject, cause in causes.items():
             self.assertIn(cause, problems[subject])
@@ -121,10 +121,10 @@ class Labels(Case):
         self.assertIn("timeout", self.await_state(["shop.db.minute", "shop.db.taken"], ["shop.db.good"])["shop.db.good"])
 
     def test_defaults_further_keys_and_refused_keys(self):
-        labels = job("plain", schedule="0 3 * * *", tty="true", save_folder="/logs", privileged="false")
+        labels = job("plain", schedule="0 0 3 * * *", tty="true", save_folder="/logs", privileged="false")
         labels |= job("own", timeout="1h", no_overlap="true", user="app", environment='["A=1", "B=2"]')
         labels |= {"chronos.job-exec.own.timeout": "10m", "chronos.job-exec.own.max-attempts": "3"}
-        refused = ("privileged", "env-from", "volumes-from")
+        refused = ("privileged", "env-from")
         for key in refused:
             labels |= job(key, **{key: "true"})
         node = self.make(container("db", labels))
@@ -133,13 +133,25 @@ class Labels(Case):
         problems = self.await_state(["shop.db.own", "shop.db.plain"], [f"shop.db.{key}" for key in refused])
         for key in refused:
             self.assertIn(f"{key} is not supported", problems[f"shop.db.{key}"])
-        for note in ("tty has no effect", "save-folder has no effect", "ofelia 0.3"):
+        for note in ("tty has no effect", "save-folder has no effect"):
             self.assertRegex(node.log(), f"WARN.*shop.db.plain: .*{note}")
 
         plain, own = node.job("shop.db.plain"), node.job("shop.db.own")
-        self.assertEqual((plain["schedule"], plain["timezone"], plain["timeout"]), ("0 3 * * *", "Asia/Tokyo", "365d"))
+        self.assertEqual((plain["schedule"], plain["timezone"], plain["timeout"]), ("0 0 3 * * *", "Asia/Tokyo", "365d"))
         self.assertEqual((own["timeout"], own["retry_policy"]["max_attempts"], own["concurrency"], own["config"]["user"], list(own["config"]["environment"])),
                          ("10m", 3, "forbid", "app", ["A", "B"]))
+
+    def test_five_fields_are_a_problem_until_it_is_dismissed(self):
+        group = {"ofelia.group": "shop"}
+        node = self.make(container("db", job("dump", schedule="0 0 1 * *") | group), source="docker:label=ofelia.group=shop").start()
+        self.assertRegex(self.await_state(["shop.db.dump"], ["schedules of shop"])["schedules of shop"], r'00:00.*"0 0 0 1 \* \*".*01:00.*"0 0 1 \* \* \*"')
+        node.ctl("problem", "dismiss", "--comment", "meant as in cron", self.problems()["schedules of shop"]["id"])
+        self.engine.containers.append(container("web", job("sync", schedule="*/5 * * * *") | group))
+        self.await_state(["shop.db.dump", "shop.web.sync"])
+        node.stop()
+        node.start()
+        self.await_polls(2)
+        self.assertEqual(self.problems(), {})
 
     def test_replicas_one_off_containers_and_filters(self):
         one_off = container("web", job("sync", command="third") | {"com.docker.compose.oneoff": "True"}, 3)
@@ -235,6 +247,19 @@ class Faults(Case):
         self.await_state(["shop.db.dump"])
         self.assertEqual(node.job("shop.db")["id"], first)
 
+    def test_the_first_plan_after_an_upgrade_keeps_a_job_with_a_new_option(self):
+        node = self.make(container("db", job("dump")))
+        node.environment |= {"CHRONOS_TEST_FEATURE_LEVEL": "9"}
+        node.start().stop()
+        del node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
+        node.prefix = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hostname && exec "$@"', node.work / ("a" * 64) / "hostname"]
+        node.prefix[-1].parent.mkdir()
+        node.prefix[-1].touch()
+        self.engine.containers.append(container("cron", job("prune", "job-run", image="alpine"), Id="a" * 64))
+        node.start()
+        self.await_state(["shop.cron.prune", "shop.db.dump"])
+        self.assertNotIn("does not run", node.log())
+
     def test_a_silent_engine_keeps_the_jobs_even_through_a_restart(self):
         node = self.make(container("db", job("dump"))).start()
         self.await_state(["shop.db.dump"])
@@ -307,7 +332,8 @@ class Faults(Case):
 
 class Ini(Case):
     def ctl(self, *words):
-        return subprocess.run([BUILD / "bin/chronosctl", *words], cwd=self.node.work, capture_output=True, text=True, check=False)
+        environment = {**os.environ, "DOCKER_HOST": f"unix://{self.socket}"}
+        return subprocess.run([BUILD / "bin/chronosctl", *words], cwd=self.node.work, env=environment, capture_output=True, text=True, check=False)
 
     def test_each_reader_proposes_the_conversion_and_its_result_runs(self):
         node = self.make(source="ofelia.ini")
@@ -337,6 +363,26 @@ class Ini(Case):
         self.assertEqual((done.returncode, [(job["name"], job["enabled"]) for job in json.loads(done.stdout)["jobs"]]), (1, [("odd", False)]))
         for text in ("a.ini:1: .*Swarm", '"hue"', "ofelia 0.3"):
             self.assertRegex(done.stderr, text)
+
+    def test_a_node_accepts_each_written_file(self):
+        node = self.make(container("db", job("dump", schedule="0 0 1 * *") | job("bad", schedule="0 61 * * * *")), source="jobs.json")
+        (node.work / "a.ini").write_text('[job-run "relative"]\nschedule = @daily\nimage = a\nvolume = ./a:/a\n'
+                                         '[job-local "never"]\nschedule = 0 0 0 31 2 *\ncommand = date\n'
+                                         '[job-local "fork"]\nschedule = @daily\ncommand = upload ${BUCKET}\n')
+        node.config = ""
+        node.environment |= {"DOCKER_HOST": f"unix://{self.socket}"}
+        for source, names, warnings in (("a.ini", ["never"], r"(?s)left out.*relative.*volumes.*\$\{env:BUCKET\}"), ("docker:", ["shop.db.dump"], "left out: shop.db.bad")):
+            done = self.ctl("migrate", "ofelia", source, "-o", "json")
+            self.assertEqual(done.returncode, 1, done)
+            self.assertRegex(done.stderr, warnings)
+            (node.work / "jobs.json").write_text(done.stdout)
+            node.start()
+            self.await_state(names)
+            node.stop()
+
+        done = self.ctl("migrate", "ofelia", "docker:", "--dry-run")
+        self.assertRegex(done.stdout, r"shop.db.dump +0 0 1 \* \* +\d+-\d\d-01 00:00:00 +[\d-]+ 01:00:00 +differs")
+        self.assertIn("the recipe for one project", done.stderr)
 
     def test_a_command_for_an_existing_container_has_a_warning(self):
         node = self.make()

@@ -6,7 +6,8 @@ from support.cases.owners import guarded
 from support.harness import Node, TestCase
 
 CONFIG = "executors: {container: {socket: /nonexistent/engine.sock}}\n"
-NEW = [({"start": "backup"}, "start"), ({"exec": "shop/db", "args": ["true"]}, "exec"), ({"image": "alpine", "volumes": ["data:/data:ro"]}, "volumes")]
+NEW = [({"start": "backup"}, "start"), ({"exec": "shop/db", "args": ["true"]}, "exec"), ({"image": "alpine", "volumes": ["data:/data:ro"]}, "volumes"),
+       ({"image": "alpine", "volumes_from": ["shop/db:ro"]}, "volumes_from")]
 
 
 def save(node, config, **fields):
@@ -27,6 +28,14 @@ class Options(TestCase):
         for other in ({"image": "alpine"}, {"exec": "app"}, {"args": ["true"]}, {"environment": {"A": "b"}}, {"user": "root"}, {"memory": "1GiB"}):
             self.problem(save(node, {"start": "backup", **other}), 422, "INVALID", contains="cannot be combined with start")
         self.problem(save(node, {"start": "${param:name}"}, params={"name": {"default": "a"}}), 422, "INVALID", field="/config/start")
+
+    def test_new_options_wait_for_the_end_of_an_upgrade(self):
+        node = self.enterContext(Node(CONFIG, environment={"CHRONOS_TEST_FEATURE_LEVEL": "9"}))
+        for option, value in {"hostname": "a", "volumes_from": ["db"], "env_file": "/a", "pull": "newer"}.items():
+            config = {"image": "alpine", option: value}
+            self.problem(save(node, config), 422, "INVALID", field=f"/config/{option}")
+            self.problem(node.post("/api/v1/jobs?dry_run=true", {"name": "job", "schedule": "@manually", "container": config}), 422, "INVALID", contains="10")
+        self.assertLess(save(node, {"image": "alpine", "pull": "always"}).status, 300)
 
     def test_only_an_administrator_reaches_containers_and_volumes(self):
         node = guarded()

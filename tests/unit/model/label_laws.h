@@ -23,7 +23,8 @@ static inline bool has_reference(const cJSON *value)
 static inline bool work_has_reference(const cJSON *job)
 {
     return has_reference(json_get(job, "container")) || has_reference(json_get(job, "argv")) ||
-           has_reference(json_get(job, "env")) || has_reference(json_get(job, "cwd"));
+           has_reference(json_get(job, "env")) || has_reference(json_get(job, "cwd")) ||
+           has_reference(json_get(job, "env_file"));
 }
 
 static inline const char *broken_law_of_job(const cJSON *job, const char *source, bool is_own)
@@ -34,6 +35,8 @@ static inline const char *broken_law_of_job(const cJSON *job, const char *source
         return "no job has a reference";
     if (!is_own && !json_has_string(json_get(job, "container"), "exec", source))
         return "a job of another container executes only there";
+    if (!is_own && json_get(json_get(job, "container"), "env_file") != NULL)
+        return "a job of another container reads no file of the node";
     return NULL;
 }
 

@@ -9,6 +9,7 @@
 #include "../seeds.h"
 #include "executor_container/labels/collect.h"
 #include "executor_container/labels/container.h"
+#include "executor_container/labels/preview.h"
 #include "label_laws.h"
 
 #define PICK(state, list) (list)[(size_t)rand_r(state) % (sizeof(list) / sizeof *(list))]
@@ -173,6 +174,118 @@ static void a_job_whose_container_is_missing_has_a_note(void **unused)
     assert_int_equal(cJSON_GetArraySize(json_get(with, "notes")), 0);
 }
 
+/* Adds the labels that each version of Compose sets. `hash` is the name of the label that differs between them. */
+static cJSON *of_service(cJSON *labels, const char *project, const char *service, const char *hash)
+{
+    cJSON_AddStringToObject(labels, "com.docker.compose.project", project);
+    cJSON_AddStringToObject(labels, "com.docker.compose.service", service);
+    cJSON_AddStringToObject(labels, "com.docker.compose.container-number", "1");
+    cJSON_AddStringToObject(labels, hash, service);
+    return labels;
+}
+
+#define HASH "com.docker.compose.config-hash"
+
+static const char *first_word(const cJSON *file)
+{
+    return json_get(json_get(json_get(file, "jobs")->child, "container"), "args")->child->valuestring;
+}
+
+static void the_labels_of_the_user_outrank_those_of_the_image(void **unused)
+{
+    (void)unused;
+    ENGINE(engine);
+    cJSON *labels = cJSON_Parse("{\"ofelia.enabled\":\"true\",\"ofelia.job-exec.a b.command\":\"own\"}");
+    cJSON *of_image = add_job(add_job(cJSON_CreateObject(), "job-exec.a-b", "other"), "job-exec.a b", "other");
+    add(&engine, "db", "sh", labels, of_image);
+    auto_json cJSON *file = collect(&engine, "", NULL);
+    assert_result(file, "db.a-b,|db.a-b,");
+    assert_string_equal(first_word(file), "own");
+}
+
+static void only_compose_makes_a_container_a_replica(void **unused)
+{
+    (void)unused;
+    ENGINE(engine);
+    add(&engine, "first", "sh",
+        of_service(add_job(enabled(), "job-exec.a", "id"), "shop", "db", "io.podman.compose.config-hash"),
+        cJSON_Parse("{\"com.docker.compose.oneoff\":\"True\"}"));
+    add(&engine, "second", "sh",
+        of_service(add_job(enabled(), "job-exec.a", "id"), "shop", "db", "io.podman.compose.config-hash"), NULL);
+    cJSON *claim =
+        add(&engine, "claim", "sh", cJSON_CreateObject(), of_service(cJSON_CreateObject(), "shop", "db", HASH));
+    cJSON_AddNumberToObject(claim, "Created", 1);
+    auto_json cJSON *file = collect(&engine, "", NULL);
+    assert_result(file, "shop.db.a,|");
+
+    cJSON_DeleteItemFromObject(engine.images, "claim");
+    cJSON_DeleteItemFromArray(engine.containers, 1);
+    auto_json cJSON *unknown = collect(&engine, "", file);
+    assert_result(unknown, "shop.db.a,|");
+}
+
+static void only_the_own_container_reads_files_and_takes_volumes(void **unused)
+{
+    (void)unused;
+    ENGINE(engine);
+    cJSON *own = add_job(cJSON_CreateObject(), "job-local.a", "id"),
+          *other = add_job(add_job(enabled(), "job-exec.a", "id"), "job-exec.b", "id");
+    cJSON_AddStringToObject(own, "ofelia.job-local.a.env-file", "/etc/a.env");
+    cJSON_AddStringToObject(other, "ofelia.job-exec.a.env-file", "/etc/a.env");
+    cJSON_AddStringToObject(other, "ofelia.job-exec.b.volumes-from", "cron");
+    add(&engine, "cron", CHRONOS, own, NULL);
+    add(&engine, "db", "sh", other, NULL);
+    auto_json cJSON *file = collect(&engine, "cron", NULL);
+    assert_result(file, "cron.a,|db.a,db.b,");
+}
+
+static void a_project_has_one_problem_for_five_fields(void **unused)
+{
+    static const char *const services[][3] = {
+        {"shop", "db", "ofelia"}, {"shop", "web", "ofelia"}, {"blog", "app", "chronos"}};
+    (void)unused;
+    ENGINE(engine);
+    for (size_t i = 0; i < sizeof services / sizeof *services; i++) {
+        char key[TEXT_SIZE];
+        (void)snprintf(key, sizeof key, "%s.job-exec.a.schedule", services[i][2]);
+        cJSON *labels = of_service(enabled(), services[i][0], services[i][1], HASH);
+        cJSON_AddStringToObject(labels, key, "0 0 1 * *");
+        cJSON_AddStringToObject(labels, "ofelia.job-exec.a.command", "id");
+        add(&engine, services[i][1], "sh", labels, NULL);
+    }
+    auto_json cJSON *file = collect(&engine, "", NULL);
+    assert_result(file, "blog.app.a,shop.db.a,shop.web.a,|schedules of shop,");
+
+    ENGINE(empty);
+    auto_json cJSON *removed = collect(&empty, "", file);
+    assert_result(removed, "blog.app.a,shop.db.a,shop.web.a,|schedules of shop,");
+}
+
+static void assert_advice(const struct engine *engine, const char *expected)
+{
+    auto_json cJSON *preview = labels_preview(engine->containers, engine->images, "", "");
+    assert_string_equal(json_get(preview, "advice")->child->valuestring, expected);
+    assert_null(json_get(preview, "problems")->child);
+}
+
+static void the_preview_names_the_recipe(void **unused)
+{
+    static const char for_shop[] =
+        "ofelia in cron serves shop; use the recipe for one project: `--jobs docker:label=com.docker.compose.project=shop`";
+    (void)unused;
+    ENGINE(engine);
+    add(&engine, "cron", "ofelia daemon --docker",
+        of_service(add_job(cJSON_CreateObject(), "job-local.a", "id"), "shop", "cron", HASH), enabled());
+    add(&engine, "db", "sh", of_service(add_job(enabled(), "job-exec.a", "id"), "shop", "db", HASH), NULL);
+    assert_advice(&engine, for_shop);
+
+    add(&engine, "web", "sh", of_service(add_job(enabled(), "job-exec.a", "id"), "blog", "web", HASH), NULL);
+    assert_advice(&engine, "ofelia in cron serves shop, blog; use one scheduler for all projects: `--jobs docker:`");
+
+    add(&engine, "second", "ofelia daemon --docker", of_service(cJSON_CreateObject(), "blog", "cron", HASH), enabled());
+    assert_advice(&engine, for_shop);
+}
+
 static void an_escaped_nul_cuts_no_command(void **unused)
 {
     (void)unused;
@@ -199,6 +312,9 @@ static cJSON *random_labels(unsigned *state)
                                             {"privileged", "true"},
                                             {"no-overlap", "maybe"},
                                             {"dir", "${var:D}"},
+                                            {"env-file", "/${var:D}"},
+                                            {"volumes-from", "cron"},
+                                            {"entrypoint", "${env:E}"},
                                             {"\n\x1b[2J", "x"},
                                             {"Max-Attempts", "3"}};
     cJSON *labels = rand_r(state) % 3 > 0 ? enabled() : cJSON_CreateObject();
@@ -281,6 +397,11 @@ int main(void)
         cmocka_unit_test(a_renamed_scheduler_does_not_keep_its_old_jobs),
         cmocka_unit_test(an_unknown_image_keeps_the_jobs_and_adds_none),
         cmocka_unit_test(a_job_whose_container_is_missing_has_a_note),
+        cmocka_unit_test(the_labels_of_the_user_outrank_those_of_the_image),
+        cmocka_unit_test(only_compose_makes_a_container_a_replica),
+        cmocka_unit_test(only_the_own_container_reads_files_and_takes_volumes),
+        cmocka_unit_test(a_project_has_one_problem_for_five_fields),
+        cmocka_unit_test(the_preview_names_the_recipe),
         cmocka_unit_test(an_escaped_nul_cuts_no_command),
         cmocka_unit_test(random_labels_keep_the_laws),
     };

@@ -55,6 +55,7 @@ static void commands_are_split_or_refused(void **unused)
         {"a\\ b \"c\\\"d\" \"\"", "a b|c\"d||"},
         {"find . -exec rm {} \\;", "find|.|-exec|rm|{}|;|"},
         {"echo $HOME *", "echo|$HOME|*|"},
+        {"sh -c 'date +\\%F'", "sh|-c|date +%F|"},
         {"a | b", NULL},
         {"a >b", NULL},
         {"a && b", NULL},
@@ -90,6 +91,11 @@ static void schedules_are_converted(void **unused)
         {"@every 2d", "@every 2d", ""},
         {"CRON_TZ=Asia/Tokyo  0 0 3 * * *", "0 0 3 * * *", "Asia/Tokyo"},
         {"TZ=UTC @daily\n", "@daily", "UTC"},
+        {"? */90 * * * *", "* 0 * * * *", ""},
+        {"0 0 0 31 2 *", "@manually", ""},
+        {"@triggered", "@manually", ""},
+        {"0 3 * * MON", "0 3 * * MON", ""}, /* ofelia 0.3 refuses these two */
+        {"TZ=UTC 0 3 * * *", "0 3 * * *", "UTC"},
     };
     (void)unused;
     struct ofelia_schedule schedule;
@@ -98,10 +104,16 @@ static void schedules_are_converted(void **unused)
         assert_int_equal(ofelia_convert_schedule(cases[i][0], &schedule, &err), STATUS_OK);
         assert_string_equal(schedule.text, cases[i][1]);
         assert_string_equal(schedule.zone, cases[i][2]);
-        assert_false(schedule.has_five_fields);
+        assert_string_equal(schedule.other_reading, "");
+        assert_false(schedule.needs_both_days);
     }
-    assert_int_equal(ofelia_convert_schedule("TZ=UTC 0 3 * * *", &schedule, &err), STATUS_OK);
-    assert_true(schedule.has_five_fields);
+    assert_int_equal(ofelia_convert_schedule("0 0 1 * *", &schedule, &err), STATUS_OK);
+    assert_string_equal(schedule.text, "0 0 1 * *");
+    assert_string_equal(schedule.other_reading, "0 0 1 * * *");
+    assert_int_equal(ofelia_convert_schedule("0 30 2 * *", &schedule, &err), STATUS_INVALID);
+    assert_non_null(strstr(err.message, "\"0 30 2 * * *\""));
+    assert_int_equal(ofelia_convert_schedule("0 0 0 */2 * 1", &schedule, &err), STATUS_OK);
+    assert_true(schedule.needs_both_days);
     assert_int_equal(ofelia_convert_schedule("@every 99999999999999999999h", &schedule, &err), STATUS_INVALID);
 }
 
@@ -139,6 +151,38 @@ static void an_ini_file_has_the_values_that_ofelia_reads(void **unused)
         const cJSON *note = json_get(sections->child, "notes")->child;
         assert_string_equal(ofelia_value(json_get(sections->child, "keys"), "command"), cases[i][1]);
         assert_true(cases[i][2] == NULL ? note == NULL : strstr(note->valuestring, cases[i][2]) != NULL);
+    }
+}
+
+static void keys_that_change_the_work_are_applied(void **unused)
+{
+    static const char *const cases[][3] = {
+        {"job-run", "image=a\nhostname=h\nentrypoint=verify -q\nworking-dir=/w\nvolumes-from=db:ro\nenv-file=e",
+         "{\"image\":\"a\",\"hostname\":\"h\",\"entrypoint\":[\"verify\",\"-q\"],\"pull\":\"newer\","
+         "\"volumes_from\":[\"db:ro\"],\"user\":\"0\",\"directory\":\"/w\",\"env_file\":\"/e\"}"},
+        {"job-run", "image=a\nentrypoint=\npull=false\nuser=default", "{\"image\":\"a\",\"entrypoint\":[\"\"]}"},
+        {"job-exec", "container=db\ncommand=a\nworking-dir=/w",
+         "{\"exec\":\"db\",\"args\":[\"a\"],\"user\":\"0\",\"directory\":\"/w\"}"},
+        {"job-local", "command=a", "\"/\""},
+        {"job-local", "command=a\ndir=scripts", "\"/scripts\""},
+    };
+    (void)unused;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        auto_buffer struct buffer text = {.limit = TEXT_MAX};
+        auto_buffer struct buffer remarks = {.limit = TEXT_MAX};
+        auto_json cJSON *sections = NULL;
+        auto_json cJSON *job = NULL;
+        struct error err;
+        buffer_appendf(&text, "[%s \"j\"]\nschedule=@daily\n%s\n", cases[i][0], cases[i][1]);
+        assert_int_equal(ofelia_ini_read(text.data, &sections, &err), STATUS_OK);
+        const struct ofelia_job from = {cases[i][0], json_get(sections->child, "keys"), "UTC", NULL, &remarks, &remarks,
+                                        NULL};
+        assert_int_equal(ofelia_translate(&from, &job, &err), STATUS_OK);
+        assert_int_equal(remarks.size, 0);
+
+        auto_free char *work =
+            cJSON_PrintUnformatted(json_get(job, json_get(job, "cwd") != NULL ? "cwd" : "container"));
+        assert_string_equal(work, cases[i][2]);
     }
 }
 
@@ -186,7 +230,7 @@ static void play_round_trip(unsigned *state)
     auto_buffer struct buffer ignored = {.limit = TEXT_MAX};
     struct error err;
     assert_int_equal(ofelia_ini_read(file.data, &sections, &err), STATUS_OK);
-    const struct ofelia_job from = {"job-exec", json_get(sections->child, "keys"), "UTC", NULL, &notes, &ignored};
+    const struct ofelia_job from = {"job-exec", json_get(sections->child, "keys"), "UTC", NULL, &notes, &ignored, NULL};
     assert_int_equal(ofelia_translate(&from, &job, &err), STATUS_OK);
     assert_false(work_has_reference(job));
     assert_int_equal(ignored.size, 0);
@@ -214,6 +258,7 @@ int main(void)
         cmocka_unit_test(commands_are_split_or_refused),
         cmocka_unit_test(schedules_are_converted),
         cmocka_unit_test(an_ini_file_has_the_values_that_ofelia_reads),
+        cmocka_unit_test(keys_that_change_the_work_are_applied),
         cmocka_unit_test(random_arguments_reach_the_command_unchanged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

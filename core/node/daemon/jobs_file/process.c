@@ -8,6 +8,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 #include "lib/base/process/local_socket.h"
+#include "model/jobs_file/labels.h"
 #include "node/daemon/jobs_file/advice.h"
 
 /* --- the first reading --- */
@@ -24,23 +25,19 @@ static enum status add_container_executor(const struct config *config, struct er
 }
 
 /* Makes DOCKER_HOST the executor's socket, unless the configuration names one. So labels and runs use one engine. */
-static enum status take_docker_host(const struct config *config, struct error *err)
+static enum status take_docker_host(const struct config *config, bool has_labels, struct error *err)
 {
-    static const char scheme[] = "unix://";
-    const char *host = getenv("DOCKER_HOST");
     cJSON *options = json_get(config->executors.options, "container");
-    if (host == NULL || host[0] == '\0')
-        return STATUS_OK;
     if (!cJSON_IsObject(options) || json_get(options, "socket") != NULL)
         return STATUS_OK;
 
-    /* The message omits the value, which may have a password. */
-    if (strncmp(host, scheme, strlen(scheme)) != 0 || host[strlen(scheme)] != '/')
-        return error_set(err, STATUS_INVALID,
-                         "--jobs " JOBS_LABELS_PREFIX " needs a Unix socket, but DOCKER_HOST does not begin with "
-                         "unix:///; in Compose, remove DOCKER_HOST, and add "
-                         "`/var/run/docker.sock:/var/run/docker.sock` to the volumes of this service");
-    return cJSON_AddStringToObject(options, "socket", host + strlen(scheme)) != NULL ? STATUS_OK : error_no_memory(err);
+    /* Beside a job file, a value that Chronos cannot use may be meant for the commands. */
+    const char *socket = NULL;
+    if (jobs_labels_read_docker_host(&socket, err) != STATUS_OK)
+        return has_labels ? error_wrap(err, "--jobs " JOBS_LABELS_PREFIX) : STATUS_OK;
+    if (socket == NULL)
+        return STATUS_OK;
+    return cJSON_AddStringToObject(options, "socket", socket) != NULL ? STATUS_OK : error_no_memory(err);
 }
 
 enum status jobs_process_read(const struct config *config, const struct jobs_settings *options,
@@ -59,7 +56,7 @@ enum status jobs_process_read(const struct config *config, const struct jobs_set
 
     if (settings->labels != NULL) {
         TRY(add_container_executor(config, err));
-        TRY(take_docker_host(config, err));
+        TRY(take_docker_host(config, true, err));
         TRY(label_helper_start(&watch->helper, config, settings, err));
     }
 
@@ -67,7 +64,9 @@ enum status jobs_process_read(const struct config *config, const struct jobs_set
     if (watch->content.mistake.code != STATUS_OK)
         return error_set(err, STATUS_INVALID, "%s", watch->content.mistake.message);
 
-    return watch->content.has_containers ? add_container_executor(config, err) : STATUS_OK;
+    if (watch->content.has_containers)
+        TRY(add_container_executor(config, err));
+    return take_docker_host(config, false, err);
 }
 
 /* --- the data directory --- */

@@ -364,7 +364,11 @@ static enum status follow_cluster(struct jobs_watch *watch, struct error *err)
 
     /* The defaults of jobs depend on the level, so the file is applied again after a rise. */
     const uint32_t level = cluster_feature_level(node->cluster);
-    if (!is_current || level < LEVEL_FLOOR) {
+
+    /* A single node raises the level at once. Before that, a plan would drop the jobs of labels that need it. */
+    const bool awaits_rise =
+        watch->settings.labels != NULL && cluster.member_count <= 1 && level < feature_level_known();
+    if (!is_current || level < LEVEL_FLOOR || awaits_rise) {
         watch->agreed_ms = now_of(watch);
         return STATUS_OK;
     }
