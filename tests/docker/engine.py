@@ -1,6 +1,7 @@
 """A real Docker in a Linux of its own, for the tests of this folder."""
 import json
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -54,6 +55,26 @@ grpc.address = "{WORK}/containerd.sock"
         "pidfile": f"{WORK}/docker.pid", "storage-driver": "vfs", "bridge": "none", "iptables": False, "ip6tables": False, "ip-forward": False,
         "ip-masq": False, "userland-proxy": False, **({"deprecated-key-path": f"{WORK}/key.json"} if has_key else {})}))
     await_socket(serve("dockerd", "--config-file", WORK / "daemon.json"), socket.AF_UNIX, f"{WORK}/docker.sock")
+
+
+def start_proxy(guide, idle_timeout):
+    """A real HAProxy that allows only the calls which the guide lists, and cuts a connection that is silent for so long."""
+    calls = re.findall(r"`(GET|HEAD|POST|PUT|DELETE) (/[\w/]+)`", guide)
+    rules = "".join(f"  http-request allow if {{ method {method} }} {{ path_reg ^(/v[0-9.]+)?{path.replace('ID', '.+')}$ }}\n" for method, path in calls)
+    (WORK / "haproxy.cfg").write_text(f"""global
+  maxconn 100
+defaults
+  mode http
+  option http-server-close
+  timeout connect 5s
+  timeout client {idle_timeout}
+  timeout server {idle_timeout}
+listen engine
+  bind 127.0.0.1:2375
+{rules}  http-request deny
+  server docker {WORK}/docker.sock
+""")
+    await_socket(serve("haproxy", "-db", "-f", WORK / "haproxy.cfg"), socket.AF_INET, ("127.0.0.1", 2375))
 
 
 def run_in_machine(file, memory="1G", **environment):

@@ -10,22 +10,43 @@ from engine import WORK, call
 from support.harness import BUILD
 
 ROOT = Path(__file__).resolve().parents[2]
-BLOCKS = re.findall(r"```\w+\n(.*?)```", (ROOT / "docs/guides/container-cron.md").read_text(), re.DOTALL)
-CRONTAB, DOCKERFILE, START, LOOK, _, ALPINE, COMPOSE, JOBS, UP, SWAP, ALERTS = BLOCKS
+GUIDE = (ROOT / "docs/guides/container-cron.md").read_text()
+BLOCKS = re.findall(r"```\w+\n(.*?)```", GUIDE, re.DOTALL)
+CRONTAB, DOCKERFILE, START, LOOK, _, ALPINE, COMPOSE, JOBS, UP, PREVIEW, SWAP, FOR_ALL, WITH_PROXY = BLOCKS
 PLUGINS = ("chronos-shell-guardian", "storage_lmdb.so", *(f"executor_{name}.so" for name in ("shell", "http", "smtp", "container")))
 PROGRAMS = ["bin/chronos", "bin/chronosctl", "lib/chronos/chronos-supervisor", "lib/chronos/chronos-docker-jobs",
             *(f"lib/chronos/plugins/{name}" for name in PLUGINS)]
-# Debian 12 has Compose only as a program of its own.
+# install.sh brings Compose as a program of its own.
 PRELUDE = 'docker() { if [ "$1" = compose ]; then shift; docker-compose "$@"; else command docker "$@"; fi; }\n'
 
 
 def shell(script):
-    environment = {"PATH": os.environ["PATH"], "HOME": str(WORK), "DOCKER_HOST": engine.DOCKER[2], "ALERT_URL": "http://127.0.0.1:1/",
-                   "COMPOSE_HTTP_TIMEOUT": "600"}
+    environment = {"PATH": os.environ["PATH"], "HOME": str(WORK), "DOCKER_HOST": engine.DOCKER[2], "ALERT_URL": "http://127.0.0.1:1/"}
     done = subprocess.run(["sh", "-ec", PRELUDE + script], cwd=WORK / "shop", env=environment, text=True, check=False, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT)
     assert done.returncode == 0, done.stdout
     return done.stdout
+
+
+def side_of(diff, sign):
+    """The old ("-") or the new ("+") text of a block that shows a change."""
+    return "".join(line[1:] for line in diff.splitlines(True) if line[0] in (" ", sign))
+
+
+def changed(text, diff):
+    """Applies a block that shows only some lines of the service `cron`."""
+    lines = text.splitlines(True)
+    at = 0
+    for line in diff.splitlines(True):
+        if line[0] == "+":
+            lines.insert(at, line[1:])
+        else:
+            at = lines.index(line[1:], at)
+        if line[0] == "-":
+            del lines[at]
+        else:
+            at += 1
+    return "".join(lines)
 
 
 def copy(source, target):

@@ -5,13 +5,15 @@ dockerd changes cgroups and settings of the kernel, so it runs in a Linux of its
 import json
 import os
 import socket
+import subprocess
 import sys
 import unittest
 
-from engine import DOCKER, WORK, await_socket, call, run_in_machine, serve, start_docker
+from engine import DOCKER, WORK, await_socket, call, run_in_machine, serve, start_docker, start_proxy
+from guide_blocks import GUIDE
 from support.cases import container
 from support import uml
-from support.harness import Node, TestCase
+from support.harness import Node, TestCase, wait_for
 from support.cases.container import IMAGE, PODMAN
 
 REGISTRY = "127.0.0.1:5000"
@@ -40,6 +42,7 @@ def setUpModule():
     container.mount_own_folders()
     start_registry()
     start_docker()
+    start_proxy(GUIDE, "5s")
     start_podman()
     call(*DOCKER, "import", "-", PRIVATE, text=container.make_archive())
     call(*DOCKER, "tag", PRIVATE, IMAGE)
@@ -63,12 +66,119 @@ class PrivateImages(TestCase):
     def test_docker(self):
         self.check("docker", lambda home: [*DOCKER, "login"])
 
+    def test_newer_prefers_the_registry_to_the_local_image(self):
+        def run(name, image):
+            node.create(name=name, schedule="@manually", container=image, args=["cat", "/etc/stale"], network="none", pull="newer", retry_policy={"max_attempts": 1})
+            return node.ended(node.trigger(name)["id"])
+
+        node = self.enterContext(Node(f"executors: {{container: {{socket: {WORK}/docker.sock}}}}\n", environment={"HOME": str(WORK / "admin")}))
+        call(*DOCKER, "run", "--name", "stale", "--network", "none", IMAGE, "sh", "-c", "echo stale >/etc/stale")
+        for image in PRIVATE, f"{REGISTRY}/team/local:1":
+            call(*DOCKER, "commit", "stale", image)
+        call(*DOCKER, "rm", "stale")
+        self.addCleanup(call, *DOCKER, "rmi", PRIVATE)
+        self.assertEqual(run("pulled", PRIVATE)["exit_code"], 1)
+        self.assertEqual(run("local", f"{REGISTRY}/team/local:1")["output"], "stale\n")
+        self.assertRegex(run("nowhere", f"{REGISTRY}/team/none:1")["error"], "^cannot pull .*manifest unknown")
+
     def test_podman(self):
         self.check("podman", lambda home: [*PODMAN, "login", "--tls-verify=false", "--authfile", home / ".config/containers/auth.json"])
 
 
 class WithDocker(container.EngineCases, TestCase):
     CLIENT, SOCKET = DOCKER, f"{WORK}/docker.sock"
+
+    def test_3_docker_refuses_a_directory_that_the_node_cannot_look_for(self):
+        def mounting(script, *volumes):
+            return {"image": IMAGE, "args": ["sh", "-c", script], "network": "none", "volumes": volumes}
+
+        place = WORK / "mounted"
+        (place / "inner").mkdir(parents=True)
+        (place / "inner/file").write_text("kept\n")
+        (place / "link").symlink_to("inner")
+        self.make_container("own")
+        self.node = self.enterContext(container.NodeInContainer(self.config, self.client("inspect", "--format", "{{.HostnamePath}}", "own")))
+        run = self.perform("missing", mounting("true", f"{place}/misspelt:/data"))
+        self.assertEqual((run["status"], (place / "misspelt").exists()), ("failed", False), run)
+        self.assertIn(f"does not exist: {place}/misspelt", run["error"])
+
+        volumes = f"{place}/:/data:rw", f"{place}/link:/data/inner:ro", f"{place}/inner/file:/file", f"{place}/inner:/labelled:z"
+        run = self.perform("forms", mounting("cat /data/inner/file /file /labelled/file && echo >/data/new && ! (echo >/data/inner/new) 2>&-", *volumes))
+        self.assertEqual((run["status"], run["output"], (place / "new").exists()), ("success", "kept\n" * 3, True), run)
+
+    def test_3_a_stop_from_outside_is_no_success(self):
+        script = "trap 'echo reloaded' HUP; trap 'exit 0' TERM USR1; echo ready; while [ ! -e /tmp/done ]; do sleep 0.2; done"
+        self.define("new", {"image": IMAGE, "args": ["sh", "-c", script], "network": "none"})
+        run = self.node.trigger("new")["id"]
+        self.await_output(run, b"ready")
+        self.client("stop", *self.left())
+        self.assertRegex(self.node.ended(run)["error"], "^the container was stopped while it ran")
+
+        self.client("create", "--name", "own-signal", "--network", "none", "--stop-signal", "USR1", IMAGE, "sh", "-c", script)
+        self.client("create", "--name", "reloads", "--network", "none", IMAGE, "sh", "-c", script)
+        self.addCleanup(self.client, "rm", "--force", "own-signal", "reloads")
+        for name, steps, status in (("own-signal", [["stop", "own-signal"]], "failed"), ("reloads", [["stop", "reloads"]], "failed"),
+                                    ("reloads", [["kill", "--signal", "HUP", "reloads"], ["exec", "reloads", "sh", "-c", "echo >/tmp/done"]], "success")):
+            self.define(f"{name}-{status}", {"start": name})
+            run = self.node.trigger(f"{name}-{status}")["id"]
+            self.await_output(run, b"ready")
+            for step in steps:
+                subprocess.run([*DOCKER, *step], check=False, capture_output=True)  # the end of the container may kill the last step
+            self.assertEqual(self.node.ended(run)["status"], status, name)
+
+
+class BehindProxy(container.EngineSteps, TestCase):
+    """The proxy cuts a connection after 5 silent seconds."""
+    CLIENT, SOCKET = DOCKER, "'tcp://localhost:2375'"
+
+    def test_silent_runs_outlast_the_idle_timeout(self):
+        script = "echo before; sleep 13; echo after >&2; exit $CODE"
+        self.make_container("app")
+        self.make_container("bare")
+        self.client("exec", "bare", "busybox", "rm", "/bin/sh")
+        self.make_container("stopped", "--env", "CODE=3", script=script, start=False)
+        self.define("exec", {"exec": "app", "args": ["sh", "-c", script], "environment": {"CODE": "0"}})
+        self.define("new", {"image": IMAGE, "args": ["sh", "-c", script], "environment": {"CODE": "0"}, "network": "none"})
+        self.define("start", {"start": "stopped"})
+        self.define("direct", {"exec": "bare", "args": ["sleep", "13"]})
+        runs = [self.node.ended(run) for run in [self.node.trigger(name)["id"] for name in ("exec", "new", "start", "direct")]]
+        self.assertEqual([(run["status"], run["exit_code"], run["output"], run.get("output_lost")) for run in runs[:3]],
+                         [("success", 0, "before\nafter\n", None)] * 2 + [("failed", 3, "before\nafter\n", None)], runs)
+        self.assertEqual((runs[3]["status"], runs[3].get("output_lost")), ("success", True), runs[3])
+
+    def test_a_command_is_stopped_and_killed(self):
+        def sleepers():
+            return self.client("exec", "app", "busybox", "ps", "-o", "args").splitlines().count("sleep 777")
+
+        def begin(name, script):
+            self.define(name, {"exec": "app", "args": ["sh", "-c", script]}, node)
+            run = node.trigger(name)["id"]
+            wait_for(lambda: sleepers() or node.execution(run)["status"] not in ("pending", "running"), "the command to start")
+            self.assertEqual(node.execution(run)["status"], "running", node.execution(run))
+            return run
+
+        self.make_container("app")
+        node = self.enterContext(Node(self.config))
+        for name, script, output in (("polite", "trap 'sleep 6; echo bye; exit 0' TERM; sleep 777 & wait", "bye\n"), ("stubborn", "trap '' TERM; sleep 777", "")):
+            run = begin(name, script)
+            node.post(f"/api/v1/executions/{run}/cancel")
+            self.assertEqual((node.ended(run)["status"], node.ended(run).get("output") or ""), ("cancelled", output), node.ended(run))
+            wait_for(lambda: sleepers() == 0, "the command to end")
+
+        begin("orphan", "sleep 777")
+        node.kill9()
+        wait_for(lambda: sleepers() == 0, "the command of the crashed node to end")
+
+    def test_a_stop_from_outside_is_no_success(self):
+        self.define("backup", {"image": IMAGE, "args": ["sh", "-c", "trap 'exit 0' TERM; sleep 7; echo ready; sleep 777 & wait"], "network": "none"})
+        run = self.node.trigger("backup")["id"]
+        self.await_output(run, b"ready")
+        self.client("stop", *self.left())
+        self.assertRegex(self.node.ended(run)["error"], "^the container was stopped while it ran")
+
+    def test_webhooks_refuse_the_proxy(self):
+        self.node.create(name="hook", schedule="@manually", webhook="http://127.0.0.1:2375/_ping", method="GET")
+        self.assertIn("denies webhooks to the container engine", self.perform("hook")["error"])
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """The part of integration/plugins/test_container.py that other tests use too."""
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -61,7 +62,7 @@ def compose_labels(project, service, number=1, one_off=False):
     return [f"--label=com.docker.compose.{name}={value}" for name, value in labels.items()]
 
 
-class EngineCases:
+class EngineSteps:
     """For each engine. CLIENT is its command, SOCKET its socket. It has IMAGE."""
 
     @classmethod
@@ -113,6 +114,8 @@ class EngineCases:
             last = json.loads(engine.makefile("rb").readlines()[-1])
         return last.get("errorDetail", last)["message"]
 
+
+class EngineCases(EngineSteps):
     def test_1_fencing_number(self):
         config = {"image": IMAGE, "args": ["sh", "-c", "echo $CHRONOS_FENCING_NUMBER"], "network": "none", "pull": "never"}
         self.node.create(name="fenced", schedule="@manually", executor="container", config=config, locks=["db"])
@@ -154,6 +157,37 @@ class EngineCases:
         self.assertEqual((ended["status"], ended["exit_code"]), ("cancelled", 7), ended)
         self.assertEqual(self.node.get(f"/api/v1/executions/{run}/output").body, b"ready\nbye\n")
         self.assertEqual(self.left(), [])
+
+    def test_3_a_timeout_is_no_success(self):
+        self.make_container("polite", "--stop-signal", "TERM", script="trap 'exit 0' TERM; echo ready; sleep 777 & wait", start=False)
+        self.define("polite", {"start": "polite"}, timeout="10s")
+        run = self.perform("polite")
+        self.assertEqual((run["status"], run["exit_code"], run["output"]), ("timeout", 0, "ready\n"), run)
+
+    def test_3_exec_gets_each_variable(self):
+        own = {"spring.profiles.active": "prod", "my-var": "a b\nc", "Strings:Main": "x=y", "1st": "'", "IFS": "z", "OPTIND": "7", "_mark": "m", "app.mode": "old"}
+        mounts = [f"--volume={path}:{path}:ro" for path in re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", "/bin/dash"], text=True))]
+        self.make_container("dash", *mounts, "--volume=/bin/dash:/dash:ro", *(f"--env={name}={value}" for name, value in own.items()))
+        self.define("variables", {"exec": "dash", "args": ["cat", "/proc/self/environ"], "environment": {"app.mode": "full"}})
+        for step in ("ln -sf busybox /bin/env", "ln -sf /dash /bin/sh"):
+            self.client("exec", "dash", "busybox", *step.split())
+            run = self.perform("variables")
+            output = self.node.get(f"/api/v1/executions/{run['id']}/output").body.decode()
+            seen = dict(pair.split("=", 1) for pair in output.split("\0")[:-1])
+            self.assertEqual({name: seen.get(name) for name in own}, {**own, "app.mode": "full"}, step)
+            self.assertNotIn("_CHRONOS_VARIABLE", output)
+
+        self.client("exec", "dash", "busybox", "rm", "/bin/env")
+        self.assertIn("/bin/sh drops the variable app.mode", self.perform("variables")["output"])
+
+    def test_3_a_copy_of_a_service_is_no_replica(self):
+        self.make_container("shop-db-2", *compose_labels("shop", "db", number=2))
+        self.client("commit", "--change", "LABEL com.docker.compose.container-number=0", "shop-db-2", "localhost/copy:1")
+        self.client("run", "--detach", "--name", "copy", "--network", "none", "--env", "OWN=copy", "localhost/copy:1")
+        self.addCleanup(self.client, "rm", "--force", "copy")
+        self.assertEqual(self.perform("original", {"exec": "shop/db", "args": ["sh", "-c", "echo $OWN"]})["output"], "shop-db-2\n")
+        self.client("stop", "shop-db-2")
+        self.assertIn("shop-db-2 is not running", self.perform("original")["error"])
 
     def test_3_exec_in_a_running_container(self):
         client = self.client
