@@ -60,7 +60,7 @@ void run_outputs_set(struct run_outputs *outputs, const char *name, size_t name_
             continue;
         }
         free(item->value);
-        item->size = size < CHRONOS_OUTPUTS_MAX ? size : CHRONOS_OUTPUTS_MAX;
+        item->size = size <= CHRONOS_LIST_MAX ? size : CHRONOS_LIST_MAX + 1;
         item->value = value != NULL ? malloc(item->size + 1) : NULL;
         if (item->value != NULL) {
             memcpy(item->value, value, item->size);
@@ -337,8 +337,7 @@ static void warn_of_value(struct reading *r, const struct entry *entry)
     }
 }
 
-/* Returns the first output that is a list, or NULL. */
-static const struct run_output_value *find_list(const struct run_outputs *outputs)
+const struct run_output_value *run_outputs_find_list(const struct run_outputs *outputs)
 {
     for (size_t i = 0; i < outputs->count; i++) {
         if (outputs->items[i].is_list) {
@@ -355,7 +354,7 @@ static const char *take_entry(struct reading *r, const struct entry *entry)
     struct run_output_value *item = find_declared(r->outputs, entry->name);
 
     /* echo "list=$(PROGRAM)" hides a failure of the program, and makes entries of its further lines. */
-    if (item == NULL && find_list(r->outputs) != NULL) {
+    if (item == NULL && run_outputs_find_list(r->outputs) != NULL) {
         return "sets no output that the job declares, so it may be a lost item of the list";
     }
     if (item != NULL && item->is_list && !entry->is_block && trim(entry->value).size == 0) {
@@ -387,7 +386,7 @@ static const char *take_entry(struct reading *r, const struct entry *entry)
 static const char *judge_file(const char *text, size_t size)
 {
     if (size > OUTPUTS_FILE_MAX) {
-        return "is larger than 64 KiB; outputs may have 16 KiB together";
+        return "is larger than 4 MiB; a list may have 4 MiB, and the other outputs 16 KiB together";
     }
     return size > 0 && memchr(text, '\0', size) != NULL ? "is UTF-16 or has a NUL byte; write UTF-8" : NULL;
 }
@@ -402,7 +401,7 @@ static void write_problem(const struct reading *r, const struct entry *entry, st
 
     const struct run_output_value *list = find_declared(r->outputs, entry->name);
     if (list == NULL) {
-        list = find_list(r->outputs);
+        list = run_outputs_find_list(r->outputs);
     }
     if (list != NULL && list->is_list && size < OUTPUTS_PROBLEM_SIZE) {
         (void)snprintf(problem + size, (size_t)(OUTPUTS_PROBLEM_SIZE - size),

@@ -8,14 +8,14 @@
 #include <chronos/executor.h>
 
 #define OUTPUTS_VARIABLE "CHRONOS_OUTPUTS"
-enum { OUTPUTS_FILE_MAX = 64 * 1024, OUTPUTS_PROBLEM_SIZE = 400 };
+enum { OUTPUTS_FILE_MAX = CHRONOS_LIST_MAX + 64 * 1024, OUTPUTS_PROBLEM_SIZE = 400 };
 
 struct run_output_value {
     char *name, *source; /* see chronos_run.outputs */
     char *value;         /* NULL: not set */
     size_t size;
     bool is_optional;
-    bool is_list;  /* a step takes its items from this output of a webhook or a strict command */
+    bool is_list;  /* a step takes its items from this output of a webhook, a statement or a strict command */
     bool is_loose; /* its line in the file was indented, or had `export` or a space before "=" */
 };
 
@@ -29,6 +29,9 @@ struct run_outputs {
 /* False: out of memory. Call run_outputs_deinit in every case. */
 bool run_outputs_init(struct run_outputs *outputs, const struct chronos_run *run);
 void run_outputs_deinit(struct run_outputs *outputs); /* accepts a zeroed one */
+
+/* Returns the first output that is a list, or NULL. */
+const struct run_output_value *run_outputs_find_list(const struct run_outputs *outputs);
 
 /* Replaces the value; no effect for a name that is not declared. `value` NULL unsets it, as a lack of memory does: the
  * host then fails the attempt. Cuts a value behind the size that the host refuses. */

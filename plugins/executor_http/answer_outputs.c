@@ -124,8 +124,9 @@ bool answer_outputs_take(struct run_outputs *outputs, const char *answer, size_t
         if (document != NULL) {
             ok &= take(outputs, i, document, text, why, room);
         } else if (size > 0 || !outputs->items[i].is_optional) {
-            (void)snprintf(why, room, "the output %.70s is missing: the answer is not JSON of at most 1 MiB",
-                           outputs->items[i].name);
+            (void)snprintf(why, room, "the output %.70s is missing: the answer is not JSON of at most %d MiB",
+                           outputs->items[i].name,
+                           (run_outputs_find_list(outputs) != NULL ? ANSWER_WITH_LIST_MAX : ANSWER_CHECKED_MAX) >> 20);
             ok = false;
         }
     }

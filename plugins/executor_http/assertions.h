@@ -10,6 +10,7 @@
 #include <chronos/plugin.h>
 
 enum { ANSWER_CHECKED_MAX = 1 << 20 /* bytes of a response that are checked */, ASSERTED_VALUE_MAX = 1024 };
+enum { ANSWER_WITH_LIST_MAX = ANSWER_CHECKED_MAX + CHRONOS_LIST_MAX }; /* if an output is a list */
 
 struct assertions {
     char *contains; /* NULL: none */
@@ -27,7 +28,7 @@ void assertions_deinit(struct assertions *assertions); /* accepts a zeroed one *
 const cJSON *pointer_child(const cJSON *parent, const char *token);
 
 /* True: the response is as expected. False: `why` says what is missing, without any value, because values may be
- * secret. `answer` has `size` bytes, at most ANSWER_CHECKED_MAX, and a NUL after them. */
+ * secret. `answer` has `size` bytes, at most ANSWER_WITH_LIST_MAX, and a NUL after them. */
 bool assertions_hold(const struct assertions *assertions, const char *answer, size_t size, char *why, size_t why_size);
 
 #endif

@@ -108,7 +108,8 @@ static void keep_answer(struct transfer *t, const char *data, size_t size)
 {
     size_t room = t->answer_room == 0 ? 4096 : t->answer_room;
 
-    size = size < ANSWER_CHECKED_MAX - t->answer_size ? size : ANSWER_CHECKED_MAX - t->answer_size;
+    const size_t most = run_outputs_find_list(&t->job.outputs) != NULL ? ANSWER_WITH_LIST_MAX : ANSWER_CHECKED_MAX;
+    size = size < most - t->answer_size ? size : most - t->answer_size;
     const bool is_needed = assertions_exist(&t->job.assertions) || t->job.outputs.count > 0;
     if (!is_needed || t->answer_lost) {
         return;

@@ -250,7 +250,7 @@ struct chronos_result outcome_of_refusal(const struct run *run, const struct gua
                        run->job.program,
                        run->job.is_as_cron ? "/run/chronos-commands" : "/run/chronos, /run, /tmp or /dev/shm", why);
     } else if (report->stage == GUARDIAN_STAGE_OUTPUTS) {
-        (void)snprintf(message, MESSAGE_SIZE, "cannot make the file for outputs: %s", why);
+        (void)snprintf(message, MESSAGE_SIZE, "cannot make the file for outputs or an input file: %s", why);
     } else {
         (void)snprintf(message, MESSAGE_SIZE, "cannot start a process: %s", why);
     }
@@ -267,4 +267,16 @@ struct chronos_result outcome_of_refusal(const struct run *run, const struct gua
         result.cause = CAUSE_MISSING_PATH;
     }
     return result;
+}
+
+void outcome_warn_of_long_variable(const struct run *run, struct chronos_result *result, char message[MESSAGE_SIZE])
+{
+    if (run->job.long_variable[0] == '\0' || result->outcome != CHRONOS_OUTCOME_SUCCESS || result->cause != NULL) {
+        return;
+    }
+    (void)snprintf(message, MESSAGE_SIZE,
+                   "env/%s has 80 %% or more of the 128 KiB that Linux allows a variable; move it to input_files",
+                   run->job.long_variable);
+    result->message = message;
+    result->cause = CHRONOS_CAUSE_WARNING;
 }

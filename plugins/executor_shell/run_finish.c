@@ -1,5 +1,6 @@
 /* Gives the result of a run to the host. */
 #include <assert.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include <chronos/ext/draft/secrets.h>
@@ -55,19 +56,25 @@ void run_finish_with(struct supervisor *s, struct run *run, int32_t outcome, int
 }
 
 /* A failure keeps its own message. */
-static void add_outputs(struct supervisor *s, struct run *run, struct chronos_result *result, char *message)
+static void add_outputs(struct run *run, struct chronos_result *result, char *message)
 {
+    static_assert((int)MESSAGE_SIZE >= (int)OUTPUTS_PROBLEM_SIZE, "it fits");
     char ignored[MESSAGE_SIZE];
     const bool is_success = result->outcome == CHRONOS_OUTCOME_SUCCESS;
-    static_assert(sizeof(s->buffer) > OUTPUTS_FILE_MAX && (int)MESSAGE_SIZE >= (int)OUTPUTS_PROBLEM_SIZE, "they fit");
-    ssize_t size = pread(run->outputs_fd, s->buffer, sizeof(s->buffer), 0);
 
-    if (run_outputs_read(&run->job.outputs, s->buffer, size > 0 ? (size_t)size : 0, is_success ? message : ignored)) {
+    /* Without memory, the outputs are missing, and the host fails the attempt. */
+    const off_t length = lseek(run->outputs_fd, 0, SEEK_END);
+    char *text = length > 0 ? malloc((size_t)length) : NULL;
+    const ssize_t size = text != NULL ? pread(run->outputs_fd, text, (size_t)length, 0) : 0;
+
+    char *problem = is_success ? message : ignored;
+    if (run_outputs_read(&run->job.outputs, size > 0 ? text : "", size > 0 ? (size_t)size : 0, problem)) {
         run_outputs_give(&run->job.outputs, result);
     } else if (is_success) {
         result->outcome = CHRONOS_OUTCOME_FAILED;
         result->message = message;
     }
+    free(text);
 }
 
 void run_finish_exited(struct supervisor *s, struct run *run)
@@ -76,8 +83,9 @@ void run_finish_exited(struct supervisor *s, struct run *run)
     struct chronos_result result = outcome_of_exit(run, message);
 
     if (run->outputs_fd >= 0) {
-        add_outputs(s, run, &result, message);
+        add_outputs(run, &result, message);
     }
+    outcome_warn_of_long_variable(run, &result, message);
     run_finish(s, run, &result);
 }
 

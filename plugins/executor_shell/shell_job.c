@@ -32,7 +32,7 @@ struct view {
     const struct chronos_param *env_file, *env_file_secret;
     const struct chronos_param *command, *cwd, *umask, *input, *kill_signal;
     const struct chronos_param *first_argument, *streams, *syslog;
-    uint32_t argument_count, environment_count;
+    uint32_t argument_count, environment_count, input_count;
     struct exit_codes success, retry;
     int32_t umask_value;
     struct run_as as;
@@ -89,8 +89,26 @@ static int32_t check_entry(const char *name, size_t size, bool saving, struct ch
     return plugin_error(
         err, CHRONOS_INVALID, 0,
         "%.80s: has %zu bytes; Linux starts no program with more than %zu in one argument or variable (NAME=value); "
-        "use stdin or a file",
+        "use input_files or stdin",
         name, size, most);
+}
+
+/* For `env` and `input_files`. */
+static int32_t check_variable_name(const struct chronos_param *param, struct chronos_error *err)
+{
+    const char *name = param->key;
+
+    if (name == NULL || name[0] == '\0' || strchr(name, '=') != NULL) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "%s: \"%.64s\" cannot be the name of a variable", param->name,
+                            name == NULL ? "" : name);
+    }
+    for (size_t i = 0; i < sizeof(own_variables) / sizeof(own_variables[0]); i++) {
+        if (strcmp(name, own_variables[i]) == 0) {
+            return plugin_error(err, CHRONOS_INVALID, 0, "%s: %s is set by Chronos and cannot be given", param->name,
+                                name);
+        }
+    }
+    return CHRONOS_OK;
 }
 
 static int32_t check_variable(const struct chronos_param *param, bool saving, struct chronos_error *err)
@@ -98,14 +116,8 @@ static int32_t check_variable(const struct chronos_param *param, bool saving, st
     const char *name = param->key;
     char entry[80];
 
-    if (name == NULL || name[0] == '\0' || strchr(name, '=') != NULL) {
-        return plugin_error(err, CHRONOS_INVALID, 0, "env: \"%.64s\" cannot be the name of a variable",
-                            name == NULL ? "" : name);
-    }
-    for (size_t i = 0; i < sizeof(own_variables) / sizeof(own_variables[0]); i++) {
-        if (strcmp(name, own_variables[i]) == 0) {
-            return plugin_error(err, CHRONOS_INVALID, 0, "env: %s is set by Chronos and cannot be given", name);
-        }
+    if (check_variable_name(param, err) != CHRONOS_OK) {
+        return CHRONOS_INVALID;
     }
     (void)snprintf(entry, sizeof(entry), "env/%.72s", name);
     return check_entry(entry, strlen(name) + 1 + (size_t)param->value.size, saving, err);
@@ -203,6 +215,9 @@ static int32_t read_param(struct view *view, const struct chronos_param *param, 
     } else if (param_is(param, "env")) {
         view->environment_count++;
         return check_variable(param, saving, err);
+    } else if (param_is(param, "input_files")) {
+        view->input_count++;
+        return check_variable_name(param, err);
     } else if (param_is(param, "cwd")) {
         return read_cwd(view, param, saving, err);
     } else if (param_is(param, "umask")) {
@@ -401,7 +416,18 @@ static void pack_variable(struct packer *packer, const char *name, const char *v
 static bool job_sets(const struct chronos_run *run, const char *name)
 {
     for (uint32_t i = 0; i < run->n_params; i++) {
-        if (param_is(&run->params[i], "env") && strcmp(run->params[i].key, name) == 0) {
+        const bool is_variable = param_is(&run->params[i], "env") || param_is(&run->params[i], "input_files");
+        if (is_variable && strcmp(run->params[i].key, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_input_file(const struct chronos_run *run, const char *name)
+{
+    for (uint32_t i = 0; i < run->n_params; i++) {
+        if (param_is(&run->params[i], "input_files") && strcmp(run->params[i].key, name) == 0) {
             return true;
         }
     }
@@ -466,6 +492,12 @@ static void pack_environment(struct packer *packer, const struct view *view, con
 {
     char fencing[FENCING_TEXT_SIZE];
 
+    for (uint32_t i = 0; i < run->n_params && view->input_count > 0; i++) {
+        if (param_is(&run->params[i], "input_files")) { /* the guardian expects these first */
+            pack_variable(packer, run->params[i].key, param_text(&run->params[i]));
+        }
+    }
+
     const bool yields_to_pam = view->as.cron_user != NULL; /* the root guardian adds what PAM does not set */
     if (!yields_to_pam) {
         pack_default(packer, run, "PATH", GUARDIAN_DEFAULT_PATH);
@@ -494,7 +526,7 @@ static void pack_environment(struct packer *packer, const struct view *view, con
     }
     pack_events(packer, run);
     for (uint32_t i = 0; i < run->n_params; i++) {
-        if (param_is(&run->params[i], "env") &&
+        if (param_is(&run->params[i], "env") && (view->input_count == 0 || !is_input_file(run, run->params[i].key)) &&
             (plugin_output_count(run) == 0 || strcmp(run->params[i].key, OUTPUTS_VARIABLE) != 0)) {
             pack_variable(packer, run->params[i].key, param_text(&run->params[i]));
         } else if (param_is_run_variable(&run->params[i])) {
@@ -591,6 +623,7 @@ static size_t pack_spec(char *out, const struct view *view, const struct shell_n
     before = packer.strings;
     pack_environment(&packer, view, is_own ? &node->user : NULL, run);
     head.environment_count = packer.strings - before;
+    head.input_count = (uint16_t)view->input_count;
     head.has_outputs = plugin_output_count(run) > 0;
     if (out != NULL) {
         memcpy(out, &head, sizeof(head));
@@ -657,6 +690,17 @@ static void name_program(struct shell_job *job, const struct view *view)
     job->program[size] = '\0';
 }
 
+/* Only a value that the run has got can grow. */
+static void find_long_variable(struct shell_job *job, const struct chronos_run *run)
+{
+    const bool has_values = run->struct_size >= offsetof(struct chronos_run, group) && run->n_inserted > 0;
+    for (uint32_t i = 0; i < run->n_params && has_values; i++) {
+        if (param_is(&run->params[i], "env") && run->params[i].value.size >= entry_size_max(false) / 5 * 4) {
+            (void)snprintf(job->long_variable, sizeof(job->long_variable), "%s", run->params[i].key);
+        }
+    }
+}
+
 int32_t shell_job_init(struct shell_job *job, const struct shell_node *node, const struct chronos_run *run,
                        struct chronos_error *err)
 {
@@ -678,6 +722,7 @@ int32_t shell_job_init(struct shell_job *job, const struct shell_node *node, con
     made.is_as_cron = view.as.cron_user != NULL;
     made.kill_signal = signal_number(view.kill_signal);
     name_program(&made, &view);
+    find_long_variable(&made, run);
     made.is_separate = view.streams != NULL && strcmp(param_text(view.streams), "separate") == 0;
     made.to_syslog = view.syslog != NULL && strcmp(param_text(view.syslog), "true") == 0;
     (void)snprintf(made.name, sizeof(made.name), "%s", run->job_name);
@@ -686,7 +731,7 @@ int32_t shell_job_init(struct shell_job *job, const struct shell_node *node, con
     (void)snprintf(made.home, sizeof(made.home), "%s", run_as_home(node->rules, &view.as));
     made.spec_size = pack_spec(NULL, &view, node, run);
     if (made.spec_size > GUARDIAN_SPEC_MAX) {
-        return plugin_error(err, CHRONOS_TOOBIG, 0, "command, argv and env are together above %d bytes",
+        return plugin_error(err, CHRONOS_TOOBIG, 0, "command, argv, env and input_files are together above %d bytes",
                             (int)GUARDIAN_SPEC_MAX);
     }
     made.spec = malloc(made.spec_size);

@@ -27,7 +27,8 @@ struct shell_job {
     char *stdin_text; /* NULL: /dev/null */
     size_t stdin_size;
     struct run_outputs outputs;
-    bool is_separate; /* option `streams` is "separate" */
+    char long_variable[65]; /* of `env`: it has got a value that is near the limit; "": none has */
+    bool is_separate;       /* option `streams` is "separate" */
     bool to_syslog;
     bool is_as_cron;             /* it runs outside the sandbox */
     char name[SYSLOG_NAME_SIZE]; /* the job's name */

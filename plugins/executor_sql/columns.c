@@ -110,7 +110,7 @@ static const char *why_missing(const struct columns *columns, uint64_t bit)
 
 bool columns_check(const struct columns *columns, const struct run_outputs *outputs, char problem[COLUMNS_PROBLEM_SIZE])
 {
-    size_t size = 0;
+    size_t size = 0, list_size = 0;
 
     for (size_t i = 0; i < outputs->count; i++) {
         const struct run_output_value *item = &outputs->items[i];
@@ -122,7 +122,14 @@ bool columns_check(const struct columns *columns, const struct run_outputs *outp
                            why_missing(columns, bit_of(i)), (columns->seen & bit_of(i)) != 0 ? "" : columns->names);
             return false;
         }
-        size += strlen(item->name) + item->size + VALUE_FRAME_SIZE;
+        list_size += item->is_list ? item->size : 0;
+        if (list_size > CHRONOS_LIST_MAX) {
+            (void)snprintf(problem, COLUMNS_PROBLEM_SIZE,
+                           "the output %.64s is a list of more than 4 MiB; select fewer columns, or split it",
+                           item->name);
+            return false;
+        }
+        size += strlen(item->name) + (item->is_list ? 0 : item->size) + VALUE_FRAME_SIZE;
         if (size > CHRONOS_OUTPUTS_MAX) {
             (void)snprintf(problem, COLUMNS_PROBLEM_SIZE,
                            "the output %.64s makes the outputs larger than 16 KiB together", item->name);

@@ -2,6 +2,7 @@
 #include "row_list.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "columns.h"
@@ -13,12 +14,28 @@ bool row_list_is_wanted(const struct run_outputs *outputs)
 
 static bool is_full(const struct row_list *list)
 {
-    return list->size == sizeof(list->json);
+    return list->size > CHRONOS_LIST_MAX || list->is_lost;
+}
+
+static bool make_room(struct row_list *list)
+{
+    if (list->size < list->room) {
+        return true;
+    }
+
+    const size_t room = list->room == 0 ? CHRONOS_OUTPUTS_MAX : 2 * list->room;
+    char *longer = realloc(list->json, room);
+    list->is_lost = longer == NULL;
+    if (longer != NULL) {
+        list->json = longer;
+        list->room = room;
+    }
+    return longer != NULL;
 }
 
 static void append(struct row_list *list, const char *text)
 {
-    for (; *text != '\0' && !is_full(list); text++) {
+    for (; *text != '\0' && !is_full(list) && make_room(list); text++) {
         list->json[list->size++] = *text;
     }
 }
@@ -77,7 +94,7 @@ void row_list_add(struct row_list *list, struct run_outputs *outputs, const PGre
     append(list, "]");
     for (size_t i = 0; i < outputs->count; i++) {
         const char *name = outputs->items[i].name;
-        run_outputs_set(outputs, name, strlen(name), list->json, list->size);
+        run_outputs_set(outputs, name, strlen(name), list->is_lost ? NULL : list->json, list->size);
     }
     list->size = 0;
 }

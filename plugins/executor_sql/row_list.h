@@ -10,7 +10,9 @@
 /* Begins zeroed. A longer list is cut at a size that columns_check refuses. */
 struct row_list {
     size_t size; /* 0 between two results */
-    char json[CHRONOS_OUTPUTS_MAX];
+    size_t room;
+    char *json;   /* the session frees it */
+    bool is_lost; /* out of memory, so the outputs stay unset */
 };
 
 /* Whether the job's outputs are lists of rows. A job cannot also have columns as outputs. */

@@ -487,4 +487,5 @@ void session_close(struct session *s)
     forbid_retry_after_commit(s);
     PQfinish(s->connection);
     free(s->text.data);
+    free(s->row_list.json);
 }

@@ -21,11 +21,12 @@ enum {
     GUARDIAN_FD = 3, /* the guardian's end of the socket */
     /* The directory for the cgroups of runs; if it is anything else, runs have no cgroups. */
     GUARDIAN_CGROUPS_FD = 4,
-    GUARDIAN_WINDOW = 32,        /* spawns sent and not answered */
-    GUARDIAN_REPORTS_MAX = 16,   /* in one message */
-    GUARDIAN_SPEC_MAX = 4 << 20, /* bytes of one spec; a job document has at most 256 KiB */
-    GUARDIAN_SPEC_SHORT = 8192,  /* a longer spec is sent as a file */
-    GUARDIAN_SPAWN_FDS_MAX = 5   /* the file of a long spec, stdout, stderr, stdin, and the file for outputs */
+    GUARDIAN_WINDOW = 32,         /* spawns sent and not answered */
+    GUARDIAN_REPORTS_MAX = 16,    /* in one message */
+    GUARDIAN_SPEC_MAX = 20 << 20, /* bytes of one spec; input files have at most 16 MiB, and a job 256 KiB */
+    GUARDIAN_INPUTS_MAX = 64,
+    GUARDIAN_SPEC_SHORT = 8192, /* a longer spec is sent as a file */
+    GUARDIAN_SPAWN_FDS_MAX = 5  /* the file of a long spec, stdout, stderr, stdin, and the file for outputs */
 };
 
 enum guardian_request_kind {
@@ -59,7 +60,9 @@ struct guardian_spec {
     /* 1: the last descriptor is a memory file, which gets the content of $CHRONOS_OUTPUTS before EXITED. That variable
      * replaces the last one of the environment. */
     uint32_t has_outputs;
-    uint32_t flags; /* enum guardian_flag */
+    uint16_t flags; /* enum guardian_flag */
+    /* So many variables at the beginning of the environment get the path of a file that has their value. */
+    uint16_t input_count;
 };
 
 /* For the root guardian; see as_cron_marks.h. */
@@ -86,8 +89,8 @@ enum guardian_stage {
     GUARDIAN_STAGE_USER_FIND = 7, /* ENOENT: no such user; EACCES: the user is not allowed */
     GUARDIAN_STAGE_GROUP = 8,     /* ENOENT: no such group; EACCES: the user is not in it */
     GUARDIAN_STAGE_NICE = 9,
-    GUARDIAN_STAGE_COMMAND = 10, /* writing the file for the interpreter */
-    GUARDIAN_STAGE_OUTPUTS = 11,
+    GUARDIAN_STAGE_COMMAND = 10,       /* writing the file for the interpreter */
+    GUARDIAN_STAGE_OUTPUTS = 11,       /* also the input files */
     GUARDIAN_STAGE_CONSENT = 12,       /* EACCES: the list lacks the user; otherwise the errno of consent_list_read */
     GUARDIAN_STAGE_SESSION = 13,       /* the pipe of stdout has the reason of PAM */
     GUARDIAN_STAGE_FORBIDDEN_USER = 14 /* no list can allow the user */

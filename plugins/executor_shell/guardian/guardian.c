@@ -65,6 +65,7 @@ struct child {
     unsigned limit_met; /* 0, or RUN_LIMIT_CPU: it was killed because of that limit */
     char *command_file; /* NULL: no file */
     struct outputs_file outputs;
+    struct input_files inputs;
     bool refused;
     bool signalled;
     bool is_killed;                 /* the run has got SIGKILL */
@@ -306,6 +307,7 @@ static void end_files(struct child *child)
 {
     command_file_remove(child->command_file);
     outputs_file_end(&child->outputs);
+    input_files_end(&child->inputs);
 }
 
 /* 0, or an errno. */
@@ -337,6 +339,11 @@ static void spawn(uint64_t token, const char *text, size_t size, const int *fds,
     if (failed == 0) {
         failed = write_command(&spec, &child);
         stage = failed != 0 ? GUARDIAN_STAGE_COMMAND : stage;
+    }
+    if (failed == 0 && spec.head.input_count > 0) {
+        failed = input_files_make(&child.inputs, spec.cgroup, spec.envp, spec.head.input_count);
+        stage = failed != 0 ? GUARDIAN_STAGE_OUTPUTS : stage;
+        spec.inputs = child.inputs;
     }
     if (failed == 0 && spec.head.has_outputs != 0) {
         failed = fd_count > file_count + 2 ? make_outputs(&spec, &child, fds[--fd_count]) : EMFILE;

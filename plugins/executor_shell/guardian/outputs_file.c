@@ -44,16 +44,30 @@ int outputs_file_grant(const char *path, uid_t uid)
     return chmod(path, 0666) == 0 ? 0 : errno;
 }
 
+static bool copy_file(int from, int to)
+{
+    static char piece[64 * 1024];
+
+    for (size_t left = OUTPUTS_FILE_MAX + 1; left > 0;) {
+        const ssize_t size = read(from, piece, left < sizeof(piece) ? left : sizeof(piece));
+        if (size <= 0) {
+            return size == 0;
+        }
+        if (write(to, piece, (size_t)size) != size) {
+            return false;
+        }
+        left -= (size_t)size;
+    }
+    return true;
+}
+
 void outputs_file_end(struct outputs_file *file)
 {
-    static char text[OUTPUTS_FILE_MAX + 1];
-
     if (file->path == NULL) {
         return;
     }
     int fd = open(file->path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    ssize_t size = fd < 0 ? -1 : read(fd, text, sizeof(text));
-    if (size > 0 && write(file->copy, text, (size_t)size) != size) {
+    if (fd >= 0 && !copy_file(fd, file->copy)) {
         int failed = ftruncate(file->copy, 0); /* missing outputs fail the attempt; a cut one might not */
         (void)failed;
     }

@@ -161,6 +161,9 @@ _Noreturn void run_child_main(struct run_spec *spec, const struct run_start *sta
     const struct jobs_user *user = child_find_user(spec, start);
     run_child_set_limits(spec, start); /* while this process still has the rights that the user lacks */
     int failed = spec->outputs != NULL && user != NULL ? outputs_file_grant(spec->outputs, user->uid) : 0;
+    if (failed == 0 && user != NULL) {
+        failed = input_files_grant(&spec->inputs, user->uid);
+    }
     if (failed != 0) {
         run_child_fail(start, GUARDIAN_STAGE_OUTPUTS, failed);
     }

@@ -50,6 +50,9 @@ static int spec_parse(struct run_spec *spec, size_t size)
     if (head->argument_count == 0 || head->argument_count > size || head->environment_count > size) {
         return EINVAL;
     }
+    if (head->input_count > GUARDIAN_INPUTS_MAX || head->input_count > head->environment_count) {
+        return EINVAL;
+    }
     spec->cwd = take_string(&at, end);
     spec->user = take_string(&at, end);
     spec->group = take_string(&at, end);

@@ -5,13 +5,15 @@
 #include <stddef.h>
 
 #include "../common/guardian_protocol.h"
+#include "input_files.h"
 
 struct run_spec {
     char *text; /* memory of the strings */
     const char *cwd, *user, *group, *cgroup, *command;
-    const char *outputs;     /* path of $CHRONOS_OUTPUTS; NULL: none */
-    const char *script;      /* path of the file for `command`; NULL: none */
-    char generated_name[32]; /* a root guardian points `cgroup` to it */
+    const char *outputs;       /* path of $CHRONOS_OUTPUTS; NULL: none */
+    const char *script;        /* path of the file for `command`; NULL: none */
+    struct input_files inputs; /* borrowed */
+    char generated_name[32];   /* a root guardian points `cgroup` to it */
     char **argv, **envp;
     struct guardian_spec head;
     unsigned limits_held; /* applied by the run's cgroup to all processes together */

@@ -179,6 +179,9 @@ void root_child_main(struct run_spec *spec, const struct run_start *given)
     find_user(spec, &start, &user);
     give_file(spec->script, &user, &start, GUARDIAN_STAGE_COMMAND);
     give_file(spec->outputs, &user, &start, GUARDIAN_STAGE_OUTPUTS);
+    for (uint32_t i = 0; i < spec->inputs.count; i++) {
+        give_file(spec->inputs.items[i].path, &user, &start, GUARDIAN_STAGE_OUTPUTS);
+    }
     if (uses_pam(rules, spec)) {
         open_session(spec, &user, &start);
         add_groups_of_pam(&user, &start);
