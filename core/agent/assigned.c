@@ -284,6 +284,10 @@ static bool send_result(struct keeper *keeper, struct assigned *assigned)
         return false;
     if (assigned->reported_ms == 0)
         assigned->reported_ms = clock_boot_ms();
+
+    auto_buffer struct buffer long_values = {.size = 0};
+    if (has_slot(&assigned->record))
+        supervisor_read_long_values(slot_of(&keeper->assigned, &assigned->record), &state.report, &long_values);
     send_report(keeper, assigned,
                 &(struct protocol_report){.report = state.report,
                                           .stream_bytes = state.needs_store ? state.output_size : 0,

@@ -14,7 +14,7 @@
 enum {
     READ_SIZE = 16 << 10,
     IN_MAX = PROTOCOL_NODE_FRAME_MAX + 4 * READ_SIZE,
-    OUT_MAX = 1 << 20,
+    OUT_MAX = (1 << 20) + PROTOCOL_LONG_REPORT_MAX,
     IDLE_CAPACITY_MAX = 4 * READ_SIZE,
 };
 

@@ -351,6 +351,8 @@ struct run_report {
      * attempt that ends with one of skip_exit_codes is reported as it is, or as a success: apply looks at `exit_code`.
      */
     struct bytes outputs;
+    /* Never in a REPORT: the texts of the outputs that have a stub (state/sets/long_values.h), as a list of values. */
+    struct bytes long_values;
     /* Level 3; all zero below it. A report with another `attachment` than the run's attachment.number is void, unless
      * it is FINISHED. REPORT_STARTED after an attach keeps the start time. */
     uint32_t attachment;

@@ -5,7 +5,7 @@
 
 #include "agent/supervisor/supervise.h"
 
-enum { SUPERVISION_SIZE_MAX = 4 * RUN_ASSIGNMENT_MAX };
+enum { SUPERVISION_SIZE_MAX = 3 * RUN_SHORT_ASSIGNMENT_MAX + RUN_ASSIGNMENT_MAX };
 
 void supervision_encode(const struct supervision *supervision, struct buffer *out); /* check out->failed */
 /* Call it once in a process. The result borrows the bytes. NULL: they are damaged, or memory is short. */

@@ -10,9 +10,11 @@
 
 #include "agent/supervisor/cgroup.h"
 #include "agent/supervisor/recent.h"
+#include "exec/attempt/run_values.h"
 #include "exec/supervisor/report_record.h"
 #include "lib/base/codec.h"
 #include "lib/base/file.h"
+#include "state/sets/long_values.h"
 
 enum { NAME_SIZE = 32, RESULT_AT = 512, RECORD_HEADER_SIZE = 8, ORDER_SIZE = 16 };
 static_assert(2 * RESULT_AT + RUN_ERROR_MAX + SUPERVISOR_REPORT_OUTPUT_MAX <= SUPERVISOR_RESULT_SIZE, "a result fits");
@@ -77,6 +79,12 @@ void supervisor_slot_clear(struct supervisor_slot slot)
 {
     close_file(open_file(slot, "output", O_WRONLY | O_TRUNC));
     close_file(open_file(slot, "recent", O_WRONLY | O_TRUNC));
+
+    struct stat facts;
+    const int result = open_file(slot, "result", O_WRONLY);
+    if (result >= 0 && fstat(result, &facts) == 0 && facts.st_size > SUPERVISOR_RESULT_MAX)
+        (void)!ftruncate(result, SUPERVISOR_RESULT_MAX); /* otherwise the long values only take space */
+    close_file(result);
 }
 
 /* --- the control FIFO --- */
@@ -175,13 +183,29 @@ bool slot_reserve_outputs(const struct slot_files *files)
     return pwrite(files->result, zeros, sizeof zeros, SUPERVISOR_RESULT_SIZE) == (ssize_t)sizeof zeros;
 }
 
+/* They have a record of their own behind the result, because the keeper reads that often. If the disk has no space for
+ * them, supervisor_read_long_values notices it. */
+static void write_long_values(const struct slot_files *files, struct bytes values)
+{
+    uint8_t header[RECORD_HEADER_SIZE];
+    store_le32(header, (uint32_t)values.size);
+    store_le32(header + 4, crc32c(0, values.data, values.size));
+    (void)!pwrite(files->result, header, sizeof header, SUPERVISOR_RESULT_MAX);
+    (void)!pwrite(files->result, values.data, values.size, SUPERVISOR_RESULT_MAX + RECORD_HEADER_SIZE);
+}
+
 bool slot_write_report(const struct slot_files *files, const struct run_report *report, bool needs_store)
 {
+    struct run_report short_report = *report;
+    short_report.long_values = (struct bytes){NULL, 0};
+    if (report->long_values.size > 0)
+        write_long_values(files, report->long_values);
+
     const bool is_result = report->kind == REPORT_FINISHED;
     struct buffer record;
     buffer_init(&record, is_result ? SUPERVISOR_RESULT_MAX - RESULT_AT : RESULT_AT);
     put_u64(&record, 0);
-    report_record_put(report, needs_store, &record);
+    report_record_put(&short_report, needs_store, &record);
     bool is_written = record.failed == STATUS_OK;
     if (is_written) {
         const size_t size = record.size - RECORD_HEADER_SIZE;
@@ -249,6 +273,54 @@ void supervisor_look(struct supervisor_slot slot, const struct id *execution, ui
         ret->report.error = (struct bytes){vanished, sizeof vanished - 1};
         ret->needs_store = has_started && ret->output_size > 0; /* otherwise it may be that of another job */
     }
+}
+
+static bool has_stub(struct bytes outputs)
+{
+    struct long_value ignored;
+    for (struct value output = {.name = NULL}; values_next(outputs, &output);)
+        if (long_value_parse_stub(0, output.text, &ignored))
+            return true;
+    return false;
+}
+
+/* False: the slot has no whole record. */
+static bool read_long_values(int fd, struct buffer *memory)
+{
+    uint8_t header[RECORD_HEADER_SIZE];
+    if (pread(fd, header, sizeof header, SUPERVISOR_RESULT_MAX) != (ssize_t)sizeof header)
+        return false;
+
+    const uint32_t size = load_le32(header);
+    void *space = buffer_reserve(memory, size);
+    if (space == NULL || pread(fd, space, size, SUPERVISOR_RESULT_MAX + RECORD_HEADER_SIZE) != (ssize_t)size)
+        return false;
+    buffer_commit(memory, size);
+    return crc32c(0, space, size) == load_le32(header + 4);
+}
+
+void supervisor_read_long_values(struct supervisor_slot slot, struct run_report *report, struct buffer *memory)
+{
+    static const char lost[] = "the host could not keep the list of this run; check its free disk space";
+    if (!has_stub(report->outputs))
+        return;
+
+    buffer_init(memory, RUN_LONG_VALUES_MAX);
+    const int fd = open_file(slot, "result", O_RDONLY);
+    const bool is_whole = fd >= 0 && read_long_values(fd, memory);
+    close_file(fd);
+    if (is_whole) {
+        report->long_values = buffer_bytes(memory);
+        return;
+    }
+
+    report->outputs = (struct bytes){NULL, 0};
+    if (report->outcome != RUN_SUCCESS)
+        return;
+    report->outcome = RUN_FAILED;
+    report->error = (struct bytes){lost, sizeof lost - 1};
+    report->cause = (struct bytes){NULL, 0};
+    report->warning = (struct reported_warning){.kind = 0};
 }
 
 enum status supervisor_read_output(struct supervisor_slot slot, uint64_t offset, size_t max, struct buffer *out,

@@ -3,7 +3,7 @@
  * only a keeper with process id 1 must reap it. SIGTERM cancels its attempt with REASON_SHUTDOWN.
  *
  * A slot is the place of one attempt: four files in a folder that only the keeper's user may enter.
- *   N.result   start and result; preallocated, so that it can be written on a full disk
+ *   N.result   start and result; preallocated, so that it can be written on a full disk. Long values follow it
  *   N.output   the output stream (exec/attempt/output_stream.h); on a full disk it ends early
  *   N.recent   the recent output of a running attempt (recent.h); supervisors before 0.8.0 do not write it
  *   N.control  a FIFO that the supervisor holds open until its result is durable; its guardian holds it too
@@ -127,6 +127,9 @@ struct supervisor_state {
  * left of the command. */
 void supervisor_look(struct supervisor_slot slot, const struct id *execution, uint32_t attempt,
                      struct supervisor_state *ret);
+/* Gives a FINISHED report its `long_values`, if it has any. They borrow from the empty `memory`. If they are lost, the
+ * report becomes that of a failure. */
+void supervisor_read_long_values(struct supervisor_slot slot, struct run_report *report, struct buffer *memory);
 /* Appends at most `max` bytes of the output stream from `offset` on. Pass them to runner_host_output_append as they
  * are, in pieces of any size. Secrets are masked. */
 must_use enum status supervisor_read_output(struct supervisor_slot slot, uint64_t offset, size_t max,

@@ -114,6 +114,7 @@ static const struct field report_fields[] = {
     FIELD(NUMBER, protocol_report, report.warning.error_lines.beyond_kind),
     FIELD(NUMBER, protocol_report, report.warning.error_lines.beyond_id),
     FIELD(NUMBER, protocol_report, report.warning.declined_probe),
+    FIELD(BYTES, protocol_report, report.long_values),
     {0},
 };
 static const struct field range_fields[] = {
@@ -393,7 +394,8 @@ static bool is_report(const struct run_report *report)
            is_time(report->started_ms) && is_time(report->duration_ms) && is_time(report->retry_after_ms) &&
            report->error.size <= RUN_ERROR_MAX && report->cause.size <= RUN_CAUSE_MAX &&
            report->output_head.size + report->output_tail.size <= REPLICATED_OUTPUT_MAX &&
-           report->outputs.size <= RUN_OUTPUTS_BYTES_MAX && values_are_valid(report->outputs);
+           report->outputs.size <= RUN_OUTPUTS_BYTES_MAX && values_are_valid(report->outputs) &&
+           values_are_valid(report->long_values);
 }
 
 static bool is_range(const struct protocol_range *range)
@@ -426,7 +428,8 @@ static bool is_in_range(const struct protocol_message *m)
         return m->output.data.size <= PROTOCOL_OUTPUT_PIECE_MAX && m->output.offset <= INT64_MAX;
     case PROTOCOL_REPORT:
         return is_report(&m->report.report) && is_time(m->report.due_ms) && is_time(m->report.after_ms) &&
-               is_time(m->report.retry_at_ms) && (m->report.due_ms == 0 || m->report.report.outputs.size == 0);
+               is_time(m->report.retry_at_ms) &&
+               (m->report.due_ms == 0 || m->report.report.outputs.size + m->report.report.long_values.size == 0);
     case PROTOCOL_RANGE:
         return is_range(&m->range);
     case PROTOCOL_COPY:

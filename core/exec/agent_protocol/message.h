@@ -25,7 +25,10 @@ enum {
     PROTOCOL_OUTPUT_PIECE_MAX = 32 << 10, /* bytes of one OUTPUT */
     PROTOCOL_HELLO_MAX = 32 << 10,        /* payload of a frame from an agent before its welcome */
     PROTOCOL_AGENT_FRAME_MAX = 72 << 10,  /* payload of any other frame from an agent */
-    PROTOCOL_NODE_FRAME_MAX = 2 << 20,    /* payload of a frame from a node */
+    /* Since 0.10.0, of a REPORT with `long_values`, which only an assignment with `takes_long_lists` can cause. */
+    PROTOCOL_LONG_REPORT_MAX = PROTOCOL_AGENT_FRAME_MAX + RUN_LISTS_BYTES_MAX + RUN_OUTPUTS_BYTES_MAX,
+    /* Payload of a frame from a node. Agents before 0.10.0 take 2 MiB, and get no assignment with long values. */
+    PROTOCOL_NODE_FRAME_MAX = (2 << 20) + RUN_INPUTS_BYTES_MAX,
 
     PROTOCOL_COPIES_MAX = 2048,        /* in the list of an agent, with those that are dropped */
     PROTOCOL_LINES_MAX = 2048,         /* likewise, and in addition: copies with an `entry` */

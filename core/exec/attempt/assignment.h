@@ -8,7 +8,8 @@
 #include "state/rows/record.h"
 
 enum {
-    RUN_ASSIGNMENT_MAX = 1 << 20, /* bytes of an encoded one */
+    RUN_SHORT_ASSIGNMENT_MAX = 1 << 20, /* bytes of an encoded one for an agent before 0.10.0 */
+    RUN_ASSIGNMENT_MAX = RUN_SHORT_ASSIGNMENT_MAX + RUN_INPUTS_BYTES_MAX,
     RUN_ASSIGNMENT_USER_SIZE = 64,
 };
 

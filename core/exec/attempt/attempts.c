@@ -63,6 +63,7 @@ static void free_attempt(struct attempt *attempt)
     buffer_deinit(&attempt->variables);
     buffer_deinit(&attempt->values);
     buffer_deinit(&attempt->outputs);
+    buffer_deinit(&attempt->long_values);
     buffer_deinit(&attempt->found);
     buffer_wipe(&attempt->kept_script);
     buffer_wipe(&attempt->strict_command);
@@ -680,22 +681,38 @@ struct capture *attempts_close_capture(struct attempts *attempts, const struct a
 
 /* Works on a copy of the declarations: the masker has a lock, and a second completion may free the attempt. */
 static enum status take_outputs(struct attempts *attempts, uint64_t token, const struct chronos_result *result,
-                                struct masker *masker, struct buffer *out, struct error *err)
+                                struct masker *masker, struct taken_outputs *ret, struct error *err)
 {
-    struct buffer declared;
-    buffer_init(&declared, RUN_VALUES_MAX);
+    struct buffer copy = {.limit = RUN_VALUES_MAX};
+    const char *warning = NULL;
     lock(attempts);
     const struct attempt *attempt = at(attempts, token);
     if (attempt != NULL) {
-        const struct bytes list = run_values_of(buffer_bytes(&attempt->values)).declared;
-        buffer_append(&declared, list.data, list.size);
+        const struct run_values all = run_values_of(buffer_bytes(&attempt->values));
+        warning = run_values_warn_of_inputs(&all);
+        run_values_encode(
+            &(struct run_values){
+                .declared = all.declared, .lists = all.lists, .takes_long_lists = all.takes_long_lists},
+            &copy);
     }
     unlock(attempts);
-    enum status status = declared.failed == STATUS_OK
-                             ? run_values_take_outputs(buffer_bytes(&declared), result, masker, out, err)
-                             : error_set(err, STATUS_NO_MEMORY, "out of memory for the outputs");
-    buffer_deinit(&declared);
+
+    const struct run_values values = run_values_of(copy.failed ? (struct bytes){NULL, 0} : buffer_bytes(&copy));
+    const enum status status = copy.failed ? error_set(err, STATUS_NO_MEMORY, "out of memory for the outputs")
+                                           : run_values_take_outputs(&values, result, masker, ret, err);
+    if (ret->warning == NULL)
+        ret->warning = warning;
+    buffer_deinit(&copy);
     return status;
+}
+
+/* Puts the warning about a limit in front of the executor's own one. */
+static void warn_of_limit(const char *warning, const struct chronos_result *result, char message[ERROR_TEXT_SIZE])
+{
+    const bool has_own = result->cause != NULL && strcmp(result->cause, CHRONOS_CAUSE_WARNING) == 0;
+    char both[2 * ERROR_TEXT_SIZE];
+    (void)snprintf(both, sizeof both, "%s%s%s", warning, has_own ? "; " : "", has_own ? message : "");
+    copy_message(message, both);
 }
 
 /* The warning may name the cause, such as a misspelled output. */
@@ -715,18 +732,22 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
     uint64_t now = clock_read_monotonic_ns(attempts->clock);
     int32_t code = CHRONOS_MISUSE; /* completed before, never started, or of another instance */
     char masked[ERROR_TEXT_SIZE];
-    struct buffer outputs = {.size = 0};
+    struct taken_outputs taken = {.warning = NULL};
     struct error err;
     struct outlet outlet = find_outlet(attempts, dispatcher, token);
     outlet.is_whole = chronos_output_is_whole(result);
     close_outlet(attempts, &outlet); /* here, so that the loop has no work with long output */
     const bool lacks_outputs = outlet.has_values &&
-                               take_outputs(attempts, token, result, outlet.masker, &outputs, &err) != STATUS_OK &&
+                               take_outputs(attempts, token, result, outlet.masker, &taken, &err) != STATUS_OK &&
                                result->outcome == CHRONOS_OUTCOME_SUCCESS;
     if (lacks_outputs)
         explain_lack(outlet.masker, err.message, result, masked);
     else
         mask_message(outlet.masker, outlet.trigger, result->message != NULL ? result->message : "", masked);
+    const bool is_near_limit = taken.warning != NULL && result->outcome == CHRONOS_OUTCOME_SUCCESS && !lacks_outputs;
+    if (is_near_limit)
+        warn_of_limit(taken.warning, result, masked);
+    const char *cause = is_near_limit ? CHRONOS_CAUSE_WARNING : result->cause;
     outlet_deinit(&outlet);
     lock(attempts);
     struct attempt *attempt = at(attempts, token);
@@ -740,16 +761,17 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
             attempt->result.message = NULL;
             attempt->result.attributes = NULL;
             attempt->result.cause = NULL;
-            if (result->cause != NULL && !lacks_outputs)
-                (void)snprintf(attempt->cause, sizeof attempt->cause, "%s", result->cause);
-            attempt->outputs = outputs;
+            if (cause != NULL && !lacks_outputs)
+                (void)snprintf(attempt->cause, sizeof attempt->cause, "%s", cause);
+            attempt->outputs = taken.outputs;
+            attempt->long_values = taken.long_values;
             copy_message(attempt->message, masked);
         }
         post(attempts, attempt);
     }
     unlock(attempts);
     if (code != CHRONOS_OK)
-        buffer_deinit(&outputs);
+        taken_outputs_deinit(&taken);
     return code;
 }
 

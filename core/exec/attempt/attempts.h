@@ -174,6 +174,8 @@ struct attempt {
     char message[ERROR_TEXT_SIZE];
     char cause[CHRONOS_CAUSE_MAX + 1];
     struct buffer outputs;       /* of a success: a list of values */
+    struct buffer long_values;   /* as in struct run_report */
+    bool are_long_values_stored; /* on a node: the state has them, so the report can follow */
     struct capture *capture;     /* NULL: no output yet */
     struct output_watch *watch;  /* NULL: likewise, or the job expects nothing of its output */
     struct guard_notices guards; /* what the script has reported, if it observes its guards */

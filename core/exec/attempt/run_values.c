@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include <openssl/evp.h>
 
@@ -12,8 +13,11 @@
 #include "lib/base/codec.h"
 #include "lib/base/limits.h"
 #include "state/rounds/values.h"
+#include "state/sets/items.h"
+#include "state/values/list.h"
 
 static_assert(CHRONOS_OUTPUTS_MAX == RUN_OUTPUTS_BYTES_MAX, "plugins know the limit");
+static_assert(CHRONOS_LIST_MAX == RUN_LISTS_BYTES_MAX, "plugins know the limit");
 
 /* --- encoding --- */
 
@@ -69,6 +73,7 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
     if (has_words) {
         put_words(out, values->accepted_warnings);
         put_words(out, values->lists);
+        put_u8(out, values->takes_long_lists);
     }
 }
 
@@ -99,6 +104,7 @@ static bool decode(struct bytes encoded, struct run_values *ret)
     ret->observes_guards = !reader_done(&r) && take_u8(&r) != 0;
     ret->accepted_warnings = take_words(&r);
     ret->lists = take_words(&r);
+    ret->takes_long_lists = !reader_done(&r) && take_u8(&r) != 0;
     return !r.failed;
 }
 
@@ -214,45 +220,145 @@ static const struct chronos_bytes *find_attribute(const struct chronos_result *r
     return NULL;
 }
 
+static bool is_near(size_t amount, size_t limit)
+{
+    return amount * 5 >= limit * 4;
+}
+
+struct taking {
+    const struct run_values *values;
+    struct masker *masker;
+    struct taken_outputs *taken;
+    bool stores_lists; /* they do not fit the outputs, and become long values */
+    size_t list_bytes; /* so far */
+};
+
+static bool may_be_long(const struct run_values *values, const char *name)
+{
+    for (const char *at = values->lists; values->takes_long_lists && at != NULL && *at != '\0';) {
+        const size_t size = strcspn(at, " ");
+        if (size == strlen(name) && strncasecmp(at, name, size) == 0)
+            return true;
+        at += size + (at[size] != '\0');
+    }
+    return false;
+}
+
+static size_t size_as_value(const char *name, size_t text_size)
+{
+    return strlen(name) + text_size + 3;
+}
+
+/* Returns the text as the list has it. NULL: out of memory. */
+static const char *append_text(struct buffer *list, const char *name, struct bytes text)
+{
+    buffer_append(list, name, strlen(name) + 1);
+    buffer_append_char(list, VALUE_TEXT);
+    buffer_append(list, text.data, text.size);
+    buffer_append_char(list, '\0');
+    return list->failed ? NULL : list->data + list->size - text.size - 1;
+}
+
+/* The texts have no present numbers, so that a person can accept the warning once. */
+static void warn_of_list(struct taking *t, const char *list)
+{
+    uint32_t count = 0;
+    struct list_cursor cursor = list_cursor_of(list);
+    for (struct bytes item; count < ITEMS_MAX && list_next(&cursor, &item);)
+        count++;
+
+    if (is_near(count, ITEMS_MAX))
+        t->taken->warning = "the list has 8,000 items or more, and no item runs if it exceeds 10,000; split the list";
+    else if (is_near(t->list_bytes, RUN_LISTS_BYTES_MAX))
+        t->taken->warning = "the list has 80 % of its limit of 4 MiB or more; give its items fewer fields, or split it";
+}
+
+/* Puts the stub among the outputs, and the text beside them. Returns the latter; NULL: out of memory. */
+static const char *add_long_list(struct taken_outputs *taken, const char *name, struct bytes text)
+{
+    struct long_value value;
+    if (!long_value_of_text(0, text, &value)) {
+        taken->long_values.failed = STATUS_NO_MEMORY;
+        return NULL;
+    }
+
+    char stub[LONG_STUB_SIZE];
+    long_value_write_stub(&value, stub);
+    values_append(&taken->outputs, name, VALUE_TEXT, stub);
+    return append_text(&taken->long_values, name, text);
+}
+
 /* NULL, or what is wrong with it. The names come in order. */
-static const char *add_output(const char *name, const struct chronos_bytes *given, struct masker *masker,
-                              struct buffer *out)
+static const char *add_output(struct taking *t, const char *name, const struct chronos_bytes *given)
 {
     if (given == NULL)
         return "is missing: the job declares it, but the run has not set it";
+
     const struct bytes text = {given->size > 0 ? given->data : "", (size_t)given->size};
-    if (out->size + strlen(name) + text.size + 3 > RUN_OUTPUTS_BYTES_MAX)
+    const bool is_list = may_be_long(t->values, name);
+    const bool is_long = is_list && t->stores_lists && text.size >= LONG_STUB_SIZE;
+    t->list_bytes += is_list ? text.size : 0;
+    if (is_list && t->list_bytes > RUN_LISTS_BYTES_MAX)
+        return "is a list of more than 4 MiB; give its items fewer fields, or split it";
+    if (t->taken->outputs.size + size_as_value(name, is_long ? LONG_STUB_SIZE : text.size) > RUN_OUTPUTS_BYTES_MAX)
         return "makes the outputs larger than 16 KiB together; pass the name of a file instead";
     if (memchr(text.data, '\0', text.size) != NULL || !utf8_valid(text.data, text.size, NULL))
         return "is not UTF-8 text, or has a NUL byte";
-    if (masker_finds(masker, text))
+    if (masker_finds(t->masker, text))
         return "contains a secret of this run, and every viewer could read it; give the secret to the next job itself";
-    buffer_append(out, name, strlen(name) + 1);
-    buffer_append_char(out, VALUE_TEXT);
-    buffer_append(out, text.data, text.size);
-    buffer_append_char(out, '\0');
+
+    const char *added = is_long ? add_long_list(t->taken, name, text) : append_text(&t->taken->outputs, name, text);
+    if (is_list && added != NULL)
+        warn_of_list(t, added);
     return NULL;
 }
 
-enum status run_values_take_outputs(struct bytes declared, const struct chronos_result *result, struct masker *masker,
-                                    struct buffer *out, struct error *err)
+static size_t sum_outputs(struct bytes declared, const struct chronos_result *result)
 {
-    enum status status = STATUS_OK;
-    buffer_init(out, RUN_VALUES_MAX);
+    size_t size = 0;
     for (struct value wanted = {.name = NULL}; values_next(declared, &wanted);) {
         const struct chronos_bytes *given = find_attribute(result, wanted.name);
-        const char *problem =
-            given == NULL && is_optional(&wanted) ? NULL : add_output(wanted.name, given, masker, out);
+        size += given != NULL ? size_as_value(wanted.name, (size_t)given->size) : 0;
+    }
+    return size;
+}
+
+enum status run_values_take_outputs(const struct run_values *values, const struct chronos_result *result,
+                                    struct masker *masker, struct taken_outputs *ret, struct error *err)
+{
+    *ret = (struct taken_outputs){.outputs = {.limit = RUN_VALUES_MAX}, .long_values = {.limit = RUN_VALUES_MAX}};
+    struct taking t = {.values = values,
+                       .masker = masker,
+                       .taken = ret,
+                       .stores_lists = sum_outputs(values->declared, result) > RUN_OUTPUTS_BYTES_MAX};
+
+    enum status status = STATUS_OK;
+    for (struct value wanted = {.name = NULL}; values_next(values->declared, &wanted);) {
+        const struct chronos_bytes *given = find_attribute(result, wanted.name);
+        const char *problem = given == NULL && is_optional(&wanted) ? NULL : add_output(&t, wanted.name, given);
         if (problem != NULL && status == STATUS_OK)
             status = error_set(err, STATUS_INVALID, "the output %s %s", wanted.name, problem);
     }
-    if (out->failed != STATUS_OK) {
+    if (ret->outputs.failed || ret->long_values.failed) {
         status = error_set(err, STATUS_NO_MEMORY, "out of memory for the outputs");
-        buffer_deinit(out);
+        taken_outputs_deinit(ret);
     }
     if (status != STATUS_OK && result->retry == CHRONOS_RETRY_NO) {
         const struct error cause = *err;
         return error_set(err, status, "the work is committed, so the run is not retried: %s", cause.message);
     }
     return status;
+}
+
+void taken_outputs_deinit(struct taken_outputs *taken)
+{
+    buffer_deinit(&taken->outputs);
+    buffer_deinit(&taken->long_values);
+}
+
+const char *run_values_warn_of_inputs(const struct run_values *values)
+{
+    if (!is_near(values->used.size, RUN_INPUTS_BYTES_MAX))
+        return NULL;
+    return "the outputs that this job reads have 80 % of their limit of 16 MiB or more; pass large results in files";
 }

@@ -9,7 +9,11 @@
 #include "lib/base/limits.h"
 #include "lib/base/value_reference.h"
 
-enum { RUN_VALUES_MAX = 512 * 1024 }; /* encoded bytes, with the outputs that the config refers to */
+enum {
+    RUN_SHORT_VALUES_MAX = 512 * 1024,                            /* encoded bytes that agents before 0.10.0 take */
+    RUN_VALUES_MAX = RUN_SHORT_VALUES_MAX + RUN_INPUTS_BYTES_MAX, /* with the outputs that the config refers to */
+    RUN_LONG_VALUES_MAX = RUN_LISTS_BYTES_MAX + RUN_OUTPUTS_BYTES_MAX, /* of run_report.long_values, with the names */
+};
 
 /* Borrowed. The first three are lists of values (state/rounds/values.h). */
 struct run_values {
@@ -25,6 +29,7 @@ struct run_values {
     /* A blank follows each word of these. Agents before 0.10.0 ignore them. NULL: there is none. */
     const char *accepted_warnings; /* the ids and the kind of the executor's warnings that the job has accepted */
     const char *lists;             /* the job's outputs from which a step takes its items */
+    bool takes_long_lists;         /* level 10: these may have RUN_LISTS_BYTES_MAX */
 };
 
 void run_values_encode(const struct run_values *values, struct buffer *out); /* check out->failed */
@@ -46,10 +51,18 @@ const char *run_values_find(const struct run_values *values, const struct value_
 /* Sets `parameters` and `outputs` of the run. They borrow from `values` and from *ret_memory, which the caller frees.
  * False: out of memory. */
 must_use bool run_values_give(const struct run_values *values, struct chronos_run *run, struct chronos_kv **ret_memory);
-/* Initialises `out`, and writes the declared outputs of a result to it, as a list of values. `masker` may be NULL.
- * INVALID names the first output that is missing, too large, no text, or has a secret; `out` has the others. NO_MEMORY;
- * `out` is then empty. */
-must_use enum status run_values_take_outputs(struct bytes declared, const struct chronos_result *result,
-                                             struct masker *masker, struct buffer *out, struct error *err);
+
+/* What a run gives to the steps below it. */
+struct taken_outputs {
+    struct buffer outputs, long_values; /* as in struct run_report */
+    const char *warning;                /* a list is near a limit; NULL: none is */
+};
+/* Initialises *ret, and writes the declared outputs of a result to it. `masker` may be NULL. INVALID names the first
+ * output that is missing, too large, no text, or has a secret; *ret has the others. NO_MEMORY; *ret is then empty. */
+must_use enum status run_values_take_outputs(const struct run_values *values, const struct chronos_result *result,
+                                             struct masker *masker, struct taken_outputs *ret, struct error *err);
+void taken_outputs_deinit(struct taken_outputs *taken); /* accepts a zeroed one */
+/* Returns a warning if the outputs that the run has got are near their limit, and otherwise NULL. */
+const char *run_values_warn_of_inputs(const struct run_values *values);
 
 #endif

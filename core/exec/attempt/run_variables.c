@@ -182,7 +182,7 @@ static bool begin_list(struct run_variables *variables, const struct attempt *at
     if (values.accepted_warnings != NULL)
         variables->params[variables->count++] = make_param(PARAM_ACCEPTED_WARNINGS, NULL, values.accepted_warnings);
     const char *executor = dispatcher_component(attempt->dispatcher)->id;
-    if (values.lists != NULL && (strcmp(executor, "http") == 0 || strict_run_is_wanted(executor, run)))
+    if (values.lists != NULL && (command_is_among(executor, " http sql ") || strict_run_is_wanted(executor, run)))
         variables->params[variables->count++] = make_param(PARAM_LISTS, NULL, values.lists);
 
     run->params = variables->params;

@@ -233,7 +233,7 @@ static void fail_unfinished_success(struct attempt *attempt)
         return;
 
     report->outcome = RUN_FAILED;
-    report->outputs = (struct bytes){NULL, 0};
+    report->outputs = report->long_values = (struct bytes){NULL, 0};
     describe_failure(attempt);
     strict_run_describe_failure(attempt);
 
@@ -249,6 +249,7 @@ static void judge(struct attempt *attempt, bool has_met_limit)
     struct run_report *report = &attempt->report;
     report->outcome = outcome_of(attempt->result.outcome);
     report->outputs = buffer_bytes(&attempt->outputs);
+    report->long_values = buffer_bytes(&attempt->long_values);
     if (judge_nothing_to_do(attempt))
         attempt->message[0] = '\0';
     if (report->outcome == RUN_SUCCESS) {
@@ -315,7 +316,7 @@ static void check_expectations(struct attempt *attempt)
     if (!expectation_is_broken(run_values_of(buffer_bytes(&attempt->values)).expect, &facts, attempt->message))
         return;
     report->outcome = RUN_FAILED;
-    report->outputs = (struct bytes){NULL, 0};
+    report->outputs = report->long_values = (struct bytes){NULL, 0};
     masker_clean(attempt->masker, attempt->message,
                  sizeof attempt->message); /* the text of the rule may have a secret */
     memcpy(attempt->cause, EXPECTATION_CAUSE, sizeof EXPECTATION_CAUSE);

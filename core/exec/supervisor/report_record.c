@@ -32,6 +32,8 @@ void report_record_put(const struct run_report *report, bool needs_store, struct
     put_u32(out, report->warning.error_lines.beyond_kind);
     put_u32(out, report->warning.error_lines.beyond_id);
     put_u32(out, report->warning.declined_probe);
+    if (report->long_values.size > 0)
+        put_blob(out, report->long_values.data, report->long_values.size);
 }
 
 bool report_record_take(struct reader *r, struct run_report *report, bool *ret_needs_store)
@@ -75,5 +77,7 @@ bool report_record_take(struct reader *r, struct run_report *report, bool *ret_n
         report->warning.error_lines.beyond_id = take_u32(r);
         report->warning.declined_probe = take_u32(r);
     }
+    if (r->at < r->end)
+        report->long_values = take_blob(r);
     return !r->failed;
 }

@@ -25,7 +25,7 @@
 enum {
     RUN_FILE_NAME_SIZE = 80,
     RUN_STATE_REST_MAX = 32 << 10,
-    RUN_STATE_MAX = 1 << 20,
+    RUN_STATE_MAX = (1 << 20) + RUN_LISTS_BYTES_MAX,
 };
 
 /* The name of a supervisor or of an attempt, without a suffix. */

@@ -186,7 +186,9 @@ enum {
     JOB_OUTPUTS_MAX = 64,
     RUN_PARAMS_BYTES_MAX = 64 * 1024, /* as a list of values: names and texts, and 3 bytes for each */
     RUN_OUTPUTS_BYTES_MAX = 16 * 1024,
-    COLLECTED_BYTES_MAX = 4 << 20, /* of the outputs that a join or a replay takes from other rounds */
+    RUN_LISTS_BYTES_MAX = 4 << 20,   /* of the outputs of a run from which steps take their items, together */
+    RUN_INPUTS_BYTES_MAX = 16 << 20, /* of the gathered arrays and the lists that one run refers to, together */
+    COLLECTED_BYTES_MAX = 4 << 20,   /* of the outputs that a join or a replay takes from other rounds */
     RESUME_STEPS_MAX = 50000,
     RESUME_MARKS_MAX = 32,    /* steps that one resume marks as done */
     JOB_VALUE_USES_MAX = 256, /* different parameters and outputs that the config of one job refers to */
@@ -380,14 +382,15 @@ enum {
     PLUGIN_SECRET_MAX = 64 * 1024,     /* bytes of one secret */
     PLUGIN_REFERENCE_MAX = 1024,       /* bytes of the name or path in a secret reference */
     PLUGIN_PARAMS_BYTES_MAX = 4 << 20, /* parameters of one job with their secrets */
-    LOG_TAIL_MAX = 256 * 1024,         /* bytes of the own log that a node keeps in memory for GET /debug */
+    PLUGIN_FILLED_BYTES_MAX = PLUGIN_PARAMS_BYTES_MAX + RUN_INPUTS_BYTES_MAX, /* and with the values of a run */
+    LOG_TAIL_MAX = 256 * 1024, /* bytes of the own log that a node keeps in memory for GET /debug */
     /* Log lines of one instance, so that a plugin in a loop does not fill the disk. */
     PLUGIN_LOG_PER_SECOND = 100,
     PLUGIN_LOG_BURST = 200,
     PLUGIN_LOG_LINE_MAX = 1024, /* bytes of one line */
     /* Bytes of one message between the node and the process of a plugin: a run with the largest parameters and context.
      */
-    PLUGIN_FRAME_MAX = 16 << 20,
+    PLUGIN_FRAME_MAX = 32 << 20,
     PLUGIN_UNSENT_MAX = 1 << 20, /* output of one run that waits in the process of its plugin; then output() waits */
     STORE_KEY_MIN = 511,         /* smallest key limit that a backend may have (LMDB's default) */
     STORE_VALUE_MIN = 1 << 20,   /* smallest value limit that a backend may have: a log entry must fit */

@@ -154,7 +154,7 @@ static enum status add_param(struct builder *b, const struct schema_option *opti
     buffer_append_char(&b->text, '\0');
     buffer_append(&b->drafts, &draft, sizeof draft);
     if (b->text.failed == STATUS_TOO_LARGE)
-        return error_set(b->err, STATUS_TOO_LARGE, "the parameters are larger than %d bytes", PLUGIN_PARAMS_BYTES_MAX);
+        return error_set(b->err, STATUS_TOO_LARGE, "the parameters are larger than %zu bytes", b->text.limit);
     if (b->text.failed || b->drafts.failed)
         return error_no_memory(b->err);
     return STATUS_OK;
@@ -281,7 +281,8 @@ enum status plugin_schema_params_checked(const struct plugin_schema *schema, enu
     struct builder b = {.schema = schema, .config = config, .resolver = resolver, .err = err};
     b.is_content_secret = secret_count(&b) > 0;
     buffer_init(&b.spans, PLUGIN_PARAMS_BYTES_MAX);
-    buffer_init(&b.text, PLUGIN_PARAMS_BYTES_MAX);
+    const bool has_values = b.resolver != NULL && b.resolver->find_value != NULL;
+    buffer_init(&b.text, has_values ? PLUGIN_FILLED_BYTES_MAX : PLUGIN_PARAMS_BYTES_MAX);
     buffer_init(&b.drafts, PLUGIN_PARAMS_BYTES_MAX);
     buffer_expect(&b.text, USUAL_SIZE);
     buffer_expect(&b.drafts, USUAL_SIZE);

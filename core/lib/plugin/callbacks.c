@@ -153,7 +153,7 @@ static int32_t host_log_level(const struct chronos_host *host)
 #define RESULT_SIZE_1_0 (offsetof(struct chronos_result, n_attributes) + sizeof(uint64_t))
 
 /* Far above what the outputs of a run may have, and far below the size of a message between processes. */
-enum { ATTRIBUTES_MAX = 1024, ATTRIBUTES_BYTES_MAX = 256 * 1024 };
+enum { ATTRIBUTES_MAX = 1024, ATTRIBUTES_BYTES_MAX = 256 * 1024 + 2 * CHRONOS_LIST_MAX };
 
 /* A failure keeps its own message. */
 static void check_attributes(struct chronos_result *result)
@@ -168,7 +168,7 @@ static void check_attributes(struct chronos_result *result)
     }
     if (!fit && result->outcome == CHRONOS_OUTCOME_SUCCESS) {
         result->outcome = CHRONOS_OUTCOME_FAILED;
-        result->message = "the outputs are larger than 16 KiB together, or invalid; pass the name of a file instead";
+        result->message = "the outputs are invalid, or larger than 16 KiB together, apart from a list of 4 MiB";
     }
     if (!fit || !has_any) {
         result->attributes = NULL;

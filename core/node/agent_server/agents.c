@@ -196,6 +196,8 @@ void agent_send_welcome(struct agent_server *server, struct agent *agent, enum p
     server->welcome.recall_acked_after_ms = agent->restore.recall_acked_after_ms;
     server->welcome.recall_runs_until_ms = agent->restore.recall_runs_until_ms;
     agent->welcome_version = server->welcome_version;
+    if (type == PROTOCOL_WELCOME)
+        channel_take_long_reports(agent->channel);
     agent_send(server, agent, type, &server->welcome);
 }
 

@@ -338,7 +338,10 @@ void attempts_work(struct agent_server *server, struct agent *agent)
         }
         if (assigned->stage == ASSIGNED_FETCHING)
             reports_store(server, assigned);
-        agent->has_waiting |= assigned->is_stale || assigned->stage == ASSIGNED_FETCHING;
+        if (assigned->stage == ASSIGNED_UPLOADING)
+            reports_upload(server);
+        agent->has_waiting |=
+            assigned->is_stale || assigned->stage == ASSIGNED_FETCHING || assigned->stage == ASSIGNED_UPLOADING;
     }
     agent->assignable = 0;
 }

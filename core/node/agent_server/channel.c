@@ -6,6 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/transport/frame.h"
+
 enum {
     READ_SIZE = 16 * 1024,
     EVENTS_AT_ONCE = 64,
@@ -33,6 +35,15 @@ static void watch(struct channels *channels, struct channel *channel)
     channel->events = events;
 }
 
+/* Only the long values of a report may exceed the usual frame. */
+static bool is_too_long(const struct protocol_message *message, size_t size)
+{
+    if (size <= FRAME_HEADER_SIZE + PROTOCOL_AGENT_FRAME_MAX)
+        return false;
+    return message->type != PROTOCOL_REPORT ||
+           size - message->report.report.long_values.size > FRAME_HEADER_SIZE + PROTOCOL_AGENT_FRAME_MAX;
+}
+
 static void deliver(struct channels *channels, struct channel *channel)
 {
     struct buffer *input = &channel->arrival.input;
@@ -41,7 +52,9 @@ static void deliver(struct channels *channels, struct channel *channel)
     size_t used = 0, size;
     while (!channel->is_closed && used < input->size) {
         struct bytes rest = {input->data + used, input->size - used};
-        if (protocol_decode(rest, PROTOCOL_AGENT_FRAME_MAX, &message, &size, &ignored) != STATUS_OK) {
+        const size_t frame_max = channel->takes_long_reports ? PROTOCOL_LONG_REPORT_MAX : PROTOCOL_AGENT_FRAME_MAX;
+        const enum status status = protocol_decode(rest, frame_max, &message, &size, &ignored);
+        if (status != STATUS_OK || is_too_long(&message, size)) {
             channels->received(channels->arg, channel, NULL);
             channel_close(channels, channel);
             return;
@@ -75,10 +88,27 @@ void channel_open(struct channels *channels, const struct arrival *arrival, int6
     deliver(channels, channel);
 }
 
+void channel_take_long_reports(struct channel *channel)
+{
+    if (!channel->takes_long_reports)
+        channel->arrival.input.limit += PROTOCOL_LONG_REPORT_MAX - PROTOCOL_AGENT_FRAME_MAX;
+    channel->takes_long_reports = true;
+}
+
+/* A congested channel gets no assignment, so it holds at most one that is long. */
+static void make_room(struct channel *channel, enum protocol_type type, const void *body)
+{
+    enum { TLS_SHARE = 64 }; /* records add less than this part */
+    const size_t size = type == PROTOCOL_ASSIGN ? ((const struct protocol_assign *)body)->assignment.size : 0;
+    if (size > CHANNEL_UNSENT_MAX / 2)
+        channel->plain.limit = channel->wire.limit = CHANNEL_UNSENT_MAX + size + size / TLS_SHARE;
+}
+
 void channel_send(struct channels *channels, struct channel *channel, enum protocol_type type, const void *body)
 {
     if (channel->is_closed)
         return;
+    make_room(channel, type, body);
     size_t before = channel->plain.size;
     protocol_encode(type, body, &channel->plain);
     channels->unsent += channel->plain.size - before;
@@ -178,6 +208,8 @@ static bool transmit(struct channels *channels, struct channel *channel)
     channels->unsent += wire->size;
     free_if_empty(plain);
     free_if_empty(wire);
+    if (wire->capacity == 0 && plain->capacity == 0)
+        plain->limit = wire->limit = CHANNEL_UNSENT_MAX;
     return is_good && !(channels->unsent > 2 * (size_t)CHANNELS_UNSENT_MAX && wire->size > 0);
 }
 

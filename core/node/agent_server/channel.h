@@ -11,7 +11,7 @@
 enum {
     CHANNEL_RATE = 2 << 20,       /* bytes a second from one agent, and the largest burst; beyond it reading pauses */
     CHANNEL_MESSAGE_COST = 512,   /* counted for each message besides its bytes */
-    CHANNEL_UNSENT_MAX = 2 << 20, /* to one agent; beyond it the connection is closed */
+    CHANNEL_UNSENT_MAX = 2 << 20, /* to one agent, besides one long assignment; then the connection is closed */
     CHANNELS_UNSENT_MAX = 64 << 20,
 };
 
@@ -23,6 +23,7 @@ struct channel {
     int64_t credit, credited_ms;
     uint32_t events; /* that epoll watches */
     bool is_closed;
+    bool takes_long_reports; /* its agent is admitted; see PROTOCOL_LONG_REPORT_MAX */
 };
 
 struct channels {
@@ -39,6 +40,7 @@ struct channels {
 
 /* Takes the arrival, and delivers its first messages. */
 void channel_open(struct channels *channels, const struct arrival *arrival, int64_t now_ms);
+void channel_take_long_reports(struct channel *channel);
 void channel_send(struct channels *channels, struct channel *channel, enum protocol_type type, const void *body);
 /* The next flush sends what it can, and frees the channel. */
 void channel_close(struct channels *channels, struct channel *channel);

@@ -71,11 +71,47 @@ static void queue_report(struct agent_server *server, struct assigned *assigned)
         outbox_add(server, assigned->stray != NULL ? OUTBOX_STRAY : OUTBOX_REPORT, &assigned->place);
 }
 
+static void wake_first_upload(struct agent_server *server)
+{
+    if (server->uploads.first != NULL)
+        agent_wake(server, OWNER_OF(server->uploads.first, assigned, place)->agent);
+}
+
+/* After a failure, `has_waiting` of the agent brings the next try. */
+static void on_piece(void *arg, bool has_failed)
+{
+    if (!has_failed)
+        wake_first_upload(arg);
+}
+
+void reports_upload(struct agent_server *server)
+{
+    server->uploader.wake = on_piece;
+    server->uploader.arg = server;
+    while (server->uploads.first != NULL) {
+        struct assigned *assigned = OWNER_OF(server->uploads.first, assigned, place);
+        struct error ignored; /* the cluster logs why it takes no command */
+        if (uploader_continue(&server->uploader, server->config.cluster, &assigned->report, &ignored) != STATUS_OK)
+            return;
+
+        server_queue_leave(&assigned->place);
+        assigned->stage = ASSIGNED_REPORTING;
+        queue_report(server, assigned);
+    }
+}
+
 static void propose(struct agent_server *server, struct assigned *assigned, bool is_stored)
 {
     if (assigned->report.output_truncated && (!is_stored || assigned->output_size < assigned->stream_size))
         memset(assigned->report.output_digest, 0, sizeof assigned->report.output_digest);
     assigned->has_output = is_stored;
+    if (assigned->report.long_values.size > 0) {
+        assigned->stage = ASSIGNED_UPLOADING;
+        server_queue_add(&server->uploads, &assigned->place);
+        agent_wake(server, assigned->agent);
+        return;
+    }
+
     assigned->stage = ASSIGNED_REPORTING;
     queue_report(server, assigned);
 }
@@ -171,7 +207,8 @@ static bool keep_report(const struct agent_server *server, struct assigned *assi
         tail = tail < max / 2 ? tail : max / 2;
         head = head < max - tail ? head : max - tail;
     }
-    char *at = assigned->texts = malloc(given->error.size + head + tail + given->outputs.size + given->cause.size + 1);
+    const size_t values_size = given->outputs.size + given->long_values.size;
+    char *at = assigned->texts = malloc(given->error.size + head + tail + values_size + given->cause.size + 1);
     if (at == NULL)
         return false;
     *report = *given;
@@ -181,6 +218,7 @@ static bool keep_report(const struct agent_server *server, struct assigned *assi
     report->output_tail =
         copy_to(&at, tail > 0 ? (const char *)given->output_tail.data + given->output_tail.size - tail : NULL, tail);
     report->outputs = copy_to(&at, given->outputs.data, given->outputs.size);
+    report->long_values = copy_to(&at, given->long_values.data, given->long_values.size);
     report->cause = copy_to(&at, given->cause.data, given->cause.size);
     report->output_truncated |= is_cut;
     report_fit_warning(report);

@@ -5,6 +5,7 @@
 #include "lib/base/map.h"
 #include "node/agent_server/channel.h"
 #include "node/agent_server/node.h"
+#include "node/runner/lists/upload.h"
 #include "state/differences/differences.h"
 #include "state/hosts/read.h"
 #include "state/restore/strays.h"
@@ -147,6 +148,7 @@ enum attempt_stage {
     ASSIGNED_FETCHING, /* it has a result, and its output is missing or not stored */
     ASSIGNED_STORING,
     ASSIGNED_UNSTORED,  /* that has failed; the agent keeps result and output for its next link */
+    ASSIGNED_UPLOADING, /* its result waits until the state has its long values */
     ASSIGNED_REPORTING, /* its result is in the outbox */
     ASSIGNED_DONE,
 };
@@ -162,7 +164,7 @@ struct assigned_due {
 
 /* An attempt that the agent has, or is to get; or a range that it reports. */
 struct assigned {
-    struct server_place of_agent, place; /* `place`: in the outbox of reports */
+    struct server_place of_agent, place; /* `place`: in the outbox of reports, or in `uploads` */
     struct agent *agent;
     struct protocol_attempt id;
     enum attempt_stage stage;
@@ -249,6 +251,10 @@ struct agent_server {
     struct sent_check *checks;                                              /* checks.c; the oldest first */
     void (*on_line_fault)(void *arg, const struct id *line, uint32_t host); /* NULL: nobody listens */
     void *line_fault_arg;
+
+    /* reports.c */
+    struct server_queue uploads; /* the attempts that are UPLOADING */
+    struct uploader uploader;
 
     /* copies.c */
     struct map copied_jobs;
@@ -349,6 +355,7 @@ void reports_make(struct agent_server *server, struct assigned *assigned, enum r
 void reports_store(struct agent_server *server, struct assigned *assigned); /* a FETCHING one goes on if it can */
 void reports_drop_output(struct agent_server *server, struct assigned *assigned);
 void reports_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
+void reports_upload(struct agent_server *server); /* the UPLOADING ones go on if they can */
 void reports_settle(struct agent_server *server, struct server_place *place, bool has_failed);
 
 /* decided.c */

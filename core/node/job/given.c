@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/loop/budget.h"
 #include "lib/base/value_reference.h"
 #include "model/each/sets.h"
@@ -295,6 +296,19 @@ static enum status read_outputs(struct taken *t, const struct scope *scope, cons
     return STATUS_OK;
 }
 
+/* Some of its values are enough to name a failed item. NOT_FOUND: they name none. */
+static enum status read_params_of_item(struct taken *t, const cJSON *params, struct given_values *ret,
+                                       struct error *err)
+{
+    auto_buffer struct buffer whole = {.limit = RUN_PARAMS_BYTES_MAX};
+    TRY(read_params(t, params, true, ret, err));
+    TRY(state_complete_broken_item(t->above.view, t->own.serial, buffer_bytes(&ret->params), &whole, err));
+
+    buffer_clear(&ret->params);
+    buffer_append(&ret->params, whole.data, whole.size);
+    return ret->params.failed ? error_no_memory(err) : STATUS_OK;
+}
+
 enum status given_read(struct state_view *view, uint64_t serial, const struct scope *scope, const cJSON *request,
                        bool may_repair, struct given_values *ret, struct error *err)
 {
@@ -311,6 +325,11 @@ enum status given_read(struct state_view *view, uint64_t serial, const struct sc
                          state_find_round_to_repair(view, serial, &broken, err) == STATUS_OK;
     if (status == STATUS_OK)
         status = read_params(&taken, params, repairs, ret, err);
+
+    const bool may_name_item = ret->may_inherit && taken.fan_out != 0 && cJSON_GetArraySize(params) > 0;
+    struct error ignored; /* the first error stands */
+    if (status == STATUS_INVALID && may_name_item && read_params_of_item(&taken, params, ret, &ignored) == STATUS_OK)
+        status = STATUS_OK;
     if (status == STATUS_OK)
         status = read_outputs(&taken, scope, outputs, &ret->outputs, err);
     taken_deinit(&taken);

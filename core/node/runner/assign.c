@@ -127,6 +127,10 @@ static enum status add_texts(struct runner *runner, const struct job *job, const
     const size_t variables_at = memory->size;
     if (add_variables(runner, job, run, &values, memory, err) != STATUS_OK)
         return err->code;
+    if (is_for_old_agent && encoded.size > RUN_SHORT_VALUES_MAX)
+        return error_set(err, STATUS_TOO_LARGE, "the outputs that the job refers to need an agent of 0.10.0 or later");
+    if (memory->size - (is_for_old_agent ? 0 : values.used.size) > RUN_SHORT_ASSIGNMENT_MAX - FIXED_FIELDS_MAX)
+        memory->failed = STATUS_TOO_LARGE;
     if (memory->failed != STATUS_OK)
         return error_set(err, memory->failed, "config, values and variables of a run on a host must fit into 1 MiB");
     assignment->config = (struct bytes){memory->data, config_size};

@@ -18,6 +18,7 @@
 #include "state/rounds/zone.h"
 #include "state/rows/default_zones.h"
 #include "state/scheduler/scheduler.h"
+#include "state/sets/items.h"
 
 enum { HISTORY_READ_MAX = 512 }; /* runs that one search for the last success reads */
 
@@ -167,18 +168,37 @@ static enum status note_if_failed(struct collector *c, const struct id *executio
     return STATUS_OK;
 }
 
+/* A summary has no run of its own, so the first item in which its job has failed stands for it. */
+static enum status note_failed_item(struct collector *c, const struct id *round, uint64_t serial, int64_t fan_out)
+{
+    struct rows rows = rows_of(&c->view, KEY(&items_table, round, fan_out), c->err);
+    struct item_row item;
+    enum status status = STATUS_OK;
+    while (!status && !has_failed_step(c) && rows_next_borrowed(&rows, &item)) {
+        struct step_row step;
+        if (item.status != RUN_FAILED)
+            continue;
+        status = state_get_step(&c->view, &item.round, serial, &step, c->err);
+        if (!status)
+            status = note_if_failed(c, &step.execution);
+        status = or_absent(status);
+    }
+    return rows_end(&rows, status);
+}
+
 /* A cleanup also runs if its parent was skipped because of a failure further up. */
 static enum status note_cause_of(struct collector *c, uint64_t parent)
 {
     const struct id *round = run_round(c->run);
     struct step_row step;
     TRY(state_get_step(&c->view, round, parent, &step, c->err));
-    if (step.end.status == RUN_SKIPPED && step.end.culprit != 0)
-        TRY(state_get_step(&c->view, round, (uint64_t)step.end.culprit, &step, c->err));
+    const bool was_blocked = step.end.status == RUN_SKIPPED || summary_is_blocked(&step.end);
+    const uint64_t cause = was_blocked && step.end.culprit != 0 ? (uint64_t)step.end.culprit : parent;
+    TRY(state_get_step(&c->view, round, cause, &step, c->err));
 
     if (!run_status_is_failure((enum run_status)step.end.status))
         return STATUS_OK;
-    return note_if_failed(c, &step.execution);
+    return step_has_items(&step) ? note_failed_item(c, round, cause, step.fan_out) : note_if_failed(c, &step.execution);
 }
 
 static enum status find_failed_step(struct collector *c)

@@ -35,6 +35,8 @@ static void add(struct runner *runner, struct attempt *attempt)
         return;
     if (attempt->detaching != NULL && attempt->detaching->stored.size > 0)
         return; /* the node that attaches gets the result again, and then releases the work */
+    if (attempt->report.long_values.size > 0 && !attempt->are_long_values_stored)
+        return; /* the report would name a list that nobody has */
     buffer_clear(&reports->command);
     buffer_clear(&reports->row);
     report_encode(&attempt->report, 1, &reports->command);

@@ -52,7 +52,7 @@ bool reports_in_flight(const struct runner *runner)
 
 bool reports_idle(const struct runner *runner)
 {
-    return runner->reports.head == NULL && !reports_in_flight(runner);
+    return runner->reports.head == NULL && runner->reports.uploads == NULL && !reports_in_flight(runner);
 }
 
 static void enqueue(struct reports *reports, struct attempt *attempt)
@@ -151,6 +151,11 @@ static size_t bytes_of(const struct run_report *report)
            report->outputs.size + report->handle.size + report->cause.size;
 }
 
+static bool awaits_upload(const struct attempt *attempt)
+{
+    return attempt->report.long_values.size > 0 && !attempt->are_long_values_stored;
+}
+
 /* Collects the first reports of the queue that fit into one command; they stay in the queue until the cluster has
  * accepted it. */
 static uint32_t gather(struct runner *runner)
@@ -159,7 +164,7 @@ static uint32_t gather(struct runner *runner)
     struct attempt *attempt = reports->head;
     size_t bytes = COMMAND_HEADER_SIZE + sizeof(uint32_t);
     uint32_t count = 0;
-    while (attempt != NULL && count < REPORTS_PER_COMMAND) {
+    while (attempt != NULL && count < REPORTS_PER_COMMAND && !awaits_upload(attempt)) {
         bytes += bytes_of(&attempt->report);
         if (bytes > ENTRY_SIZE_MAX - COMMAND_RAISE_SIZE)
             break;
@@ -208,11 +213,60 @@ static enum status propose(struct runner *runner, uint32_t count, struct error *
     return STATUS_OK;
 }
 
-/* Removes reports from the queue that are not needed any more. */
-static void skip_gone(struct runner *runner)
+/* Removes reports from the head of the queue that are not needed any more, or that need an upload first. */
+static void skip_unready(struct runner *runner)
 {
-    while (runner->reports.head != NULL && runner->reports.head->phase == ATTEMPT_GONE)
-        attempts_reap(&runner->attempts, unqueue(&runner->reports));
+    struct reports *reports = &runner->reports;
+    while (reports->head != NULL && (reports->head->phase == ATTEMPT_GONE || awaits_upload(reports->head))) {
+        struct attempt *attempt = unqueue(reports);
+        if (attempt->phase == ATTEMPT_GONE) {
+            attempts_reap(&runner->attempts, attempt);
+            continue;
+        }
+
+        struct attempt **last = &reports->uploads;
+        while (*last != NULL)
+            last = &(*last)->next_report;
+        *last = attempt;
+        attempt->next_report = NULL;
+        attempt->report_queued = true; /* so nobody frees it */
+        attempts_wake(&runner->attempts);
+    }
+}
+
+static void on_piece(void *arg, bool has_failed)
+{
+    struct runner *runner = arg;
+    if (has_failed)
+        retry_later(runner);
+    else if (runner->stage < RUNNER_FLUSHING)
+        attempts_wake(&runner->attempts);
+}
+
+/* Puts the reports back into the queue whose long values the state has. */
+static void continue_uploads(struct runner *runner)
+{
+    struct reports *reports = &runner->reports;
+    reports->uploader.wake = on_piece;
+    reports->uploader.arg = runner;
+    while (reports->uploads != NULL) {
+        struct attempt *attempt = reports->uploads;
+        struct error err;
+        const enum status status = attempt->phase == ATTEMPT_GONE
+                                       ? STATUS_OK
+                                       : uploader_continue(&reports->uploader, runner->cluster, &attempt->report, &err);
+        if (status != STATUS_OK && status != STATUS_BUSY) {
+            reports->refused = true;
+            retry_later(runner);
+        }
+        if (status != STATUS_OK)
+            return;
+
+        reports->uploads = attempt->next_report;
+        attempt->are_long_values_stored = true;
+        attempt->report_queued = false;
+        enqueue(reports, attempt);
+    }
 }
 
 static void on_reports_due(uv_timer_t *timer)
@@ -248,11 +302,13 @@ void reports_flush(struct runner *runner)
     struct error err;
     trials_report(runner);
     claims_fill_windows(runner);
+    if (runner->cluster != NULL)
+        continue_uploads(runner);
     if (runner->cluster == NULL || reports->head == NULL || runner->reattaching.is_pending || is_too_soon(runner))
         return;
     reports->refused = reports->has_claims = false;
     for (;;) {
-        skip_gone(runner);
+        skip_unready(runner);
         uint32_t count = gather(runner);
         if (count == 0)
             return;

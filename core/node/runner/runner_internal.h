@@ -12,6 +12,7 @@
 #include "node/runner/host_outputs.h"
 #include "node/runner/job_cache.h"
 #include "node/runner/jobs_file/hooks.h"
+#include "node/runner/lists/upload.h"
 #include "node/runner/local_writer.h"
 #include "node/runner/reattach.h"
 #include "model/questions.h"
@@ -72,7 +73,9 @@ struct report_batch {
 struct reports {
     struct attempt *head, **tail; /* attempts with a report to send */
     struct attempt *trials;       /* that have ended */
-    struct map in_flight;         /* batches by number */
+    struct attempt *uploads;      /* whose reports wait for their long values, the oldest first */
+    struct uploader uploader;
+    struct map in_flight; /* batches by number */
     uint64_t last_number;
     struct run_report *items;  /* REPORTS_PER_COMMAND elements */
     struct attempt **attempts; /* REPORTS_PER_COMMAND elements */

@@ -14,11 +14,15 @@
 #include "lib/shell/command_uses.h"
 #include "model/lineage.h"
 #include "node/runner/runner_internal.h"
+#include "state/level.h"
+#include "state/policy/old_rules.h"
+#include "state/rounds/conditions.h"
 #include "state/rounds/read.h"
 #include "state/rounds/shared.h"
 #include "state/rounds/values.h"
 #include "state/runs/inputs.h"
 #include "state/sets/items.h"
+#include "state/values/list.h"
 #include "state/values/outputs.h"
 #include "state/values/params.h"
 #include "state/tables.h"
@@ -225,11 +229,55 @@ static enum status find_output(struct taking *t, const struct value_reference *r
                                uint64_t *ret_serial, struct value *ret)
 {
     const struct bytes record = t->run->extras.approval.inputs;
-    if (inputs_find_output(record, key, ret))
-        return STATUS_OK;
     const enum status status =
         state_find_referred_output(&t->view, run_round(t->run), t->run->serial, reference, ret_serial, ret, t->err);
+    if (inputs_find_output(record, key, ret))
+        return STATUS_OK;
     return status == STATUS_OK && record.size > 0 ? STATUS_NOT_FOUND : status;
+}
+
+/* Whether the job also runs after a failure of a parent. As for any other output, only such a job sees the values of
+ * failed items. A step that a person has started without these items must not take their values for results. */
+static enum status runs_after_failures(struct taking *t, bool *ret)
+{
+    struct link_walk walk;
+    link_walk_init(&walk, &t->view, &parents_table, t->run->serial, t->err);
+    while (!*ret && link_walk_next(&walk))
+        *ret = walk.on != LINK_ON_SUCCESS;
+    return link_walk_end(&walk, STATUS_OK);
+}
+
+/* Adds the output of the job `serial` under this key, with its whole text. `value` borrows from the view. */
+static enum status use_output(struct taking *t, const char *key, uint64_t serial, struct value value)
+{
+    auto_buffer struct buffer text = {.limit = LONG_VALUE_MAX};
+    struct long_value stored;
+    if (long_value_parse_stub(serial, value.text, &stored)) {
+        const enum status status = state_read_long_value(&t->view, &stored, 0, stored.size, &text, t->err);
+        if (status == STATUS_NOT_FOUND)
+            return error_set(t->err, STATUS_INVALID, "the output %s is no longer stored; repeat the job that gives it",
+                             strrchr(key, '.') + 1);
+        TRY(status);
+        value.kind = stored.is_json ? VALUE_JSON : VALUE_TEXT;
+    } else {
+        buffer_append_string(&text, value.text);
+    }
+    if (text.failed)
+        return error_no_memory(t->err);
+
+    bool is_as_stored = value.kind != VALUE_JSON;
+    if (!is_as_stored)
+        TRY(runs_after_failures(t, &is_as_stored));
+
+    auto_buffer struct buffer hidden = {.limit = 2 * (size_t)LONG_VALUE_MAX};
+    if (!is_as_stored)
+        list_hide_failures(text.data, &hidden);
+    if (hidden.failed)
+        return error_no_memory(t->err);
+
+    const struct buffer *shown = is_as_stored ? &text : &hidden;
+    values_add(&t->used, key, value.kind, shown->size > 0 ? shown->data : "");
+    return STATUS_OK;
 }
 
 static enum status take_output(struct taking *t, const struct value_reference *reference)
@@ -248,7 +296,7 @@ static enum status take_output(struct taking *t, const struct value_reference *r
         return STATUS_OK;
     const enum status status = find_output(t, reference, key, &serial, &value);
     if (status == STATUS_OK)
-        values_add(&t->used, key, value.kind, value.text);
+        return use_output(t, key, serial, value);
     if (status != STATUS_NOT_FOUND)
         return status;
     return reference->fallback.data != NULL ? STATUS_OK : say_missing(t, reference, serial);
@@ -323,11 +371,18 @@ static enum status add_lists(struct state_view *view, const struct open_run *run
     return words->failed ? error_no_memory(err) : STATUS_OK;
 }
 
-/* Finds the outputs of a command or webhook from which a step below it takes its items. */
+static bool takes_long_lists(const struct runner *runner)
+{
+    return level_has_rule(cluster_feature_level(runner->cluster), RULE_LONG_LISTS);
+}
+
+/* Finds the outputs of the job from which a step below it takes its items. They may be long. Commands and webhooks also
+ * check their form. */
 static enum status find_lists(const struct runner *runner, const struct job *job, const struct open_run *run,
                               struct buffer *words, struct error *err)
 {
-    if (job->outputs.size == 0 || !command_is_among(job->executor, " shell kubernetes http "))
+    const bool needs_lists = takes_long_lists(runner) || command_is_among(job->executor, " shell kubernetes http ");
+    if (job->outputs.size == 0 || !needs_lists)
         return STATUS_OK;
 
     struct state_view view;
@@ -347,8 +402,8 @@ static enum status encode(const struct run_values *values, enum status used, str
         run_values_encode(values, out);
     if (used == STATUS_TOO_LARGE || out->failed == STATUS_TOO_LARGE)
         return error_set(err, STATUS_TOO_LARGE,
-                         "the parameters and the outputs that the job refers to are larger than %d KiB",
-                         RUN_VALUES_MAX / 1024);
+                         "the parameters and the outputs that the job refers to are larger than %d MiB",
+                         RUN_INPUTS_BYTES_MAX >> 20);
     return used == STATUS_OK && out->failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
@@ -448,6 +503,7 @@ enum status values_take(const struct runner *runner, const struct job *job, cons
     if (status == STATUS_OK)
         status = find_lists(runner, job, run, &lists, err);
     values.lists = values_words(&lists);
+    values.takes_long_lists = takes_long_lists(runner);
     if (status == STATUS_OK)
         status = encode(&values, t.used.failed, out, err);
     buffer_deinit(&shared);

@@ -380,9 +380,14 @@ static enum status write_run(const struct writing *p)
 
     struct round_row item;
     status = find_item(p, &item);
-    if (status == STATUS_OK)
-        write_id(p->w, "parent_round", EXECUTION_ID_PREFIX, &item.parent);
-    return or_absent(status);
+    if (status)
+        return or_absent(status);
+
+    write_id(p->w, "parent_round", EXECUTION_ID_PREFIX, &item.parent);
+    struct error ignored; /* the request itself says why not */
+    if (state_check_skip(p->view, &(struct round){.id = p->part->round, .row = item}, &ignored) == STATUS_OK)
+        json_member_bool(p->w, "can_skip", true);
+    return STATUS_OK;
 }
 
 /* The job that blocks it is outside of the reader's scope. */

@@ -238,6 +238,11 @@ enum rule {
     RULE_DISABLED_BY = 10, /* a job does not record whether a person or a file without a source has disabled it */
     RULE_LATE_PARTIAL_SUCCESS = 10, /* a late success leaves the failure of its run if a named host is missing */
 
+    RULE_LONG_LISTS = 10, /* one entry creates, cancels, repeats or sums up all items of a list, at most 1,000 */
+    RULE_OUTPUTS_OF_FAILED_ITEMS = 10, /* a gathered array has only the outputs of successes */
+    RULE_RETRY_FREES_PLACE = 10,       /* a run of a set or item keeps its place while it waits for a retry */
+    RULE_PROBLEM_TALLIES = 10,         /* each change of a problem reads all problems of its job */
+
     RULE_DIFFERENT_FAILURES = 10, /* a problem reports only its first failure, and no message has an error line */
     RULE_TRUE_COUNTS = 10,        /* no message counts failed items, and a step recovers although it lacks other work */
     RULE_SILENCE_OF_WORK = 10,    /* the newest success ends a silence, even if it had nothing to do */
@@ -249,7 +254,7 @@ enum rule {
 /* A list of texts, as state/runs/restricted.h describes it. */
 #define OLD_RESTRICTED_OPTIONS "+user\0+volumes\0-nice"
 
-enum { OLD_HOSTS_MAX = 20000, OLD_HOST_TOMBSTONES_MAX = 20000, OLD_ROLLOUT_GROUPS_MAX = 30000 };
+enum { OLD_ITEMS_MAX = 1000, OLD_HOSTS_MAX = 20000, OLD_HOST_TOMBSTONES_MAX = 20000, OLD_ROLLOUT_GROUPS_MAX = 30000 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)
 {

@@ -4,6 +4,7 @@
 #include "state/problems/problems.h"
 #include "state/sets/items.h"
 #include "state/tables.h"
+#include "state/problems/tally.h"
 
 /* --- a job without a summary --- */
 
@@ -157,10 +158,10 @@ static enum status read_old_job(struct state_view *view, struct old_job *job, st
 
 /* --- walks --- */
 
-static enum status walk_rows(struct state_view *view, uint64_t serial, problem_visit visit, void *arg,
+static enum status walk_rows(struct state_view *view, const struct row_key *prefix, problem_visit visit, void *arg,
                              struct error *err)
 {
-    struct rows rows = rows_of(view, KEY(&problems_table, serial), err);
+    struct rows rows = rows_of(view, prefix, err);
     struct problem problem;
     while (rows_next(&rows, &problem) && visit(arg, &problem))
         continue;
@@ -175,7 +176,7 @@ enum status state_walk_problems(struct state_view *view, uint64_t serial, proble
     if (status)
         return status;
     if (!problem_serial_is_job(serial) || job.health.summary.problems > 0)
-        return walk_rows(view, serial, visit, arg, err);
+        return walk_rows(view, KEY(&problems_table, serial), visit, arg, err);
     status = read_old_job(view, &job, err);
     if (!status)
         offer_all(&job);
@@ -200,8 +201,18 @@ static bool find_id(void *arg, const struct problem *problem)
 enum status state_find_problem(struct state_view *view, const struct id *id, struct problem *ret, struct error *err)
 {
     struct search search = {.id = id, .ret = ret};
-    const enum status status = state_walk_problems(view, problem_id_serial(id), find_id, &search, err);
-    return status || search.is_found ? status : STATUS_NOT_FOUND;
+    const uint64_t serial = problem_id_serial(id);
+    bool has_tally = false;
+    TRY(row_exists(view, KEY(&problem_tallies_table, serial), &has_tally, err));
+
+    if (has_tally) {
+        struct problem_place place; /* a problem without values has no row */
+        TRY(row_get_or_zeros(view, KEY(&problem_ids_table, serial, id), &place, err));
+        TRY(walk_rows(view, KEY(&problems_table, serial, place.values), find_id, &search, err));
+    } else {
+        TRY(state_walk_problems(view, serial, find_id, &search, err));
+    }
+    return search.is_found ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
 /* The times may differ if a later success covers both, because a join has the time of its last parent. */

@@ -823,7 +823,7 @@ enum status resume_plan_init_part(struct resume_plan *ret, struct state_view *vi
         return error_set(err, STATUS_NO_MEMORY, "out of memory for the plan of a resume");
 
     map_init(&p.by_serial);
-    buffer_init(&p.items, ENTRY_SIZE_MAX / 2);
+    buffer_init(&p.items, ENTRY_SIZE_MAX - ENTRY_SIZE_MAX / 8);
     buffer_init(&p.item_outputs, ENTRY_SIZE_MAX / 4);
     enum status status = make_plan(&p, request);
     if (!status && seeks_later)

@@ -82,9 +82,10 @@ enum { COMMAND_FIELD_ITEM_OUTPUTS = COMMAND_FIELD_OWN + 1 };
  * A large round takes several entries. */
 void round_resume_encode(const struct round *round, const struct resume_request *request,
                          const struct resume_plan *plan, struct buffer *out);
-/* Appends the round and the steps of its plan, as the command has them for the round and for each item. */
+/* Appends the round and the steps of its plan, as the command has them for the round and for each item. From level 10
+ * on, an item without steps has those of the item before it. */
 void resume_plan_encode(const struct round *round, const struct resume_plan *plan, struct buffer *out);
-enum { RESUME_ITEM_SIZE = 8 };
+enum { RESUME_PLAN_HEAD_SIZE = sizeof(struct id) + 8 + 4 /* before its steps */, RESUME_ITEM_SIZE = 8 };
 struct resume_step resume_item_at(struct bytes items, size_t index); /* of the command: up to `is_completing` */
 
 /* --- what other repetitions share with a resume; the thread pool --- */

@@ -34,6 +34,8 @@ static const struct member_field round_fields[] = {
     ID(110, round_row, parent),          INT(111, round_row, item_index),
     INT(112, round_row, has_ended_once), INT(113, round_row, has_summaries),
     INT(120, round_row, hold),           INT(121, round_row, hold_values),
+    INT(130, round_row, is_left_out),    ID(131, round_row, plans),
+    INT(132, round_row, plans_size),
 };
 static const struct member_field step_fields[] = {
     INT(1, step_row, scheduled_ms), INT(2, step_row, origin),        INT(3, step_row, source),
@@ -128,6 +130,8 @@ enum run_status round_status(const struct round_row *row)
     const int64_t *counts = row->counts;
     if (row->active > 0)
         return RUN_RUNNING;
+    if (row->is_left_out)
+        return RUN_SKIPPED;
     if (counts[RUN_FAILED] + counts[RUN_TIMEOUT] + counts[RUN_LOST] > 0)
         return RUN_FAILED;
     if (counts[RUN_CANCELLED] > 0)

@@ -58,7 +58,8 @@ enum {
  * get one. RUN_RUNNING is not used: only the run says that. */
 enum { STEP_WAITING = RUN_STATUS_COUNT /* for parents */, STEP_NOT_PLANNED, STEP_STATUS_COUNT };
 enum round_cancel { CANCEL_NONE, CANCEL_STEPS /* only cleanups still run */, CANCEL_CLEANUPS /* level 4 */ };
-enum round_work { ROUND_WORK_NONE, ROUND_WORK_VOID, ROUND_WORK_DECIDE /* the two passes of a resume */ };
+/* The passes of a resume. ITEMS comes first, if the plans of the items take more than one entry. */
+enum round_work { ROUND_WORK_NONE, ROUND_WORK_VOID, ROUND_WORK_DECIDE, ROUND_WORK_ITEMS };
 
 struct round_row {
     int64_t active;      /* open runs, and events that the leader has not answered */
@@ -101,6 +102,10 @@ struct round_row {
     /* Level 10 (state/rounds/holds.h): */
     int64_t hold;        /* enum round_hold */
     int64_t hold_values; /* the values_key in the key of its row of round_holds_table */
+    /* Level 10 (state/sets/items.h): */
+    int64_t is_left_out; /* of an item: 1: a person has skipped it, so nobody waits for its missing work */
+    struct id plans;     /* ROUND_WORK_ITEMS: the long value that has the plans of the items */
+    int64_t plans_size;
 };
 enum round_hold { HOLD_NONE, HOLD_TO_END, HOLD_FOR_OWN_STEPS /* the pipeline has steps of other teams */ };
 

@@ -586,6 +586,7 @@ void run_enqueue(struct scheduler *s, struct run *run)
         return; /* The end of the round changes its row. */
     if (run->is_of_set && run->phase == PHASE_WAITING && run->turn_ms == 0)
         run->turn_ms = s->wall_ms;
+    sets_note_turn(run, true);
     run->roll_call = s->roll.begun;
     wait_watch(s, run);
     if (run_is_held_in_order(s, run)) {

@@ -46,6 +46,7 @@ static void forget(struct scheduler *s, const void *key)
     struct pending_event *event = map_remove(&s->events, key, sizeof(struct event_key));
     if (event == NULL)
         return;
+    lists_forget(s, &event->key);
     struct watched *job = job_event_is_message(event->kind) ? watched_find(s, event->serial) : NULL;
     *(event->earlier != NULL ? &event->earlier->later : job != NULL ? &job->first : &s->first_event) = event->later;
     *(event->later != NULL ? &event->later->earlier : job != NULL ? &job->last : &s->last_event) = event->earlier;
@@ -63,6 +64,7 @@ void events_clear(struct scheduler *s)
     map_deinit(&s->events);
     map_init(&s->events);
     mutes_deinit(&s->mutes);
+    lists_forget(s, NULL);
     s->first_event = s->last_event = NULL;
     s->events_ms = INT64_MAX;
 }
@@ -187,6 +189,24 @@ static int64_t paused_since(struct scheduler *s, uint64_t serial, int64_t now_ms
     return from_ms;
 }
 
+/* The start is answered later, once the leader has read and stored its list. False: the next turn must look again. */
+static bool propose_for_list(struct scheduler *s, struct pending_event *start, enum list_progress progress,
+                             const struct buffer *piece)
+{
+    if (progress == LIST_IS_READING)
+        s->events_ms = INT64_MIN;
+    if (progress != LIST_HAS_PIECE)
+        return progress != LIST_IS_UNREADABLE;
+
+    struct flight *flight = flight_begin(s, COMMAND_LONG_VALUE);
+    if (flight == NULL)
+        return false;
+    start->in_flight = flight_add(flight, (union flight_item){.execution = item_of(&start->key)});
+    buffer_append(&s->arena, piece->data, piece->size);
+    flight_end(s, flight);
+    return true;
+}
+
 bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_cause *cause,
                      struct pending_event *const *events, int64_t now_ms)
 {
@@ -196,8 +216,10 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
     int64_t ignored;
     auto_buffer struct buffer list = {.limit = ENTRY_SIZE_MAX};
     const bool needs_list = job->rules != NULL && job->rules->given.list_output.size > 0;
-    if (needs_list && !list_of_start(s, &events[0]->key, &list, &command.expected_version))
-        return false;
+    const enum list_progress progress =
+        needs_list ? list_of_start(s, &events[0]->key, &list, &command.expected_version) : LIST_IS_READY;
+    if (progress != LIST_IS_READY)
+        return propose_for_list(s, events[0], progress, &list);
 
     struct flight *flight = flight_begin(s, COMMAND_TRIGGER);
     if (flight == NULL)

@@ -103,6 +103,7 @@ static void item_clear_in_flight(struct scheduler *s, enum command_type type, co
         break;
     case COMMAND_TRIGGER:
     case COMMAND_FOLLOW:
+    case COMMAND_LONG_VALUE:
     case COMMAND_JOB_DELETE:
         event_clear_in_flight(s, &item->execution);
         break;

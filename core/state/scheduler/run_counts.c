@@ -17,6 +17,7 @@ static void count(struct run_counts *counts, const struct run *run, uint32_t ste
 
 void run_count(struct scheduler *s, const struct run *run, int sign)
 {
+    sets_count_run(run, sign);
     if (run->trigger == TRIGGER_NOTIFICATION)
         return;
     count(&s->counts, run, (uint32_t)sign);

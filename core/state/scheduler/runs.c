@@ -72,10 +72,7 @@ bool run_is_deferred(const struct run *run)
 
 struct run *job_oldest_run(const struct job *job)
 {
-    struct run *run = job->runs;
-    while (run != NULL && run->job_next != NULL)
-        run = run->job_next;
-    return run;
+    return job->runs != NULL ? job->runs->share->oldest : NULL;
 }
 
 bool run_shares_turn(const struct run *run, int node)
@@ -104,7 +101,8 @@ enum { START_EXPECTED_MS = 1500, START_LOOK_MS = 250 };
 
 bool job_awaits_start(const struct scheduler *s, const struct job *job)
 {
-    for (const struct run *run = job != NULL ? job->runs : NULL; run != NULL; run = run->job_next)
+    const bool has_runs = job != NULL && job->runs != NULL;
+    for (const struct run *run = has_runs ? job->runs->share->turns : NULL; run != NULL; run = run->turn_next)
         if (run->phase == PHASE_ASSIGNED && !run->pinned && !run->is_detached && !run_is_deferred(run) &&
             !run->demand->head.is_on_hosts && s->wall_ms - run->assigned_ms > START_EXPECTED_MS)
             return true;
@@ -147,6 +145,12 @@ bool run_is_delayed(struct scheduler *s, struct run *run)
     return start_ms > s->wall_ms + s->now.stamp_ahead_ms && heap_set(&s->retries, &run->retry, start_ms) == STATUS_OK;
 }
 
+/* The deletion of a job ends only so many runs of its sets or items, and leaves the others to the leader. */
+static bool is_left_by_deletion(const struct run *run)
+{
+    return run->job == NULL && run->is_of_set && run->phase == PHASE_WAITING;
+}
+
 /* Puts the run into the list for its phase; depends only on its current state. */
 void run_classify(struct scheduler *s, struct run *run)
 {
@@ -155,11 +159,13 @@ void run_classify(struct scheduler *s, struct run *run)
     heap_remove(&s->retries, &run->retry);
     rollout_follow_pause(s, run);
     wait_watch(s, run);
+    const bool is_idle = run->phase == PHASE_WAITING || run->phase == PHASE_APPROVAL || run_rests(s, run);
+    sets_note_turn(run, !is_idle || run->in_flight);
     if (run->in_flight)
         return;
     if (run->is_detached)
         detached_watch(s, run, false);
-    else if (attempt_is_over(s, run, &reason) || run_is_stranded(s, run))
+    else if (attempt_is_over(s, run, &reason) || run_is_stranded(s, run) || is_left_by_deletion(run))
         run_list_push(&s->orphans, run);
     else if (pause_recalls(s, run))
         run_list_push(&s->recalls, run);
@@ -181,10 +187,10 @@ void run_unlink(struct scheduler *s, struct run *run)
     node_vacate(s, run);
     if (run->on_full_disk)
         exempt_run_remove(s, run);
+    sets_note_turn(run, false);
     if (run->job != NULL) {
         *(run->job_previous != NULL ? &run->job_previous->job_next : &run->job->runs) = run->job_next;
-        if (run->job_next != NULL)
-            run->job_next->job_previous = run->job_previous;
+        *(run->job_next != NULL ? &run->job_next->job_previous : &run->share->oldest) = run->job_previous;
     }
 }
 
@@ -209,6 +215,8 @@ static void propose_closes(struct scheduler *s)
                 reason = REASON_APPROVAL_TIMEOUT;
             if (run->is_detached)
                 reason = REASON_NOT_ATTACHED;
+            if (is_left_by_deletion(run))
+                reason = REASON_JOB_DELETED;
             /* Sets the reason if the attempt is over; otherwise the run waits in vain. */
             (void)attempt_is_over(s, run, &reason);
             items[count++] = (struct close_attempt){.execution = run->execution,
@@ -388,7 +396,13 @@ static void enqueue_retries(struct scheduler *s, struct assigning *assigning, in
         if (run->phase == PHASE_READY && waits_for_start(s, run))
             continue;
         heap_remove(&s->retries, &run->retry);
-        run_enqueue(s, run);
+        if (run_rests(s, run)) {
+            run_list_push(&run->share->due_retries, run);
+            scheduler_attend(s, run->job);
+            s->again = true;
+        } else {
+            run_enqueue(s, run);
+        }
     }
 }
 
@@ -501,6 +515,8 @@ bool run_is_blocked(const struct run *run)
         return true;
     if (job == NULL || !is_busy(job, node))
         return false;
+    if (run->share->resting > 0 && sets_decide_turns(job))
+        return false; /* sets_attend has counted the places without these runs */
 
     const bool has_sets = job->rules != NULL && !job->deleted && job_runs_sets(&job->rules->given);
     const bool may_pass_held = has_sets && run_is_asked_for(run) && job_rules_have_calendars(&job->rules->given);
@@ -553,9 +569,10 @@ static void attend_jobs(struct scheduler *s)
         next = job->attention_next;
         job->in_attention = false;
         job->attention_next = NULL;
+        sets_attend_retries(s, job);
         if (job->waiting == 0 || job->in_flight)
             continue;
-        if (job->rules != NULL && job_runs_sets(&job->rules->given))
+        if (sets_decide_turns(job))
             sets_attend(s, job);
         else
             attend_each_node(s, job);

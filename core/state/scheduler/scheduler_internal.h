@@ -18,6 +18,8 @@
 
 struct run;
 
+enum { LISTS_READ_MAX = 2 }; /* at once; each can take 10 MiB */
+
 /* A doubly linked list of runs; a run is in at most one such list. */
 struct run_list {
     struct run *head, *tail;
@@ -65,6 +67,12 @@ struct job_share {
     uint32_t places[COMMAND_NODES_MAX];
     struct run_queue *queues;
     struct run_counts counts;
+    /* sets.c, so that a turn does not cost a walk through 10,000 runs that wait: */
+    struct run *oldest;                  /* the last one of job.runs */
+    struct run *turns;                   /* linked by turn_next: all runs that have a turn, and some that had one */
+    struct run_list due_retries;         /* runs of sets whose retry waits for a place */
+    uint32_t runs, runs_of_sets;         /* open ones */
+    uint32_t resting;                    /* runs of sets in PHASE_BACKOFF */
     int64_t held_from_ms, held_until_ms; /* by nodes/late_order.c; 0: never */
 };
 
@@ -226,9 +234,10 @@ struct run {
     int64_t scheduled_ms;
     struct job *job; /* NULL: deleted */
     struct run *job_next, *job_previous;
-    struct run *newer, *older;   /* of all open runs */
-    struct run *next, *previous; /* in its list */
-    struct run *exempt_next;     /* in scheduler.exempt_runs */
+    struct run *newer, *older;          /* of all open runs */
+    struct run *next, *previous;        /* in its list */
+    struct run *turn_next, **turn_link; /* in job_share.turns; `turn_link` NULL: it is not there */
+    struct run *exempt_next;            /* in scheduler.exempt_runs */
     struct run_list *list;
     /* The executor of the job version with which the run was created, and the job's current placement, or the run's
      * own node. */
@@ -527,6 +536,7 @@ struct scheduler {
     struct mutes mutes; /* messages/withhold.c */
     bool are_mutes_stale;
     struct pending_event *first_event, *last_event; /* those that are no messages, by key */
+    struct list_reading *lists[LISTS_READ_MAX];     /* items/lists.c */
     int64_t events_ms;                              /* when the oldest message is due; INT64_MAX: none waits */
     struct heap warnings, silences;
     struct heap hour_reviews; /* calendars/hours.c */
@@ -882,7 +892,12 @@ void runs_propose(struct scheduler *s, int64_t now_ms);
 /* sets.c */
 bool job_has_sets(const struct job *job);         /* accepts NULL */
 bool run_is_held_by_hours(const struct run *run); /* and nothing of it is running */
+bool sets_decide_turns(const struct job *job);    /* whether sets_attend stands in for the rules of other jobs */
 void sets_attend(struct scheduler *s, struct job *job);
+void sets_attend_retries(struct scheduler *s, struct job *job); /* the part of that for job_share.due_retries */
+void sets_count_run(const struct run *run, int sign);           /* for run_count */
+void sets_note_turn(struct run *run, bool may_have_turn);
+bool run_rests(const struct scheduler *s, const struct run *run); /* it has no place until its retry gets one */
 
 /* detached.c */
 void detached_follow(struct scheduler *s, struct run *run, const struct open_run *row);

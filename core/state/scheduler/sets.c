@@ -1,8 +1,12 @@
-/* Gives the waiting runs of a job with `each` their turn, oldest first: one run of each set, unless the job has
- * `allow`, and max_concurrent in all. Under `placement: all` both limits count for each node. A person's run
- * does not wait for runs that excluded hours hold. */
+/* Gives the waiting runs of sets and items their turn, oldest first: one run of each set, unless the job has `allow`,
+ * and max_concurrent in all. Under `placement: all` both limits count for each node. A person's run does not wait for
+ * runs that excluded hours hold.
+ *
+ * A run that waits for a retry rests: it keeps its set busy, but gives its place to another set. Once the retry is due,
+ * it gets the next free place. */
 #include <stdlib.h>
 
+#include "state/policy/old_rules.h"
 #include "state/scheduler/scheduler_internal.h"
 
 struct turns {
@@ -14,6 +18,53 @@ struct turns {
 bool job_has_sets(const struct job *job)
 {
     return job != NULL && job->rules != NULL && job->rules->given.set_count > 0;
+}
+
+bool sets_decide_turns(const struct job *job)
+{
+    if (job->rules == NULL || job->runs == NULL)
+        return false;
+
+    /* The steps after a job with `each` have the runs of its sets or items. */
+    const struct job_share *share = job->runs->share;
+    const bool has_only_sets = share->runs_of_sets == share->runs && job->concurrency != CONCURRENCY_REPLACE;
+    return job_runs_sets(&job->rules->given) || (has_only_sets && !job->rules->given.on_all_hosts);
+}
+
+/* --- the runs that have a turn --- */
+
+void sets_count_run(const struct run *run, int sign)
+{
+    struct job_share *share = run->share;
+    share->runs += (uint32_t)sign;
+    share->runs_of_sets += run->is_of_set ? (uint32_t)sign : 0;
+    share->resting += run->is_of_set && run->phase == PHASE_BACKOFF ? (uint32_t)sign : 0;
+}
+
+bool run_rests(const struct scheduler *s, const struct run *run)
+{
+    const bool awaits_retry = run->is_of_set && run->phase == PHASE_BACKOFF && run->job != NULL;
+    return awaits_retry && level_has_rule(s->now.feature_level, RULE_RETRY_FREES_PLACE);
+}
+
+void sets_note_turn(struct run *run, bool may_have_turn)
+{
+    if (may_have_turn == (run->turn_link != NULL))
+        return;
+
+    if (may_have_turn) {
+        run->turn_link = &run->share->turns;
+        run->turn_next = *run->turn_link;
+        *run->turn_link = run;
+        if (run->turn_next != NULL)
+            run->turn_next->turn_link = &run->turn_next;
+        return;
+    }
+
+    *run->turn_link = run->turn_next;
+    if (run->turn_next != NULL)
+        run->turn_next->turn_link = run->turn_link;
+    run->turn_link = NULL;
 }
 
 static int home_of(const struct run *run)
@@ -42,15 +93,30 @@ static bool has_place(const struct turns *turns, const struct run *run)
     return (home_of(run) >= 0 ? turns->on_node[home_of(run)] + turns->anywhere : turns->count) < run->job->places;
 }
 
+static bool is_of_same_set(const struct run *other, const struct run *run)
+{
+    return other->values == run->values && other->trigger != TRIGGER_CALL && run_shares_turn(other, home_of(run));
+}
+
 /* On all hosts, each host applies `concurrency`. */
 static bool is_set_busy(const struct turns *turns, const struct run *run)
 {
     if (run->job->concurrency == CONCURRENCY_ALLOW || run->job->rules->given.on_all_hosts)
         return false;
     for (uint32_t i = 0; i < turns->count; i++)
-        if (turns->runs[i]->values == run->values && turns->runs[i]->trigger != TRIGGER_CALL &&
-            run_shares_turn(turns->runs[i], home_of(run)))
+        if (is_of_same_set(turns->runs[i], run))
             return true;
+
+    /* A run that rests has had its turn, so it is usually among the older ones. */
+    uint32_t left = run->share->resting;
+    for (const struct run *other = run->share->oldest; other != NULL && left > 0; other = other->job_previous) {
+        if (!other->is_of_set || other->phase != PHASE_BACKOFF)
+            continue;
+        left--;
+        const bool is_passed = run_is_asked_for(run) && run_is_held_by_hours(other);
+        if (is_of_same_set(other, run) && !is_passed)
+            return true;
+    }
     return false;
 }
 
@@ -60,38 +126,72 @@ static bool is_held_like(const struct run *run, const struct run *held)
     return held != NULL && held->scheduled_ms == run->scheduled_ms && held->trigger == run->trigger;
 }
 
-void sets_attend(struct scheduler *s, struct job *job)
-{
-    struct run *oldest = NULL, *held = NULL;
-    uint32_t count = 0;
-    for (struct run *run = job->runs; run != NULL; run = run->job_next, count++)
-        oldest = run;
+/* The runs that have a turn, with and without those that excluded hours hold. Free `all.runs`. */
+struct places {
+    struct turns all, unheld;
+};
 
-    const struct run **lists = must_have(calloc(2 * (size_t)count + 1, sizeof *lists));
-    struct turns all = {.runs = lists}, unheld = {.runs = lists + count};
-    for (const struct run *run = job->runs; run != NULL; run = run->job_next) {
+static struct places count_places(const struct job *job)
+{
+    const struct job_share *share = job->runs->share;
+    const size_t capacity = share->runs + 1;
+    const struct run **lists = must_have(malloc(2 * capacity * sizeof *lists));
+    struct places places = {.all = {.runs = lists}, .unheld = {.runs = lists + capacity}};
+    for (const struct run *run = share->turns; run != NULL; run = run->turn_next) {
         if (run->phase == PHASE_APPROVAL || is_in_line(run))
             continue;
-        add_turn(&all, run);
+        add_turn(&places.all, run);
         if (!run_is_held_by_hours(run))
-            add_turn(&unheld, run);
+            add_turn(&places.unheld, run);
     }
+    return places;
+}
 
-    for (struct run *run = oldest; run != NULL && unheld.anywhere < job->places; run = run->job_previous) {
-        const struct turns *turns = run_is_asked_for(run) ? &unheld : &all;
+static void give_turn(struct scheduler *s, struct places *places, struct run *run)
+{
+    add_turn(&places->all, run);
+    add_turn(&places->unheld, run);
+    run_enqueue(s, run);
+}
+
+void sets_attend_retries(struct scheduler *s, struct job *job)
+{
+    if (job->runs == NULL || job->runs->share->due_retries.count == 0)
+        return;
+
+    struct places places = count_places(job);
+    struct run *next = job->runs->share->due_retries.head;
+    for (struct run *run = next; run != NULL && places.unheld.anywhere < job->places; run = next) {
+        next = run->next;
+        if (!has_place(run_is_asked_for(run) ? &places.unheld : &places.all, run))
+            continue;
+        run_list_remove(run);
+        give_turn(s, &places, run);
+    }
+    free(places.all.runs);
+}
+
+void sets_attend(struct scheduler *s, struct job *job)
+{
+    struct places places = count_places(job);
+    struct run *held = NULL;
+    for (struct run *run = job_oldest_run(job); run != NULL && places.unheld.anywhere < job->places;
+         run = run->job_previous) {
+        const struct turns *turns = run_is_asked_for(run) ? &places.unheld : &places.all;
         if (run->is_held_by_round)
             continue;
         if (!is_in_line(run) || !has_place(turns, run) || is_held_like(run, held) || is_set_busy(turns, run))
             continue;
-        if (run_is_paused(s, run) || run_is_delayed(s, run)) {
-            held = run;
+        if (!run_is_paused(s, run) && !run_is_delayed(s, run)) {
+            give_turn(s, &places, run);
             continue;
         }
-        add_turn(&all, run);
-        add_turn(&unheld, run);
-        run_enqueue(s, run);
+
+        held = run;
+        if (!job_runs_sets(&job->rules->given) && run->expiry.position == 0) /* as for any step */
+            expiry_watch(s, run);
     }
-    free(lists);
+    free(places.all.runs);
     if (held != NULL)
         scheduler_attend(s, job); /* the next change checks the job again */
 }

@@ -12,7 +12,9 @@ struct planning {
     struct item_plans *plans;
     struct state_view *view;
     struct error *err;
-    uint32_t planned; /* items so far */
+    uint32_t planned;            /* items so far */
+    bool may_abridge;            /* the feature level lets a plan stand for the next ones */
+    size_t steps_at, steps_size; /* in `out`: the steps of the newest plan that has them */
 
     /* The jobs of the list that the request names: */
     uint64_t from[ITEM_JOBS_MAX], marked[ITEM_JOBS_MAX];
@@ -37,11 +39,6 @@ static enum status read_request(struct planning *p)
         p->marked[p->marked_count++] = mark->serial;
     }
     return STATUS_OK;
-}
-
-static bool step_lacks_work(const struct step_row *step)
-{
-    return step_has_result(step) && step_status(step) != RUN_SUCCESS && step_status(step) != STEP_NOT_PLANNED;
 }
 
 /* Marks the unfinished steps of the item whose jobs an edit has moved behind a gather. The parent does their work. */
@@ -168,6 +165,26 @@ static void add_to_sums(struct item_plans *plans, const struct resume_plan *plan
     }
 }
 
+/* Appends the plan, without its steps if they are those of the item before it. So the plans of all items fit one entry.
+ */
+static void encode_plan(struct planning *p, const struct round *item, const struct resume_plan *plan)
+{
+    struct buffer *out = p->plans->out;
+    const size_t at = out->size + RESUME_PLAN_HEAD_SIZE;
+    resume_plan_encode(item, plan, out);
+    if (out->failed || !p->may_abridge)
+        return;
+
+    const size_t size = out->size - at;
+    if (size == p->steps_size && memcmp(out->data + at, out->data + p->steps_at, size) == 0) {
+        store_le32(out->data + at - sizeof(uint32_t), 0);
+        out->size = at;
+    } else {
+        p->steps_at = at;
+        p->steps_size = size;
+    }
+}
+
 static enum status plan_steps(struct planning *p, const struct id *id, const struct late_steps *late)
 {
     struct resume_mark marks[ITEM_JOBS_MAX];
@@ -181,7 +198,7 @@ static enum status plan_steps(struct planning *p, const struct id *id, const str
     TRY(state_get_round(p->view, id, &item.row, p->err));
     TRY(resume_plan_init_part(&plan, p->view, &item, &request, p->planned < LATER_SEARCHES_MAX, p->err));
     p->planned++;
-    resume_plan_encode(&item, &plan, p->plans->out);
+    encode_plan(p, &item, &plan);
     buffer_append(p->plans->outputs, late->outputs.data, late->outputs.size);
     add_to_sums(p->plans, &plan, late);
     resume_plan_deinit(&plan);
@@ -203,6 +220,9 @@ static enum status plan_item(struct planning *p, const struct id *id)
 /* Plans the item if the request concerns it. An item that cannot be repeated stops only a request for all items. */
 static enum status consider_item(struct planning *p, const struct item_row *item)
 {
+    if (item->is_left_out)
+        return STATUS_OK; /* Only a retry of its own round takes it back. */
+
     const bool takes_all = p->from_count > 0 && p->plans->request->all_items;
     const bool lacks_work = item->status != RUN_SUCCESS && item->status != RUN_RUNNING;
     const bool may_lack_work = item->status == RUN_RUNNING || p->plans->has_added_job;
@@ -224,8 +244,14 @@ enum status item_plans_make(struct item_plans *plans, struct state_view *view, s
     if (plans->request->from_count > 0 && p.from_count + p.marked_count == 0)
         return STATUS_OK;
 
+    uint32_t level = 0;
+    TRY(state_get_feature_level(view, &level, err));
+    p.may_abridge = level >= LEVEL_OWED_WORK;
+
     struct fan_out_row fan_out;
     TRY(row_get(view, KEY(&fan_outs_table, plans->parent, plans->jobs.serials[0]), &fan_out, err));
+    if (fan_out.rest.list_size > 0)
+        return error_set(err, STATUS_CONFLICT, "the round is still creating its items; try again in a moment");
 
     struct rows rows = rows_of(view, KEY(&items_table, plans->parent, plans->jobs.serials[0]), err);
     struct item_row item;

@@ -3,9 +3,11 @@
 #include <stdio.h>
 
 #include "lib/base/value_reference.h"
+#include "state/command_decode.h"
 #include "state/problems/identity.h"
 #include "state/rounds/correction.h"
 #include "state/rows/members.h"
+#include "state/rows/record_internal.h"
 #include "state/state_internal.h"
 
 /* --- jobs --- */
@@ -232,6 +234,40 @@ enum status state_step_gathers(struct state_view *view, const struct id *round, 
     return rows_end(&rows, status);
 }
 
+/* Whether the newest round of this problem is an item of the list, and lacks work that a problem lists. */
+static enum status check_item_of(struct state_view *view, const struct id *parent, int64_t fan_out,
+                                 const struct problem *problem, bool *ret, struct error *err)
+{
+    struct round round = {.id = id_is_zero(&problem->failed.round) ? problem->missed.round : problem->failed.round};
+    TRY(state_get_round(view, &round.id, &round.row, err));
+    if (id_compare(&round.row.parent, parent) != 0 || round.row.first != fan_out)
+        return STATUS_OK;
+
+    struct item_row item;
+    TRY(state_find_item(view, &round, &item, err));
+    return item.status != RUN_SUCCESS ? item_has_problem(view, &item.round, ret, err) : STATUS_OK;
+}
+
+/* Looks for such an item from the side of the problems. A walk through the list would pass more and more items while a
+ * person dismisses their problems one by one. *ret false proves nothing. */
+static enum status probe_problems(struct state_view *view, const struct id *parent, int64_t fan_out, bool *ret,
+                                  struct error *err)
+{
+    enum { PROBES_MAX = 8 }; /* for each job */
+    struct item_jobs jobs;
+    TRY(state_list_item_jobs(view, (uint64_t)fan_out, &jobs, err));
+
+    for (uint32_t i = 0; i < jobs.count && !*ret; i++) {
+        struct rows rows = rows_of(view, KEY(&problems_table, jobs.serials[i]), err);
+        struct problem problem;
+        enum status status = STATUS_OK;
+        for (int probes = 0; !status && !*ret && probes < PROBES_MAX && rows_next(&rows, &problem); probes++)
+            status = or_absent(check_item_of(view, parent, fan_out, &problem, ret, err));
+        TRY(rows_end(&rows, status));
+    }
+    return STATUS_OK;
+}
+
 enum status state_items_have_problem(struct state_view *view, const struct id *round, uint64_t serial, bool *ret,
                                      struct error *err)
 {
@@ -240,6 +276,7 @@ enum status state_items_have_problem(struct state_view *view, const struct id *r
     *ret = summary.summary == SUMMARY_OPEN; /* a repetition may still succeed */
     if (summary.summary != SUMMARY_OF_ITEMS)
         return STATUS_OK;
+    TRY(probe_problems(view, round, summary.fan_out, ret, err));
 
     struct rows rows = rows_of(view, KEY(&items_table, round, summary.fan_out), err);
     struct item_row item;
@@ -346,6 +383,28 @@ enum status state_find_broken_item(struct state_view *view, uint64_t serial, str
     return STATUS_OK;
 }
 
+enum status state_complete_broken_item(struct state_view *view, uint64_t serial, struct bytes params,
+                                       struct buffer *ret, struct error *err)
+{
+    uint64_t fan_out = 0;
+    struct job_tally tally;
+    TRY(state_find_fan_out(view, serial, &fan_out, err));
+    TRY(row_get_or_zeros(view, KEY(&tallies_table, fan_out), &tally, err));
+
+    struct rows rows = rows_of(view, KEY(&items_table, &tally.newest_list, fan_out), err);
+    struct item_row item;
+    uint32_t count = 0;
+    while (count < 2 && rows_next_borrowed(&rows, &item))
+        if (values_include(item.values, params) && count++ == 0)
+            buffer_append(ret, item.values.data, item.values.size);
+    TRY(rows_end(&rows, STATUS_OK));
+    if (ret->failed)
+        return error_no_memory(err);
+
+    struct id ignored;
+    return count == 1 ? state_find_broken_item(view, serial, buffer_bytes(ret), &ignored, err) : STATUS_NOT_FOUND;
+}
+
 enum status state_has_newest_list(struct state_view *view, const struct id *round, bool *ret, struct error *err)
 {
     struct rows rows = rows_of(view, KEY(&fan_outs_table, round), err);
@@ -359,6 +418,48 @@ enum status state_has_newest_list(struct state_view *view, const struct id *roun
     return rows_end(&rows, status);
 }
 
+/* --- skipping --- */
+
+enum status state_check_skip(struct state_view *view, const struct round *item, struct error *err)
+{
+    if (!round_is_item(&item->row))
+        return error_set(err, STATUS_INVALID, "the round is no item of a list; choose an item by its id or parameters");
+
+    char id[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &item->id, id);
+    if (item->row.active > 0)
+        return error_set(err, STATUS_CONFLICT, "the item is still open; to end it first: chronosctl round cancel %s",
+                         id);
+    if (item->row.is_left_out)
+        return error_set(err, STATUS_CONFLICT, "the item is already skipped");
+    if (round_status(&item->row) == RUN_SUCCESS)
+        return error_set(err, STATUS_CONFLICT, "the item has succeeded, so there is nothing to skip");
+
+    bool is_replaced = false;
+    TRY(state_item_is_replaced(view, item, &is_replaced, err));
+    if (is_replaced)
+        return error_set(err, STATUS_CONFLICT, "the list of this item was replaced");
+
+    bool is_busy = false;
+    uint64_t gather = 0;
+    struct id in_front;
+    TRY(state_parent_is_busy(view, item, &is_busy, &gather, err));
+    TRY(state_find_round_in_front(view, item, &in_front, err));
+    if (is_busy)
+        return error_set(err, STATUS_CONFLICT, "the round of all items is still open; wait until it has ended");
+    if (!id_is_zero(&in_front))
+        return error_set(err, STATUS_CONFLICT, "another round of the pipeline is open; wait until it has ended");
+    return STATUS_OK;
+}
+
+void item_skip_encode(const struct id *item, const char *comment, struct buffer *out)
+{
+    put_tagged_header(out, COMMAND_ITEM_SKIP);
+    put_id(out, item);
+    put_string(out, comment);
+    fields_end(out, fields_begin(out));
+}
+
 /* --- tables. Tags are on disk: append only --- */
 
 static const struct member_field fan_out_fields[] = {
@@ -368,9 +469,34 @@ static const struct member_field fan_out_fields[] = {
     INT(13, fan_out_row, counts[RUN_FAILED]),
     INT(15, fan_out_row, counts[RUN_CANCELLED]),
     INT(17, fan_out_row, counts[RUN_SKIPPED]),
+    INT(20, fan_out_row, changes),
+    INT(21, fan_out_row, deleted),
+    INT(22, fan_out_row, cancel),
+    INT(23, fan_out_row, cancel_below),
+    ID(30, fan_out_row, rest.list),
+    INT(31, fan_out_row, rest.list_size),
+    INT(32, fan_out_row, rest.offset),
+    INT(33, fan_out_row, rest.index),
+    ID(34, fan_out_row, rest.first_round),
+    BYTES(35, fan_out_row, rest.parents),
+    INT(36, fan_out_row, rest.reason),
+    INT(37, fan_out_row, rest.waits_for_pause),
+    INT(38, fan_out_row, rest.is_owed),
 };
 static const struct member_field item_fields[] = {ID(1, item_row, round), INT(2, item_row, status),
-                                                  BYTES(3, item_row, values)};
+                                                  BYTES(3, item_row, values), INT(4, item_row, is_left_out)};
+static const struct member_field deleted_fields[] = {
+    INT(12, deleted_items, counts[RUN_SUCCESS]),      INT(13, deleted_items, counts[RUN_FAILED]),
+    INT(14, deleted_items, counts[RUN_TIMEOUT]),      INT(15, deleted_items, counts[RUN_CANCELLED]),
+    INT(16, deleted_items, counts[RUN_LOST]),         INT(17, deleted_items, counts[RUN_SKIPPED]),
+    INT(19, deleted_items, counts[STEP_NOT_PLANNED]),
+};
+
+static bool fan_out_is_possible(const void *row)
+{
+    const struct unmade_items *rest = &((const struct fan_out_row *)row)->rest;
+    return rest->offset >= 0 && rest->offset <= rest->list_size && rest->reason >= 0 && rest->reason < REASON_COUNT;
+}
 
 static bool item_is_possible(const void *row)
 {
@@ -383,6 +509,8 @@ const struct row_table fan_outs_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(202), KEY_ID, KEY_U64},
     ROW_FIELDS(fan_out_row, fan_out_fields),
+    .owns_bytes = true,
+    .is_possible = fan_out_is_possible,
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
@@ -396,4 +524,23 @@ const struct row_table items_table = {
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "ITEMS_MAX for each list; the round of the item", &rounds_table},
     .is_possible = item_is_possible,
     .needs = {&fan_outs_table, {0, 1}, "its list is not there"},
+};
+
+/* The row: the numbers of struct sum_progress (apply/sums.h), each as i64. */
+const struct row_table sums_table = {
+    .name = "sums",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(153), KEY_ID, KEY_U64},
+    ROW_TEXT,
+    .limit = {LIMIT_OWNER, "its list", &fan_outs_table},
+    .needs = {&fan_outs_table, {0, 1}, "its list is not there"},
+};
+
+const struct row_table deleted_items_table = {
+    .name = "deleted_items",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(154), KEY_ID, KEY_U64},
+    ROW_FIELDS(deleted_items, deleted_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
+    .needs = {&rounds_table, {0}, "its round is not there"},
 };

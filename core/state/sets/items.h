@@ -5,21 +5,31 @@
  * only in these rounds. In the parent round each of them has a summary: a step that never runs, is open while its
  * items are, and then has their result and their outputs. Only summaries start a gathering job.
  *
- *   fan_outs_table  parent round, job with `each`: the counts of its present list
- *   items_table     the same, index in the list: the item, until retention deletes its round
+ *   fan_outs_table       parent round, job with `each`: the counts of its present list, and the work that is left
+ *   items_table          the same, index in the list: the item, until retention deletes its round
+ *   sums_table           the same: how far the items are added up for one summary, if that takes several entries
+ *   deleted_items_table  parent round, job of a summary: the counts of the items that retention has deleted
+ *
+ * From level 10 on, one entry creates, cancels, repeats or adds up at most ITEMS_PER_ENTRY items.
  *
  * Each item counts among the `runs` of its parent, so the parent's rows outlast it. */
 #ifndef CHRONOS_STATE_SETS_ITEMS_H
 #define CHRONOS_STATE_SETS_ITEMS_H
 
 #include "state/rounds/read.h"
+#include "state/sets/long_values.h"
 #include "state/sets/sets.h"
 
 enum {
-    ITEMS_MAX = JOB_SETS_MAX,
+    ITEMS_MAX = 10000, /* of a list from an output; a list in a job has at most JOB_SETS_MAX */
+    ITEMS_PER_ENTRY = 250,
+    ITEM_NAME_SIZE = 200,                /* of its description in a message */
+    ITEM_BYTES_PER_ENTRY = 1 << 20,      /* of their parameters or outputs; the last item may exceed it */
+    ITEMS_BYTES_MAX = 16 << 20,          /* the parameters of all items, with those that they inherit */
     ITEM_JOBS_MAX = 20,                  /* that run for each item of one list, with the job that has `each` */
-    GATHERED_BYTES_MAX = 128 * 1024,     /* an array stays below this */
-    ALL_GATHERED_BYTES_MAX = 512 * 1024, /* the arrays of one job together */
+    GATHERED_BYTES_MAX = 128 * 1024,     /* from this size on, an array is a long value */
+    ALL_GATHERED_BYTES_MAX = 512 * 1024, /* likewise beyond this size of the arrays of one job together */
+    ALL_LONG_ARRAYS_MAX = 64 << 20,      /* of one job together; each has at most LONG_VALUE_MAX */
 };
 
 /* --- jobs, as they are now --- */
@@ -55,14 +65,44 @@ must_use enum status state_output_is_optional(struct state_view *view, const str
 
 struct fan_out_row {
     int64_t total;
-    int64_t counts[RUN_STATUS_COUNT]; /* of the items, by round_status; RUN_RUNNING: the open ones */
+    int64_t counts[RUN_STATUS_COUNT]; /* of the items, by round_status; RUN_RUNNING: the open ones, and those to come */
+    /* Level 10: */
+    int64_t changes;              /* of the status of an item; they outdate a row of sums_table */
+    int64_t deleted;              /* items that retention has deleted */
+    int64_t cancel, cancel_below; /* enum round_cancel, which the items below this index are still to get */
+    /* The items that are still to be created; all zero once there is none. */
+    struct unmade_items {
+        struct id list; /* the long value that has all items, as job_rules.sets */
+        int64_t list_size, offset, index;
+        struct id first_round; /* see set_run_id */
+        /* Of the start that the list has answered: */
+        struct bytes parents;
+        int64_t reason, waits_for_pause, is_owed;
+    } rest;
+};
+
+struct deleted_items {
+    int64_t counts[STEP_STATUS_COUNT]; /* by item_step_status */
 };
 
 struct item_row {
     struct id round;
     int64_t status;      /* round_status */
     struct bytes values; /* only those of the list (state/rounds/values.h) */
+    int64_t is_left_out; /* as in round_row */
 };
+
+/* Whether the step has ended without the work that it was to do. */
+static inline bool step_lacks_work(const struct step_row *step)
+{
+    return step_has_result(step) && step_status(step) != RUN_SUCCESS && step_status(step) != STEP_NOT_PLANNED;
+}
+
+/* Returns how a step of an item counts for its summary, as step_status does. */
+static inline int item_step_status(const struct item_row *item, const struct step_row *step)
+{
+    return item->is_left_out && step_lacks_work(step) ? RUN_SKIPPED : step_status(step);
+}
 
 static inline bool round_is_item(const struct round_row *round)
 {
@@ -141,13 +181,30 @@ must_use enum status state_parent_is_busy(struct state_view *view, const struct 
 must_use enum status state_find_broken_item(struct state_view *view, uint64_t serial, struct bytes params,
                                             struct id *ret, struct error *err);
 
+/* Appends all values of the only such item that has these parameters, which may be fewer. NOT_FOUND: none or several
+ * have them. `params` must not borrow from the view. */
+must_use enum status state_complete_broken_item(struct state_view *view, uint64_t serial, struct bytes params,
+                                                struct buffer *ret, struct error *err);
+
 /* Whether the round has the newest list of one of its jobs. */
 must_use enum status state_has_newest_list(struct state_view *view, const struct id *round, bool *ret,
                                            struct error *err);
 
+/* Whether a person can skip the item now. CONFLICT says why not; INVALID: the round is no item. */
+must_use enum status state_check_skip(struct state_view *view, const struct round *item, struct error *err);
+
+/* ITEM_SKIP, level 10: leaves the item out, and dismisses its problems. apply_result.id is its round. NOT_FOUND;
+ * STALE: state_check_skip refuses it. */
+enum { SKIP_COMMENT_MAX = 1000 }; /* bytes */
+void item_skip_encode(const struct id *item, const char *comment, struct buffer *out);
+
 /* --- the list in a TRIGGER that answers the START of a step with `list_output` --- */
 
-enum { COMMAND_FIELD_LIST = 80 /* a byte with an enum list_verdict, and then the sets or the text */ };
-enum list_verdict { LIST_VALID, LIST_REFUSED /* also if the step needs no list */ };
+enum { COMMAND_FIELD_LIST = 80 /* a byte with an enum list_verdict, and then what that says */ };
+enum list_verdict {
+    LIST_VALID,   /* the sets, at most JOB_DOCUMENT_MAX bytes */
+    LIST_REFUSED, /* a text; also if the step needs no list */
+    LIST_STORED,  /* level 10: the id and the u32 size of a long value of the step's job, which has the sets */
+};
 
 #endif

@@ -10,14 +10,78 @@
 
 #define BLANKS " \t\r\n"
 
-struct reading {
-    const struct params *params;
-    bool is_literal;
-    struct buffer *sets;
-    struct error *err;
-    uint32_t count;
-    uint64_t works[ITEMS_MAX]; /* values_key of each item, without the values that equal their defaults */
+enum { WORK_SLOTS = 16384, FIELDS_NAMED_MAX = 3 };
+static_assert((int)WORK_SLOTS > (int)ITEMS_MAX, "the table has a free slot");
+
+struct list_work {
+    uint64_t key;    /* values_key of an item, without the values that equal their defaults */
+    uint32_t number; /* of that item, from 1; 0: the slot is free */
 };
+
+/* --- the texts of the items --- */
+
+static const char *skip_blanks(const char *at)
+{
+    return at + strspn(at, BLANKS);
+}
+
+/* Returns the comma or bracket after the JSON value at `at`, or the end of the text. The parser checks the value. */
+static const char *find_end_of_value(const char *at)
+{
+    for (size_t depth = 0; *at != '\0'; at++) {
+        const bool closes = *at == ']' || *at == '}';
+        if (depth == 0 && (closes || *at == ','))
+            break;
+        depth += *at == '[' || *at == '{';
+        depth -= closes;
+        if (*at != '"')
+            continue;
+
+        for (at++; *at != '"'; at += at[0] == '\\' && at[1] != '\0' ? 2 : 1)
+            if (*at == '\0')
+                return at;
+    }
+    return at;
+}
+
+static void end_array(struct list_cursor *cursor, const char *end)
+{
+    cursor->at = NULL;
+    cursor->is_broken = *end != ']' || *skip_blanks(end + 1) != '\0';
+}
+
+struct list_cursor list_cursor_of(const char *text)
+{
+    struct list_cursor cursor = {.at = skip_blanks(string_without_mark(text))};
+    cursor.is_array = *cursor.at == '[';
+    if (!cursor.is_array)
+        return cursor;
+
+    cursor.at = skip_blanks(cursor.at + 1);
+    if (*cursor.at == ']')
+        end_array(&cursor, cursor.at);
+    return cursor;
+}
+
+bool list_next(struct list_cursor *cursor, struct bytes *ret)
+{
+    if (cursor->at == NULL)
+        return false;
+
+    const char *begin = skip_blanks(cursor->at);
+    const char *end = cursor->is_array ? find_end_of_value(begin) : begin + strcspn(begin, "\n");
+    if (cursor->is_array && *end != ',')
+        end_array(cursor, end);
+    else
+        cursor->at = *end != '\0' ? end + 1 : NULL;
+
+    while (end > begin && strchr(BLANKS, end[-1]) != NULL)
+        end--;
+    *ret = (struct bytes){begin, (size_t)(end - begin)};
+    return cursor->is_array ? !cursor->is_broken : ret->size > 0;
+}
+
+/* --- the values of an item --- */
 
 /* NULL: no parameter is the obvious one. */
 static const char *find_sole_param(const struct params *params)
@@ -65,13 +129,13 @@ static const char *find_respelled(const struct params *params, const cJSON *item
 }
 
 /* Fills the empty object `given` with the item's value for each parameter. */
-static enum status find_given(const struct reading *r, const cJSON *item, cJSON *given)
+static enum status find_given(const struct list_reader *r, const cJSON *item, cJSON *given, struct error *err)
 {
     if (!cJSON_IsObject(item)) {
         const char *name = find_sole_param(r->params);
         if (name == NULL)
-            return error_set(r->err, STATUS_INVALID, "must be an object, because the job has several parameters");
-        return add_member(given, name, item, r->err);
+            return error_set(err, STATUS_INVALID, "must be an object, because the job has several parameters");
+        return add_member(given, name, item, err);
     }
 
     for (const cJSON *member = item->child; member != NULL; member = member->next) {
@@ -79,7 +143,7 @@ static enum status find_given(const struct reading *r, const cJSON *item, cJSON 
         if (!r->is_literal && !params_declare(r->params, name))
             name = find_respelled(r->params, item, given, name);
         if (name != NULL)
-            TRY(add_member(given, name, member, r->err));
+            TRY(add_member(given, name, member, err));
     }
     return STATUS_OK;
 }
@@ -92,57 +156,99 @@ static bool has_only_empty_values(struct bytes values)
     return true;
 }
 
-static enum status read_values(const struct reading *r, const cJSON *item, struct buffer *values)
+/* Fills the empty object `given`, and `values` from that. */
+static enum status read_values(const struct list_reader *r, const cJSON *item, cJSON *given, struct buffer *values,
+                               struct error *err)
 {
-    auto_json cJSON *given = cJSON_CreateObject();
-    if (given == NULL)
-        return error_no_memory(r->err);
-    TRY(find_given(r, item, given));
+    TRY(find_given(r, item, given, err));
 
-    const enum status status = params_read(r->params, given, false, values, r->err);
-    const char *name = strrchr(r->err->field, '/');
-    if (status == STATUS_INVALID && name != NULL && name != r->err->field)
-        return error_wrap(r->err, "parameter \"%s\"", name + 1);
+    const enum status status = params_read(r->params, given, false, values, err);
+    const char *name = strrchr(err->field, '/');
+    if (status == STATUS_INVALID && name != NULL && name != err->field) {
+        cJSON_DeleteItemFromObject(given, name + 1); /* no message quotes it */
+        return error_wrap(err, "parameter \"%s\"", name + 1);
+    }
     TRY(status);
 
     /* A row of nulls or an object with other names would silently run with the defaults, and "" for nobody. */
     if (has_only_empty_values(buffer_bytes(values)) && !r->is_literal)
-        return error_set(r->err, STATUS_INVALID, "has no value for any parameter of the job");
+        return error_set(err, STATUS_INVALID, "has no value for any parameter of the job");
     return STATUS_OK;
 }
 
-static enum status add_item(struct reading *r, const cJSON *item)
+/* Adds the first texts and numbers of the object to a list of values. `left_out` NULL, or parameters to leave out. */
+static void add_naming_fields(const cJSON *object, const struct params *left_out, struct buffer *out)
 {
-    if (r->count == ITEMS_MAX)
-        return error_set(r->err, STATUS_INVALID, "the list has more than %d items", ITEMS_MAX);
+    uint32_t count = 0;
+    for (const cJSON *field = object->child; field != NULL && count < FIELDS_NAMED_MAX; field = field->next) {
+        bool is_left_out = field->string[0] == '\0';
+        for (uint32_t i = 0; left_out != NULL && i < left_out->count; i++)
+            is_left_out |= is_same_word(left_out->items[i].name, field->string);
+
+        auto_free char *number = cJSON_IsNumber(field) ? cJSON_PrintUnformatted(field) : NULL;
+        const char *text = number != NULL ? number : cJSON_GetStringValue(field);
+        if (is_left_out || text == NULL || text[0] == '\0')
+            continue;
+        values_add(out, field->string, VALUE_TEXT, text);
+        count++;
+    }
+}
+
+/* Names an invalid item by its other parameters. Only if it has none, it uses fields that the job would never see. */
+static enum status refuse_item(const struct list_reader *r, const cJSON *item, const cJSON *given, struct error *err)
+{
+    auto_buffer struct buffer fields = {.limit = RUN_PARAMS_BYTES_MAX};
+    const bool is_row = cJSON_IsObject(item) && !r->is_literal;
+    if (is_row)
+        add_naming_fields(given, NULL, &fields);
+    if (is_row && fields.size == 0)
+        add_naming_fields(item, r->params, &fields);
+
+    char name[ITEM_NAME_SIZE];
+    values_describe(buffer_bytes(&fields), false, name, sizeof name);
+    if (name[0] == '\0')
+        return error_wrap(err, "item %u of the list", r->count + 1);
+    return error_wrap(err, "item %u of the list (%s)", r->count + 1, name);
+}
+
+/* --- a list --- */
+
+/* Counts the item. INVALID: an earlier one does the same work. */
+static enum status add_work(struct list_reader *r, struct bytes values, struct error *err)
+{
+    const uint64_t key = values_key(values);
+    size_t slot = (key >> 1) % WORK_SLOTS; /* the last bit is always set */
+    while (r->works[slot].number != 0 && r->works[slot].key != key)
+        slot = (slot + 1) % WORK_SLOTS;
+
+    if (r->works[slot].number != 0)
+        return error_set(err, STATUS_INVALID,
+                         "item %u of the list has the same values as item %u, so its work would be done twice",
+                         r->count + 1, r->works[slot].number);
+    r->works[slot] = (struct list_work){key, ++r->count};
+    return STATUS_OK;
+}
+
+static enum status add_item(struct list_reader *r, const cJSON *item, struct error *err)
+{
+    if (r->count == r->count_max)
+        return error_set(err, STATUS_INVALID, "the list has more than %u items", r->count_max);
 
     auto_buffer struct buffer values = {.limit = RUN_PARAMS_BYTES_MAX};
-    if (read_values(r, item, &values) != STATUS_OK)
-        return error_wrap(r->err, "item %u of the list", r->count + 1);
+    auto_json cJSON *given = cJSON_CreateObject();
+    if (given == NULL)
+        return error_no_memory(err);
+    if (read_values(r, item, given, &values, err) != STATUS_OK)
+        return refuse_item(r, item, given, err);
 
     params_mark_distinct(r->params, &values);
-    r->works[r->count] = values_key(buffer_bytes(&values));
-    for (uint32_t i = 0; i < r->count; i++)
-        if (r->works[i] == r->works[r->count])
-            return error_set(r->err, STATUS_INVALID,
-                             "item %u of the list has the same values as item %u, so its work would be done twice",
-                             r->count + 1, i + 1);
-    r->count++;
+    TRY(add_work(r, buffer_bytes(&values), err));
 
     params_mark_set(r->params, &values);
     sets_add(r->sets, buffer_bytes(&values));
     if (r->sets->failed == STATUS_TOO_LARGE)
-        return error_set(r->err, STATUS_INVALID, "the list is larger than %zu KiB", r->sets->limit / 1024);
-    return r->sets->failed ? error_no_memory(r->err) : STATUS_OK;
-}
-
-static enum status read_array(struct reading *r, const cJSON *list)
-{
-    if (!cJSON_IsArray(list))
-        return error_set(r->err, STATUS_INVALID, "the list is JSON, but no array");
-    for (const cJSON *item = list->child; item != NULL; item = item->next)
-        TRY(add_item(r, item));
-    return STATUS_OK;
+        return error_set(err, STATUS_INVALID, "the list is larger than %zu KiB", r->sets->limit / 1024);
+    return r->sets->failed ? error_no_memory(err) : STATUS_OK;
 }
 
 /* Whether the line is what jq prints for an object or a missing member. A GUID in braces is a text. */
@@ -155,73 +261,114 @@ static bool looks_like_json(const char *line)
     return next == '"' || next == '}' || next == '\0';
 }
 
-static enum status add_line(struct reading *r, char *line)
+static enum status refuse_array(struct error *err)
 {
-    if (!looks_like_json(line))
-        return add_item(r, &(cJSON){.type = cJSON_String, .valuestring = line});
+    return error_set(err, STATUS_INVALID, "the list begins with \"[\", but is not valid JSON");
+}
+
+static enum status add_text(struct list_reader *r, struct bytes text, struct error *err)
+{
+    auto_free char *copy = strndup(text.data, text.size);
+    if (copy == NULL)
+        return error_no_memory(err);
+    if (!r->cursor.is_array && !looks_like_json(copy))
+        return add_item(r, &(cJSON){.type = cJSON_String, .valuestring = copy}, err);
 
     auto_json cJSON *item = NULL;
-    const enum status status = json_parse_request(line, strlen(line), &item, r->err);
+    const enum status status = json_parse_request(copy, text.size, &item, err);
     if (status == STATUS_OK)
-        return add_item(r, item);
+        return add_item(r, item, err);
     if (status == STATUS_NO_MEMORY)
         return status;
-    return error_set(r->err, STATUS_INVALID,
+    if (r->cursor.is_array)
+        return refuse_array(err);
+    return error_set(err, STATUS_INVALID,
                      "item %u of the list begins with \"{\", but is not valid JSON; write each object on one line",
                      r->count + 1);
 }
 
-static enum status read_lines(struct reading *r, const char *text)
+static enum status begin_reading(struct list_reader *r, bool is_possible, struct error *err)
 {
-    auto_free char *copy = strdup(text);
-    if (copy == NULL)
-        return error_no_memory(r->err);
+    if (r->params == NULL)
+        return error_set(err, STATUS_INVALID, "needs a parameter for the items to fill, such as params: [customer]");
+    if (!is_possible)
+        return error_set(err, STATUS_INVALID, "the list is JSON, but no array");
 
-    char *rest = NULL;
-    for (char *line = strtok_r(copy, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
-        line += strspn(line, BLANKS);
-        size_t size = strlen(line);
-        while (size > 0 && strchr(BLANKS, line[size - 1]) != NULL)
-            line[--size] = '\0';
-        if (size > 0)
-            TRY(add_line(r, line));
-    }
-    return STATUS_OK;
+    r->works = calloc(WORK_SLOTS, sizeof *r->works);
+    return r->works != NULL ? STATUS_OK : error_no_memory(err);
 }
 
-static enum status refuse_without_params(struct error *err)
+enum status list_reader_init(struct list_reader *reader, const struct params *params, const struct value *output,
+                             struct buffer *sets, struct error *err)
 {
-    return error_set(err, STATUS_INVALID, "needs a parameter for the items to fill, such as params: [customer]");
+    *reader = (struct list_reader){
+        .params = params, .sets = sets, .cursor = list_cursor_of(output->text), .count_max = ITEMS_MAX};
+    return begin_reading(reader, output->kind == VALUE_TEXT || reader->cursor.is_array, err);
+}
+
+enum status list_reader_read(struct list_reader *reader, uint32_t count, struct error *err)
+{
+    struct bytes text;
+    for (uint32_t i = 0; i < count && list_next(&reader->cursor, &text); i++)
+        TRY(add_text(reader, text, err));
+
+    if (reader->cursor.is_broken)
+        return refuse_array(err);
+    return reader->cursor.at != NULL ? STATUS_BUSY : STATUS_OK;
+}
+
+void list_reader_deinit(struct list_reader *reader)
+{
+    free(reader->works);
+    reader->works = NULL;
 }
 
 bool list_is_array(const struct value *output)
 {
-    const char *text = string_without_mark(output->text);
-    return text[strspn(text, BLANKS)] == '[';
+    return list_cursor_of(output->text).is_array;
 }
 
 enum status list_read_output(const struct params *params, const struct value *output, struct buffer *sets,
                              struct error *err)
 {
-    struct reading r = {.params = params, .sets = sets, .err = err};
-    if (params == NULL)
-        return refuse_without_params(err);
-
-    const char *text = string_without_mark(output->text);
-    if (output->kind == VALUE_TEXT && !list_is_array(output))
-        return read_lines(&r, text);
-
-    auto_json cJSON *list = NULL;
-    const enum status status = json_parse_request(text, strlen(text), &list, err);
-    if (status == STATUS_NO_MEMORY)
-        return status;
-    if (status != STATUS_OK)
-        return error_set(err, STATUS_INVALID, "the list begins with \"[\", but is not valid JSON");
-    return read_array(&r, list);
+    __attribute__((cleanup(list_reader_deinit))) struct list_reader reader = {.works = NULL};
+    TRY(list_reader_init(&reader, params, output, sets, err));
+    return list_reader_read(&reader, UINT32_MAX, err);
 }
 
 enum status list_read_literal(const struct params *params, const cJSON *list, struct buffer *sets, struct error *err)
 {
-    struct reading r = {.params = params, .is_literal = true, .sets = sets, .err = err};
-    return params != NULL ? read_array(&r, list) : refuse_without_params(err);
+    __attribute__((cleanup(list_reader_deinit))) struct list_reader reader = {
+        .params = params, .sets = sets, .is_literal = true, .count_max = JOB_SETS_MAX};
+    TRY(begin_reading(&reader, cJSON_IsArray(list), err));
+    for (const cJSON *item = list->child; item != NULL; item = item->next)
+        TRY(add_item(&reader, item, err));
+    return STATUS_OK;
+}
+
+/* --- gathered arrays --- */
+
+/* Returns the place after `word` and the value that follows it. NULL: the text does not begin with the word. */
+static const char *skip_member(const char *at, const char *word)
+{
+    return at != NULL && strncmp(at, word, strlen(word)) == 0 ? find_end_of_value(at + strlen(word)) : NULL;
+}
+
+void list_hide_failures(const char *array, struct buffer *out)
+{
+    static const char success[] = ",\"status\":\"success\"";
+    const char *copied = array;
+    struct list_cursor cursor = list_cursor_of(array);
+    for (struct bytes item; cursor.is_array && list_next(&cursor, &item);) {
+        const char *status = skip_member(item.data, "{\"params\":");
+        const char *value = skip_member(status, ",\"status\":");
+        const char *end = skip_member(value, ",\"value\":");
+        if (end == NULL || strncmp(status, success, strlen(success)) == 0)
+            continue;
+
+        buffer_append(out, copied, (size_t)(value - copied));
+        buffer_append_string(out, ",\"value\":null");
+        copied = end;
+    }
+    buffer_append_string(out, copied);
 }

@@ -786,6 +786,7 @@ routes:
     query:
       job: text - name or id of a job; only the items for which this job runs
       status: text - a RoundStatus, or several separated by commas; running includes pending
+      param: list 0..8 of text - only items with this parameter, as NAME=VALUE, or with this value in any parameter; repeatable, and all must match
       steps: boolean - true adds the steps that each item has reached
     "200": ItemPage
   POST /api/v1/rounds/{round}/cancel:
@@ -799,6 +800,12 @@ routes:
     body?: Resume
     "200": ResumePreview - with dry_run
     "202": ResumedRound
+  POST /api/v1/rounds/{round}/skip:
+    id: skipItem
+    summary: Leave out an item that has ended without a success. Its problems close, its later steps do not run, and the steps that gather see it as `skipped`. A resume of the item takes it back
+    body: Skip
+    "200": Round
+    refuses: 409
   POST /api/v1/rounds/{round}/retry:
     id: retryRound
     summary: Repeat the steps of a pipeline run that have not succeeded
@@ -2232,6 +2239,8 @@ types:
   ItemOfRound:
     like: ItemName
     parent: RunId - the parent round
+    skipped?: boolean - true if a person has left the item out
+    can_skip?: boolean - true if `skip` can leave it out now
   StepItems:
     like: ItemCounts
     failed: list 0..10 of FailedItem - the first items in which the step has failed
@@ -2249,11 +2258,13 @@ types:
     job_name: text or null
     params?: map of any - the values from the list
     status: RoundStatus
+    skipped?: boolean - true if a person has left the item out
     started_at: time or null - the earliest start of a run that has ended
     completed_at: time or null
     steps?: list of Step
   ItemPage:
     round: RunId - the parent round
+    deleted?: integer - the number of its items that retention has deleted
     items: list of Item
     next_cursor: text or null
   RoundPage:
@@ -2323,6 +2334,8 @@ types:
     mark_done?: list of StepMark
     outputs?: map of any - missing outputs of steps that are not repeated, by JOB.NAME
     comment?: text - for the audit log
+  Skip:
+    comment: text - why the item is left out, for the audit log and the notifiers
   StepMark:
     job: text
     outputs?: map of any
@@ -3136,6 +3149,7 @@ types:
     first_execution: RunId or null
     round: RunId or null
     parent_round?: RunId - the parent round, if `round` is an item
+    can_skip?: boolean - true if `round` is an item that `skip` can leave out now
     blocks: list 0..100 of text - names of the jobs that it blocks
     command: text - that helps
     can_retry: boolean
@@ -3749,6 +3763,7 @@ examples:
   Replay: {force: true}
   Decision: {comment: totals match}
   Resume: {from: [report]}
+  Skip: {comment: billed by hand}
   NewBackfill: {from: "2026-12-01T00:00:00Z", to: "2026-12-02T00:00:00Z"}
   NewCalendar: {timezone: Europe/Berlin, days: ["12-25", "12-26"]}
   NewLock: {capacity: 2}

@@ -1,4 +1,5 @@
-/* Cancel and resume of a round. The thread pool prepares the command, and later writes the answer. */
+/* Cancel and resume of a round, and the skip of an item. The thread pool prepares the command, and later writes the
+ * answer. */
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
 #include "node/api/request/output_rights.h"
@@ -7,10 +8,12 @@
 #include "node/api/rounds/rounds.h"
 #include "node/api/runs/approvals.h"
 #include "node/views/retry/plan.h"
+#include "state/level.h"
 #include "state/rounds/correction.h"
 #include "state/rows/members.h"
+#include "state/sets/items.h"
 
-enum { CANCELS, RESUMES };
+enum { CANCELS, RESUMES, SKIPS };
 
 struct round_change {
     struct change change;
@@ -184,8 +187,44 @@ static enum status prepare_cancel(struct round_change *change, struct round_read
     return status;
 }
 
+/* A skip starts the steps that gather, so the caller needs the whole parent round in its scope. */
+static enum status check_scope_of_parent(const struct round_reader *item)
+{
+    struct round_reader r = {.view = item->view, .scope = item->scope, .err = item->err};
+    TRY(round_read(&r, &item->round.row.parent));
+
+    struct graph graph;
+    graph_init(&graph, r.view, r.err);
+    enum status status = round_survey(&r, &graph);
+    if (status == STATUS_OK)
+        status = round_check_scope(&r, &graph);
+    graph_deinit(&graph);
+    return status;
+}
+
+static enum status prepare_skip(struct round_change *change, struct round_reader *r)
+{
+    const struct fields fields = {.object = change->json, .prefix = "", .errors = &change->errors};
+    const char *comment = field_string(&fields, "comment", "");
+    if (comment[strspn(comment, " \t\r\n")] == '\0')
+        field_refuse(&fields, "comment", "is required: say why the item is left out");
+    else if (strlen(comment) > SKIP_COMMENT_MAX)
+        field_refuse(&fields, "comment", "has more than %d bytes", SKIP_COMMENT_MAX);
+    if (change->errors.count > 0)
+        return STATUS_OK; /* build_change reports them */
+
+    if (round_is_item(&r->round.row))
+        TRY(check_scope_of_parent(r));
+    TRY(state_check_skip(r->view, &r->round, r->err));
+    item_skip_encode(&r->round.id, comment, &change->command);
+    return STATUS_OK;
+}
+
 static enum status prepare_command(struct round_change *change, struct round_reader *r)
 {
+    if (change->change.type->variant == SKIPS)
+        return prepare_skip(change, r);
+
     struct graph graph;
     graph_init(&graph, r->view, r->err);
     enum status status = round_survey(r, &graph);
@@ -230,7 +269,7 @@ static enum status prepare(void *data, struct state_view *view, struct buffer *u
 static void describe(struct round_change *change)
 {
     const struct audit_side asked = {change->json, change->json};
-    const bool has_members = change->json != NULL && change->change.type->variant == RESUMES;
+    const bool has_members = change->json != NULL && change->change.type->variant != CANCELS;
     char id[ID_TEXT_SIZE];
     struct audit_target target = {.type = "round", .id = id};
     id_format(EXECUTION_ID_PREFIX, &change->round, id);
@@ -303,9 +342,15 @@ static const struct change_type resume = {
     .http_status = 202,
     .variant = RESUMES,
 };
+static const struct change_type skip = {
+    ROUND_CHANGE,       .action = "round.skip", .fields = CHANGE_NAMES("comment"),
+    .needs_body = true, .http_status = 200,     .level = LEVEL_OWED_WORK,
+    .variant = SKIPS,
+};
 
 const struct route round_change_routes[] = {
     {METHOD_POST, "/api/v1/rounds/:round/cancel", change_handle, ROLE_OPERATOR, &cancel},
     {METHOD_POST, "/api/v1/rounds/:round/resume", change_handle, ROLE_OPERATOR, &resume},
+    {METHOD_POST, "/api/v1/rounds/:round/skip", change_handle, ROLE_OPERATOR, &skip},
     {.pattern = NULL},
 };

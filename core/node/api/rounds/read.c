@@ -10,6 +10,7 @@
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
+#include "node/api/runs/param_query.h"
 #include "lib/base/messages/cause.h"
 #include "node/views/rounds/items.h"
 #include "state/sets/items.h"
@@ -25,6 +26,7 @@ struct reading {
     struct page page;
     uint32_t statuses; /* 0: any */
     struct query_tags tags;
+    struct param_query params;
     bool with_steps;
 };
 
@@ -212,12 +214,20 @@ static enum status parse_items(const struct http_request *request, const struct 
                                struct error *err)
 {
     TRY(parse_page(request, 'i', sizeof(struct item_position), ret, err));
+    TRY(param_query_read(request, &ret->params, err));
     return round_parse(match, &ret->round, err);
+}
+
+static enum status has_params(const void *query, struct bytes item, bool *ret, struct error *err)
+{
+    return param_query_match(query, item, ret, err);
 }
 
 static enum status write_items(const struct reading *reading, struct round_reader *r, struct json_writer *w)
 {
     struct item_query query = {.statuses = reading->statuses,
+                               .matches = reading->params.count > 0 ? has_params : NULL,
+                               .arg = &reading->params,
                                .with_steps = reading->with_steps,
                                .limit = reading->page.limit,
                                .bytes_max = API_PAGE_BYTES};
@@ -230,9 +240,14 @@ static enum status write_items(const struct reading *reading, struct round_reade
     if (round_is_item(&r->round.row))
         TRY(round_read(r, &parent));
 
+    int64_t deleted = 0;
+    TRY(items_count_deleted(r, &deleted));
+
     struct item_position next;
     json_object_begin(w);
     round_write_id(w, "round", EXECUTION_ID_PREFIX, &r->round.id);
+    if (deleted > 0)
+        json_member_int(w, "deleted", deleted);
     json_key(w, "items");
     TRY(items_write_page(r, &query, w, &next));
     pagination_write_next(w, 'i', (struct bytes){&next, next.fan_out != 0 ? sizeof next : 0});
@@ -271,7 +286,7 @@ static void handle_read(void *arg, const struct http_request *request, const str
 }
 
 static const char *const list_query[] = {"job", "status", "tag.", "steps", "limit", "cursor", "consistent", NULL};
-static const char *const items_query[] = {"job", "status", "steps", "limit", "cursor", "consistent", NULL};
+static const char *const items_query[] = {"job", "status", "param", "steps", "limit", "cursor", "consistent", NULL};
 static const char *const plain_query[] = {"consistent", NULL};
 static const struct reading_type list = {list_query, parse_list, write_list};
 static const struct reading_type one = {plain_query, parse_round, write_round};

@@ -54,6 +54,12 @@ static enum status write_item_of_round(struct round_reader *r, struct json_write
     json_object_begin(w);
     round_write_id(w, "parent", EXECUTION_ID_PREFIX, &row->parent);
     write_name(r, reader, (uint64_t)row->item_index, status == STATUS_OK ? item.values : (struct bytes){NULL, 0}, w);
+    if (row->is_left_out)
+        json_member_bool(w, "skipped", true);
+
+    struct error ignored; /* the request itself says why not */
+    if (state_check_skip(r->view, &r->round, &ignored) == STATUS_OK)
+        json_member_bool(w, "can_skip", true);
     json_object_end(w);
     return or_absent(status);
 }
@@ -94,8 +100,12 @@ static enum status show_item_step(struct round_reader *r, const struct item_row 
                                   struct shown_step *ret)
 {
     const enum status status = state_get_step(r->view, &item->round, serial, &ret->row, r->err);
-    if (status == STATUS_OK)
-        return round_show_step(r, ret);
+    if (status == STATUS_OK) {
+        TRY(round_show_step(r, ret));
+        if (item->is_left_out)
+            ret->status = item_step_status(item, &ret->row);
+        return STATUS_OK;
+    }
 
     *ret = (struct shown_step){.status = item->status == RUN_RUNNING ? STEP_WAITING : STEP_NOT_PLANNED};
     return or_absent(status);
@@ -152,6 +162,27 @@ static enum status count_items(struct round_reader *r, uint64_t serial, uint64_t
     return rows_end(&rows, status);
 }
 
+/* Adds the items that have no row: those that are still to be created, and those that retention has deleted. */
+static enum status count_absent_items(struct round_reader *r, uint64_t serial, const struct step_row *summary,
+                                      const struct fan_out_row *list, int64_t counts[STEP_STATUS_COUNT])
+{
+    struct deleted_items deleted;
+    TRY(row_get_or_zeros(r->view, KEY(&deleted_items_table, &r->round.id, serial), &deleted, r->err));
+
+    int64_t uncounted = list->total;
+    for (int i = 0; i < STEP_STATUS_COUNT; i++) {
+        counts[i] += deleted.counts[i];
+        uncounted -= counts[i];
+    }
+
+    /* Below feature level 10, retention has counted nothing. */
+    if (list->rest.list_size > 0)
+        counts[(uint64_t)summary->fan_out == serial ? RUN_PENDING : STEP_WAITING] += uncounted;
+    else if (summary->summary == SUMMARY_OF_ITEMS && summary->end.status == RUN_SUCCESS)
+        counts[RUN_SUCCESS] += uncounted;
+    return STATUS_OK;
+}
+
 enum status items_write_of_step(struct round_reader *r, uint64_t serial, const struct step_row *summary,
                                 struct json_writer *w)
 {
@@ -169,6 +200,7 @@ enum status items_write_of_step(struct round_reader *r, uint64_t serial, const s
     json_array_begin(w);
     TRY(count_items(r, serial, (uint64_t)summary->fan_out, counts, &approvals, w));
     json_array_end(w);
+    TRY(count_absent_items(r, serial, summary, &list, counts));
     if (approvals > 0)
         json_member_int(w, "approvals", approvals);
     round_write_counts(counts, w);
@@ -195,8 +227,7 @@ enum status items_find_invalid_list(struct round_reader *r, uint64_t serial, str
     if (!scope_has_job(r->view, serial, r->scope) || !scope_has_job(r->view, source.serial, r->scope))
         return STATUS_NOT_FOUND;
 
-    auto_buffer struct buffer sets = {.limit = JOB_DOCUMENT_MAX};
-    const enum status status = list_of_round(r->view, &r->round.id, &spec, &sets, &ret->reason);
+    const enum status status = list_check_of_round(r->view, &r->round.id, &spec, &ret->reason);
     if (status != STATUS_INVALID && status != STATUS_TOO_LARGE)
         return STATUS_NOT_FOUND; /* an edit has made it valid, or the next attempt reports the error */
 
@@ -251,12 +282,42 @@ static enum status write_item(const struct item_page *p, uint64_t index, struct 
     write_name(r, p->reader, index, item->values, p->w);
     visible_params_write((struct param_reader){r->view, r->scope, p->reader}, p->w, "params", item->values);
     json_member_string(p->w, "status", run_status_name((enum run_status)item->status));
+    if (item->is_left_out)
+        json_member_bool(p->w, "skipped", true);
     json_member_time(p->w, "started_at", row.started_ms);
     json_member_time(p->w, "completed_at", row.completed_ms);
     if (p->query->with_steps)
         TRY(write_item_steps(p, &item->round));
     json_object_end(p->w);
     return STATUS_OK;
+}
+
+static enum status fits_query(const struct item_page *p, const struct item_row *item, bool *ret)
+{
+    const struct item_query *query = p->query;
+    *ret = query->statuses == 0 || (query->statuses >> item->status & 1) != 0;
+    if (!*ret || query->matches == NULL)
+        return STATUS_OK;
+
+    struct round_reader *r = p->r;
+    auto_buffer struct buffer room = {.limit = ENTRY_SIZE_MAX}, json = {.limit = ENTRY_SIZE_MAX};
+    struct item_row kept = *item;
+    TRY(keep_values(&kept, &room, r->err));
+
+    struct json_writer w = json_writer_on(&json);
+    json_object_begin(&w);
+    visible_params_write((struct param_reader){r->view, r->scope, p->reader}, &w, "params", kept.values);
+    json_object_end(&w);
+    return json.failed ? error_no_memory(r->err) : query->matches(query->arg, buffer_bytes(&json), ret, r->err);
+}
+
+enum status items_count_deleted(struct round_reader *r, int64_t *ret)
+{
+    struct fan_out_row list;
+    struct rows rows = rows_of(r->view, KEY(&fan_outs_table, &r->round.id), r->err);
+    for (*ret = 0; rows_next(&rows, &list);)
+        *ret += list.deleted;
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* Finds the fan-out for whose items the job has run in this round. *ret 0: it has none. */
@@ -294,13 +355,19 @@ enum status items_write_page(struct round_reader *r, const struct item_query *qu
             continue;
 
         status = row_get(r->view, KEY(&items_table, &r->round.id, at.fan_out, (uint32_t)at.index), &item, r->err);
-        if (status != STATUS_OK || (query->statuses != 0 && (query->statuses >> item.status & 1) == 0))
+        bool fits = false;
+        if (status == STATUS_OK)
+            status = fits_query(&page, &item, &fits);
+        if (status != STATUS_OK || !fits)
             continue;
         if (count++ == query->limit || w->out->size >= query->bytes_max) {
             *ret_next = at;
             break;
         }
-        status = or_absent(write_item(&page, at.index, &item));
+        if (query->matches != NULL) /* the filter has read other rows */
+            status = row_get(r->view, KEY(&items_table, &r->round.id, at.fan_out, (uint32_t)at.index), &item, r->err);
+        if (status == STATUS_OK)
+            status = or_absent(write_item(&page, at.index, &item));
     }
     json_array_end(w);
     return rows_end(&rows, status);

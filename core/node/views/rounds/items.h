@@ -17,6 +17,9 @@ struct item_position {
 struct item_query {
     uint64_t job;      /* only the items for which it runs; 0: all */
     uint32_t statuses; /* 0: any */
+    /* NULL, or a filter for the JSON object of an item, which has the parameters that the caller may see. */
+    enum status (*matches)(const void *arg, struct bytes item, bool *ret, struct error *err);
+    const void *arg;
     bool with_steps;
     uint32_t limit;
     size_t bytes_max; /* the page ends early at this size */
@@ -25,6 +28,9 @@ struct item_query {
 /* Writes an array with a page of the items of `r->round`. *ret_next zeros: no further item is left. */
 must_use enum status items_write_page(struct round_reader *r, const struct item_query *query, struct json_writer *w,
                                       struct item_position *ret_next);
+
+/* Counts the items of `r->round` that retention has deleted. */
+must_use enum status items_count_deleted(struct round_reader *r, int64_t *ret);
 
 struct invalid_list {
     char source[JOB_NAME_TEXT_SIZE]; /* the job that gives the list */

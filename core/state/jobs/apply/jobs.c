@@ -641,8 +641,9 @@ enum status apply_job_put(struct apply *a)
 
 /* --- JOB_DELETE --- */
 
+/* `leaves_waiting`: the entry has done enough, so the leader closes a run of a set or item that only waits. */
 static enum status end_or_leave(struct apply *a, const struct id *execution, struct job_marks *marks,
-                                bool cancel_running)
+                                bool cancel_running, bool leaves_waiting)
 {
     struct open_run run;
     enum status status = need_open(a, execution, &run);
@@ -650,6 +651,8 @@ static enum status end_or_leave(struct apply *a, const struct id *execution, str
         return status;
     if (rollout_has_begun(&run))
         return rollout_halt(a, execution, REASON_JOB_DELETED, cancel_running);
+    if (leaves_waiting && run.phase == PHASE_WAITING && (run.extras.round_flags & ROUND_OF_SET) != 0)
+        return STATUS_OK;
     if ((run.phase != PHASE_ASSIGNED && run.phase != PHASE_RUNNING) || run.node[0] == '\0') { /* no node reports it */
         struct run_end end = plain_end(a, RUN_CANCELLED, REASON_JOB_DELETED);
         return finish_run(a, &run, true, marks, &end);
@@ -667,8 +670,10 @@ static enum status end_open_runs(struct apply *a, struct job *job, bool cancel_r
 {
     uint32_t count = 0;
     enum status status = list_open_runs(a, job->row.serial, &count);
-    for (uint32_t i = 0; !status && i < count; i++)
-        status = end_or_leave(a, &a->state->open_runs[i].execution, &job->marks, cancel_running);
+    for (uint32_t i = 0; !status && i < count; i++) {
+        const bool leaves_waiting = i >= DECISIONS_PER_ENTRY_MAX && has_rule(a, RULE_LONG_LISTS);
+        status = end_or_leave(a, &a->state->open_runs[i].execution, &job->marks, cancel_running, leaves_waiting);
+    }
     return status;
 }
 

@@ -7,6 +7,8 @@
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/identity.h"
 #include "state/problems/system.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/correction.h"
 #include "state/runs/apply/runs_internal.h"
 
 static enum status unblock_job(struct apply *a, uint64_t serial, const struct problem *cause)
@@ -127,6 +129,32 @@ static enum status dismiss(struct apply *a, const struct id *id, int64_t due_ms,
     if (problem.key.kind == PROBLEM_CALLS)
         return calls_dismiss(a, serial);
     return forget_failures(a, serial, NULL);
+}
+
+/* Dismisses what the problem has of the step: its due time, or the whole problem unless a newer round lacks work. */
+static enum status dismiss_for_step(struct apply *a, const struct step *step, struct problem *problem, const char *why)
+{
+    const struct id newest = problem_newest_round(problem);
+    if (problem->key.kind == PROBLEM_WORK && id_compare(&newest, &step->round) == 0)
+        return dismiss(a, &problem->id, 0, why);
+
+    const enum status status = narrow_to_time(a, step->row.run_ms, problem);
+    return status ? or_absent(status) : dismiss(a, &problem->id, step->row.run_ms, why);
+}
+
+enum status problems_dismiss_step(struct apply *a, const struct step *step, const char *why)
+{
+    struct values_row params;
+    TRY(apply_get_or_zeros(a, KEY(&round_params_table, &step->round, step->serial), &params));
+
+    struct rows rows = apply_rows(a, KEY(&problems_table, step->serial, step_work_values(&step->row, params.list)));
+    struct problem problem;
+    enum status status = STATUS_OK;
+    a->dismissal = why;
+    while (!status && rows_next(&rows, &problem))
+        status = dismiss_for_step(a, step, &problem, why);
+    a->dismissal = NULL;
+    return rows_end(&rows, status);
 }
 
 /* Users see the failing jobs of one watched command as one problem. */

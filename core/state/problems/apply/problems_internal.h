@@ -249,6 +249,8 @@ must_use enum status problems_cover_list(struct apply *a, const struct step *sum
 must_use enum status problems_follow_item(struct job_problems *p);
 /* Strands the steps of the round that items block, unless an item still has a problem. A dismissal releases them. */
 must_use enum status problems_review_gathers(struct apply *a, const struct id *round);
+/* A person has skipped the item that has this step, so nobody expects its work any more. `why` names the person. */
+must_use enum status problems_dismiss_step(struct apply *a, const struct step *step, const char *why);
 
 /* --- results.c --- */
 

@@ -5,6 +5,7 @@
 #include "state/problems/apply/failures.h"
 #include "state/problems/apply/news.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/problems/apply/tally.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/sets/items.h"
 #include "state/trials/names.h"
@@ -55,7 +56,7 @@ static enum status index_problem(struct job_problems *p, const struct problem *p
     const struct problem_key *key = &problem->key;
     const struct id *const rounds[] = {&problem->first_round, &problem->failed.round, &problem->missed.round,
                                        &problem->blocked.round};
-    enum status status = STATUS_OK;
+    enum status status = tally_count_problem(a, problem, step);
     for (size_t i = 0; i < COUNT(rounds) && !status; i++)
         if (!id_is_zero(rounds[i]))
             status = problem_count_round(a, rounds[i], step);
@@ -229,13 +230,18 @@ enum status job_problems_open(struct apply *a, uint64_t serial, struct job_probl
 /* *ret_lacks_work: a problem is about unfinished work. */
 static enum status summarize(struct job_problems *p, struct health_row *ret, bool *ret_lacks_work)
 {
+    struct tallied tallied;
+    TRY(tally_sum_up(p->a, p->serial, &tallied));
+
     struct rows rows = apply_rows(p->a, KEY(&problems_table, p->serial));
     struct problem problem;
-    int64_t told = 0;
+    int64_t told = tallied.told, with_values = 0;
     *ret = (struct health_row){.summary = p->health.summary};
-    ret->summary.problems = ret->summary.open = 0;
-    while (rows_next(&rows, &problem)) {
+    ret->summary.problems = ret->summary.open = tallied.count;
+    *ret_lacks_work = tallied.count > 0;
+    while (rows_next(&rows, &problem) && (problem.key.values == 0 || tallied.count == 0)) {
         ret->summary.problems++;
+        with_values += problem.key.values != 0;
         *ret_lacks_work |= problem_is_work(problem.key.kind);
         const bool is_stopped_by_failure =
             problem.failed.reason == REASON_FAILURES && (ret->troubles & TROUBLE_FAILED) != 0;
@@ -246,10 +252,13 @@ static enum status summarize(struct job_problems *p, struct health_row *ret, boo
         if (problem.key.kind == PROBLEM_HELD)
             memcpy(ret->held.why, problem.failed.error, sizeof ret->held.why);
     }
+    TRY(rows_end(&rows, STATUS_OK));
+
+    ret->troubles |= tallied.troubles;
     ret->summary.untold = ret->troubles & ~told;
     if ((ret->troubles & (TROUBLE_FAILED | TROUBLE_MISSED)) == 0 && p->serial != HOSTS_SERIAL)
         ret->summary.has_succeeded = ret->summary.grown_ms = ret->summary.owes_reminder = 0;
-    return rows_end(&rows, STATUS_OK);
+    return tally_begin_if_many(p->a, p->serial, with_values);
 }
 
 /* Sets the troubles whose end the event `recovered` reports now. A step has not succeeded again while it lacks other

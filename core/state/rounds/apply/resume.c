@@ -1,10 +1,13 @@
 /* ROUND_RESUME. A first pass voids the results of all steps of the plan, and makes them wait. Only then a second pass
  * decides those whose parents all have results; the others are decided when their last parent's result arrives. So no
- * step sees an old result of a parent that is repeated, and each is decided once. */
+ * step sees an old result of a parent that is repeated, and each is decided once. The items of a parent round come
+ * before both passes, so that its summaries wait for them. */
+#include "lib/base/cleanup.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/apply/pairs.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/correction.h"
 #include "state/rounds/resume.h"
 #include "state/sets/apply/items_internal.h"
 
@@ -348,8 +351,17 @@ static enum status pass_items(struct apply *a, const struct id *round, struct by
                : round_put_values(a, &round_outputs_table, round, 0, &(struct values_row){.list = {NULL, 0}});
 }
 
+static enum status resume_further_items(struct apply *a, const struct id *round, const struct round_row *parent);
+
 enum status resume_go_on(struct apply *a, const struct id *round, uint32_t *budget)
 {
+    struct round_row row;
+    TRY(need_round(a, round, &row));
+    if (row.work == ROUND_WORK_ITEMS) {
+        *budget = 0;
+        return resume_further_items(a, round, &row);
+    }
+
     struct values_row items;
     TRY(apply_get_or_zeros(a, KEY(&round_outputs_table, round, 0), &items));
     return pass_items(a, round, items.list, budget);
@@ -450,18 +462,45 @@ static enum status repeats_open_step(struct apply *a, const struct round *round,
     return STATUS_OK;
 }
 
-/* Reads the plans of the items, which end the command. *ret_fit: all of them fit their rounds. */
-static enum status check_plans_of_items(struct apply *a, struct reader plans, bool *ret_fit)
+/* The plans of the items, which end the command. */
+struct item_plans_reader {
+    struct reader body;
+    struct bytes steps; /* of the plan before */
+    uint32_t count;     /* of the plans so far */
+};
+
+static bool next_item_plan(const struct apply *a, struct item_plans_reader *plans, struct resumed *ret)
 {
+    if (!has_rule(a, RULE_ITEMS) || plans->body.at == plans->body.end || plans->body.failed)
+        return false;
+
+    *ret = take_resumed(&plans->body);
+    if (ret->items.size == 0 && has_rule(a, RULE_LONG_LISTS))
+        ret->items = plans->steps;
+    plans->steps = ret->items;
+    plans->count++;
+    return true;
+}
+
+static enum status item_fits_plan(struct apply *a, const struct resumed *resumed, bool *ret)
+{
+    struct round item = {.id = resumed->round};
+    const enum status status = state_get_round(&a->view, &item.id, &item.row, a->err);
+    *ret = status == STATUS_OK && round_is_item(&item.row) && fits_plan(&item, resumed);
+    return or_absent(status);
+}
+
+/* *ret_fit: the plans that this entry carries out fit their rounds. *ret_has_more: further ones are left. */
+static enum status check_plans_of_items(struct apply *a, struct reader body, bool *ret_fit, bool *ret_has_more)
+{
+    struct item_plans_reader plans = {.body = body};
     *ret_fit = true;
-    while (has_rule(a, RULE_ITEMS) && plans.at < plans.end && !plans.failed) {
-        const struct resumed resumed = take_resumed(&plans);
-        struct round item = {.id = resumed.round};
-        const enum status status = state_get_round(&a->view, &item.id, &item.row, a->err);
-        TRY(or_absent(status));
-        *ret_fit &= status == STATUS_OK && round_is_item(&item.row) && fits_plan(&item, &resumed);
+    for (struct resumed resumed; next_item_plan(a, &plans, &resumed);) {
+        *ret_has_more = plans.count > ITEMS_PER_ENTRY && has_rule(a, RULE_LONG_LISTS);
+        if (*ret_fit && !*ret_has_more)
+            TRY(item_fits_plan(a, &resumed, ret_fit));
     }
-    return reader_done(&plans) ? STATUS_OK : apply_malformed(a);
+    return reader_done(&plans.body) ? STATUS_OK : apply_malformed(a);
 }
 
 /* Stores the outputs of the steps that the command marks in items, or without `stores` only checks them. */
@@ -486,8 +525,9 @@ static enum status take_item_outputs(struct apply *a, bool stores)
     return STATUS_OK;
 }
 
-/* `marks` NULL: the round has none. */
-static enum status begin_resume(struct apply *a, const struct resumed *resumed, struct reader *marks, uint32_t *budget)
+/* `marks` NULL: the round has none. `plans` NULL: no plans of its items are left. */
+static enum status begin_resume(struct apply *a, const struct resumed *resumed, struct reader *marks,
+                                const struct long_value *plans, uint32_t *budget)
 {
     const struct id *round = &resumed->round;
     TRY(round_list(a, round));
@@ -502,10 +542,91 @@ static enum status begin_resume(struct apply *a, const struct resumed *resumed, 
     row.resumes++;
     row.restarts++;
     row.repeated_ms = has_rule(a, RULE_STEPS_WAIT) ? a->wall_ms : 0;
-    row.work = ROUND_WORK_VOID;
+    row.work = plans != NULL ? ROUND_WORK_ITEMS : ROUND_WORK_VOID;
+    if (plans != NULL) {
+        row.plans = plans->id;
+        row.plans_size = plans->size;
+    }
     TRY(save_round(a, round, &row));
     return round_begin_work(a, round, budget);
 }
+
+/* --- more items than one entry takes --- */
+
+/* Stores the plans of the items, behind what else they need of the command: the person and the correction. */
+static enum status store_item_plans(struct apply *a, uint64_t serial, struct reader plans, struct long_value *ret)
+{
+    const struct bytes correction = a->own.values[COMMAND_FIELD_CORRECTION - COMMAND_FIELD_OWN];
+    auto_buffer struct buffer text = {.limit = LONG_VALUE_MAX};
+    put_string(&text, a->origin.principal);
+    put_blob(&text, correction.data, correction.size);
+    buffer_append(&text, plans.at, (size_t)(plans.end - plans.at));
+    if (text.failed)
+        return apply_buffer_failed(a, &text, "the plans of the items");
+
+    TRY(long_value_store(a, serial, buffer_bytes(&text), ret));
+    return long_value_count(a, ret, 1);
+}
+
+/* Resumes the next items after the first `done` ones. An item that somebody has changed since keeps that change. */
+static enum status resume_items(struct apply *a, struct item_plans_reader *plans, int64_t done)
+{
+    uint32_t budget = 8 * ITEMS_PER_ENTRY; /* beyond it, an item continues with an event of its own */
+    for (struct resumed item; plans->count < done + ITEMS_PER_ENTRY && next_item_plan(a, plans, &item);) {
+        bool fits = false;
+        if (plans->count > done)
+            TRY(item_fits_plan(a, &item, &fits));
+        if (fits)
+            TRY(begin_resume(a, &item, NULL, NULL, &budget));
+    }
+    return STATUS_OK;
+}
+
+/* The same for stored plans, with the person and the correction of their command. */
+static enum status resume_stored_items(struct apply *a, struct item_plans_reader *plans, int64_t done)
+{
+    struct bytes *correction = &a->own.values[COMMAND_FIELD_CORRECTION - COMMAND_FIELD_OWN];
+    const struct bytes own_field = *correction;
+    char own_principal[sizeof a->origin.principal];
+    memcpy(own_principal, a->origin.principal, sizeof own_principal);
+
+    take_string(&plans->body, a->origin.principal, sizeof a->origin.principal);
+    *correction = take_blob(&plans->body);
+    if (correction->size == 0)
+        *correction = NO_BYTES;
+    const enum status status = resume_items(a, plans, done);
+
+    *correction = own_field;
+    memcpy(a->origin.principal, own_principal, sizeof own_principal);
+    return status;
+}
+
+/* Does a part of ROUND_WORK_ITEMS. A cancel or a restore drops the plans that are left. */
+static enum status resume_further_items(struct apply *a, const struct id *round, const struct round_row *parent)
+{
+    const struct long_value stored = {
+        .serial = (uint64_t)parent->first, .id = parent->plans, .size = (uint32_t)parent->plans_size};
+    auto_buffer struct buffer text = {.limit = LONG_VALUE_MAX};
+    struct item_plans_reader plans = {.count = 0};
+    if (!parent->is_cancelled && !parent->is_restored) {
+        TRY(state_read_long_value(&a->view, &stored, 0, stored.size, &text, a->err));
+        plans.body = reader_of(text.data, text.size);
+        TRY(resume_stored_items(a, &plans, parent->work_cursor));
+    }
+
+    struct round_row row;
+    TRY(need_round(a, round, &row));
+    row.work_cursor = plans.count;
+    if (plans.body.at == plans.body.end || plans.body.failed) {
+        row.work = ROUND_WORK_VOID;
+        row.work_cursor = row.plans_size = 0;
+        row.plans = (struct id){{0}};
+        TRY(long_value_count(a, &stored, -1));
+    }
+    return save_round(a, round, &row);
+}
+
+/* --- ROUND_RESUME --- */
 
 /* Whether the turn of another round, or the parent of an item, stands in the way. */
 static enum status is_held_back(struct apply *a, const struct round *round, bool *ret)
@@ -526,9 +647,9 @@ enum status apply_round_resume(struct apply *a)
     const struct resumed resumed = take_resumed(&a->body);
     a->result->id = resumed.round;
     struct reader marks = a->body, plans = a->body;
-    bool items_fit = false;
+    bool items_fit = false, has_many_items = false;
     TRY(take_marks(a, &plans, NULL));
-    TRY(check_plans_of_items(a, plans, &items_fit));
+    TRY(check_plans_of_items(a, plans, &items_fit, &has_many_items));
     TRY(take_item_outputs(a, false));
 
     struct round round;
@@ -546,16 +667,20 @@ enum status apply_round_resume(struct apply *a)
     if (is_outdated)
         return apply_refuse(a, STATUS_STALE);
 
-    /* The items come first, so that the summaries wait for them. */
     TRY(take_item_outputs(a, true));
     uint32_t budget = FOLLOW_LINKS_MAX;
-    while (plans.at < plans.end) {
-        const struct resumed item = take_resumed(&plans);
-        TRY(begin_resume(a, &item, NULL, &budget));
+    if (has_many_items) {
+        struct long_value stored;
+        TRY(store_item_plans(a, (uint64_t)round.row.first, plans, &stored));
+        return begin_resume(a, &resumed, &marks, &stored, &budget);
     }
+
+    struct item_plans_reader items = {.body = plans};
+    for (struct resumed item; next_item_plan(a, &items, &item);)
+        TRY(begin_resume(a, &item, NULL, NULL, &budget));
 
     budget = FOLLOW_LINKS_MAX;
     if (round.is_single)
         TRY(give_rows(a, &round));
-    return begin_resume(a, &resumed, &marks, &budget);
+    return begin_resume(a, &resumed, &marks, NULL, &budget);
 }

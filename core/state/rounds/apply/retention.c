@@ -5,6 +5,13 @@
 
 enum { DELETED_AT_ONCE = 16, DELETED_BY_SWEEP = 4 * SWEEP_DELETE_MAX }; /* steps and rows of values */
 
+static enum status release_outputs(struct apply *a, const struct id *round, uint64_t serial)
+{
+    struct values_row outputs;
+    TRY(apply_need(a, KEY(&round_outputs_table, round, serial), &outputs));
+    return long_values_count_outputs(a, serial, outputs.list, -1);
+}
+
 /* All but the one with the serial 0. */
 static enum status delete_kind(struct apply *a, const struct row_table *table, const struct id *round, uint32_t *budget)
 {
@@ -12,6 +19,8 @@ static enum status delete_kind(struct apply *a, const struct row_table *table, c
     for (uint64_t serial = 0;
          !status && *budget > 0 && !(status = round_next_serial(&a->view, table, round, serial, &serial, a->err));
          --*budget) {
+        if (table == &round_outputs_table)
+            TRY(release_outputs(a, round, serial));
         status = apply_drop(a, KEY(table, round, serial));
         if (!status && table == &steps_table)
             status = apply_drop(a, KEY(&listed_rounds_table, serial, round));
@@ -64,7 +73,8 @@ enum status rounds_sweep(struct apply *a, bool *ret_more)
         budget -= budget > 0;
     }
     *ret_more = budget == 0;
-    return or_absent(status);
+    TRY(or_absent(status));
+    return long_values_sweep(a, ret_more);
 }
 
 enum status round_expire(struct apply *a, const struct id *round, bool is_missed)

@@ -2,6 +2,7 @@
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/inheritance.h"
+#include "state/sets/apply/items_internal.h"
 
 static bool has_params(const struct row_table *table, uint64_t serial)
 {
@@ -42,6 +43,10 @@ enum status round_put_values(struct apply *a, const struct row_table *table, con
     if (status || (texts_equal(old.list, row->list) && id_compare(&old.from, &row->from) == 0 &&
                    old.is_of_failure == row->is_of_failure))
         return status;
+    if (table == &round_outputs_table && serial != 0) {
+        TRY(long_values_count_outputs(a, serial, row->list, 1));
+        TRY(long_values_count_outputs(a, serial, old.list, -1));
+    }
     if ((status = store_values(a, key, row, &size)) || (status = need_round(a, round, &head)))
         return status;
     head.value_bytes += (int64_t)size - (int64_t)old_size;

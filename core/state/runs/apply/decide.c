@@ -480,6 +480,7 @@ struct triggering {
     int64_t asked_ms;       /* round_asked_ms */
     int64_t round_trigger;
     bool waits_for_pause; /* that has begun since; any pause, if no later run covers the step */
+    bool is_owed;         /* COMMAND_FIELD_OWED of an earlier entry */
     bool has_bad_list;    /* level 9: the run fails at once, with `error` */
     char error[ERROR_TEXT_SIZE];
 };
@@ -505,6 +506,11 @@ static enum status begin_triggered_run(struct apply *a, const struct triggering 
     return status ? status : begin_run(a, &spec, t->marks, run, t->command->force, node);
 }
 
+static bool is_owed_in_pause(const struct apply *a, const struct triggering *t)
+{
+    return t->is_owed || a->own.values[COMMAND_FIELD_OWED - COMMAND_FIELD_OWN].data != NULL;
+}
+
 /* `node` NULL: no node yet. */
 static enum status trigger_one(struct apply *a, struct triggering *t, struct open_run *run,
                                const struct placement_node *node)
@@ -520,7 +526,7 @@ static enum status trigger_one(struct apply *a, struct triggering *t, struct ope
         return status;
 
     /* A step that its parents do not let run loses nothing to the pause. */
-    const bool is_rare = a->own.values[COMMAND_FIELD_OWED - COMMAND_FIELD_OWN].data != NULL;
+    const bool is_rare = is_owed_in_pause(a, t);
     const bool is_taken_by_pause = !t->waits_for_pause && t->skipped_as == REASON_NONE;
     if (is_rare && is_taken_by_pause && t->round_trigger != TRIGGER_MANUAL)
         run->extras.round_flags |= STEP_IS_OWED;
@@ -727,26 +733,73 @@ static enum status trigger_set(struct apply *a, struct triggering of_set, uint32
     return command.home_count > 0 ? trigger_on_all(a, &of_set) : trigger_on_any(a, &of_set);
 }
 
-/* Each item gets a round, whose first step starts as this one would have. An invalid list gets one failed run. */
-static enum status trigger_items(struct apply *a, struct triggering *t)
+/* Gives each item a round, whose first step starts as the step with the list would have. */
+static enum status add_items(struct apply *a, const struct triggering *t, const struct fan_out *fan_out)
 {
-    auto_buffer struct buffer inherited = {.limit = ENTRY_SIZE_MAX}, params = {.limit = ENTRY_SIZE_MAX};
-    struct fan_out fan_out = {.spec = t->spec, .inherited = &inherited};
-    TRY(fan_out_begin(a, &t->start.round, &fan_out, t->error));
-    t->has_bad_list = t->error[0] != '\0';
-    if (t->has_bad_list)
-        return trigger_on_any(a, t);
-
+    auto_buffer struct buffer params = {.limit = ENTRY_SIZE_MAX};
     struct triggering of_item = *t;
     of_item.cause.trigger = TRIGGER_DEPENDENCY;
+
     struct value_set item = {.key = 0};
-    for (uint32_t index = 0; sets_next(fan_out.list, &item); index++) {
+    for (uint32_t index = fan_out->first_index; sets_next(fan_out->list, &item); index++) {
         of_item.start.round = set_run_id(&t->command->execution, index);
-        TRY(fan_out_add_item(a, &fan_out, &(struct new_item){of_item.start.round, index, item.values}, &params));
+        TRY(fan_out_add_item(a, fan_out, &(struct new_item){of_item.start.round, index, item.values}, &params));
         of_item.extras.params = buffer_bytes(&params);
         TRY(trigger_set(a, of_item, index));
     }
     return STATUS_OK;
+}
+
+/* Begins the list, and creates its first items. An invalid list gets one failed run. */
+static enum status trigger_items(struct apply *a, struct triggering *t)
+{
+    auto_buffer struct buffer inherited = {.limit = ENTRY_SIZE_MAX}, room = {.limit = LONG_VALUE_MAX};
+    struct fan_out fan_out = {.spec = t->spec,
+                              .inherited = &inherited,
+                              .room = &room,
+                              .start = {.first_round = t->command->execution,
+                                        .parents = t->extras.parents,
+                                        .reason = t->command->reason,
+                                        .waits_for_pause = t->waits_for_pause,
+                                        .is_owed = is_owed_in_pause(a, t)}};
+    TRY(fan_out_begin(a, &t->start.round, &fan_out, t->error));
+    t->has_bad_list = t->error[0] != '\0';
+    return t->has_bad_list ? trigger_on_any(a, t) : add_items(a, t, &fan_out);
+}
+
+enum status trigger_further_items(struct apply *a, const struct id *round, uint64_t serial)
+{
+    struct job_spec spec;
+    const enum status status = load_spec(a, serial, &spec);
+    if (status == STATUS_NOT_FOUND)
+        return fan_out_drop_rest(a, round, serial);
+    TRY(status);
+
+    auto_buffer struct buffer inherited = {.limit = ENTRY_SIZE_MAX}, room = {.limit = LONG_VALUE_MAX};
+    struct fan_out fan_out = {.spec = &spec, .inherited = &inherited, .room = &room};
+    struct fan_out_row row;
+    struct job_marks marks;
+    TRY(apply_need(a, KEY(&fan_outs_table, round, serial), &row));
+    TRY(fan_out_continue(a, round, &row, &fan_out));
+    TRY(need_marks(a, serial, &marks));
+
+    const struct trigger_run command = {.execution = row.rest.first_round, .reason = (enum reason)row.rest.reason};
+    struct triggering t = {.command = &command,
+                           .spec = &spec,
+                           .marks = &marks,
+                           .cause = {.scheduled_ms = fan_out.step.row.scheduled_ms},
+                           .extras = {.parents = row.rest.parents},
+                           .start = {.serial = (int64_t)serial},
+                           .skipped_as = fan_out.stopped_as,
+                           .round_trigger = fan_out.parent.trigger,
+                           .waits_for_pause = row.rest.waits_for_pause != 0,
+                           .is_owed = row.rest.is_owed != 0};
+    if (!spec.rules.fans_out && t.skipped_as == REASON_NONE) {
+        t.skipped_as = REASON_PARENT;
+        (void)snprintf(t.error, sizeof t.error, "%s", moved_step_error);
+    }
+    TRY(add_items(a, &t, &fan_out));
+    return save_marks(a, serial, &marks);
 }
 
 /* Finds out whether the step expands a list. One that an edit has moved into or out of the items is skipped. */

@@ -430,7 +430,13 @@ enum status apply_node_gone(struct apply *a)
 static enum status awaits_node(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
 {
     *ret = run->phase == PHASE_READY || (run->phase == PHASE_BACKOFF && run->next_attempt_ms <= a->now_ms);
-    return run->phase == PHASE_WAITING ? lane_is_free(a, run, marks, ret) : STATUS_OK;
+    if (run->phase != PHASE_WAITING)
+        return STATUS_OK;
+
+    /* Only the leader knows which runs of sets wait for a retry, and have no place meanwhile. */
+    const bool is_counted_by_leader = run_is_of_set(run) && has_rule(a, RULE_RETRY_FREES_PLACE);
+    *ret = is_counted_by_leader && !marks->deleted;
+    return is_counted_by_leader ? STATUS_OK : lane_is_free(a, run, marks, ret);
 }
 
 static bool may_be_on(const struct open_run *run, const struct placement_node *node)
@@ -733,6 +739,11 @@ static enum status close_waiting(struct apply *a, const struct close_attempt *it
     bool expired = false;
     if (run_is_detached(run))
         return end_unattached(a, run, marks);
+    if (item->reason == REASON_JOB_DELETED && marks->deleted && has_rule(a, RULE_LONG_LISTS)) {
+        const struct run_end end = plain_end(a, RUN_CANCELLED, REASON_JOB_DELETED);
+        TRY(finish_run(a, run, true, marks, &end));
+        return save_marks(a, run->serial, marks);
+    }
     if (item->reason == REASON_APPROVAL_TIMEOUT && approval_is_overdue(a, run))
         return approval_time_out(a, run, marks);
     if (item->reason == REASON_NO_PING && run->phase == PHASE_BACKOFF && run->next_attempt_ms <= a->now_ms)

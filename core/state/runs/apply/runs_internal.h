@@ -33,6 +33,8 @@ bool decision_fits(const struct decision *decision, const struct job_spec *spec,
 /* Carries out a decision that fits. `nodes`: session 0 means that the session is over. */
 must_use enum status run_decision(struct apply *a, struct decision_reader *decision, const struct job_spec *spec,
                                   struct job_marks *marks, const struct placement_node *nodes, uint32_t node_count);
+/* Creates the next items of the job's list in this round, with their runs (state/sets/items.h). */
+must_use enum status trigger_further_items(struct apply *a, const struct id *round, uint64_t serial);
 /* Answers the event START as a TRIGGER does, if the offer fits the job. */
 must_use enum status trigger_by_offer(struct apply *a, const struct event_key *start, const struct offer *offer);
 /* The part of TRIGGER that a trial uses. It may refuse the entry. */

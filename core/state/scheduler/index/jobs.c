@@ -41,7 +41,8 @@ void scheduler_queue_job(struct scheduler *s, struct job *job)
 
 void scheduler_attend(struct scheduler *s, struct job *job)
 {
-    if (job->in_attention || job->waiting == 0)
+    const bool has_due_retries = job->runs != NULL && job->runs->share->due_retries.count > 0;
+    if (job->in_attention || (job->waiting == 0 && !has_due_retries))
         return;
     job->in_attention = true;
     job->attention_next = s->attention;
@@ -227,7 +228,9 @@ void index_remove_job(struct scheduler *s, struct job *job)
         if (run->is_in_excluded_hours)
             hours_watch(s, ruled_of(s, run));
         run->job = NULL;
-        run->job_next = run->job_previous = NULL;
+        run->job_next = run->job_previous = run->share->oldest = NULL;
+        if (run->is_of_set && !run_is_under_way(run))
+            run_classify(s, run);
     }
     if (job_sends_messages(job))
         alerts_forget(s, job->serial);

@@ -58,6 +58,8 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
         run->job_next = run->job->runs;
         if (run->job_next != NULL)
             run->job_next->job_previous = run;
+        else
+            run->share->oldest = run;
         run->job->runs = run;
     }
     return run;

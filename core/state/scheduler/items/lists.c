@@ -1,33 +1,84 @@
 #include "state/scheduler/items/lists.h"
 
+#include <stdlib.h>
+
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
+#include "state/level.h"
+#include "state/policy/old_rules.h"
 #include "state/rows/members.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/values/list.h"
 
-/* Copies the output that has the list to `ret`, as a list of one value. INVALID: the round lacks it, or
- * it is no list. */
+enum {
+    ITEMS_PER_TURN = 1000,
+    /* A line of the list gets the name of its parameter, and the head of a set. */
+    LIST_SETS_BYTES_MAX = RUN_LISTS_BYTES_MAX + ITEMS_MAX * 128,
+};
+
+/* A list that is being read or stored. */
+struct list_reading {
+    struct event_key start;
+    uint32_t job_version;
+    struct params *params;
+    struct buffer text, sets;
+    struct list_reader reader;
+    enum status status; /* BUSY: items are left to read */
+    struct error err;
+    struct long_value stored; /* size 0: the sets have no name yet */
+};
+
+static void reading_deinit(struct list_reading *reading)
+{
+    list_reader_deinit(&reading->reader);
+    buffer_deinit(&reading->text);
+    buffer_deinit(&reading->sets);
+    params_free(reading->params);
+    reading->params = NULL;
+}
+
+/* --- the output --- */
+
+/* Copies the text of the output that has the list to `text`, from which *ret borrows. INVALID: the round lacks it. */
+static enum status copy_output(struct state_view *view, const struct id *round, const struct job_spec *spec,
+                               const struct value_reference *reference, uint64_t *ret_source, struct buffer *text,
+                               struct value *ret, struct error *err)
+{
+    const char *name = reference->name.data;
+    enum status status = state_find_referred_output(view, round, spec->serial, reference, ret_source, ret, err);
+    if (status == STATUS_NOT_FOUND)
+        return error_set(err, STATUS_INVALID, "the round has no list: the output \"%s\" that \"each\" names is missing",
+                         name);
+    TRY(status);
+
+    struct long_value stored;
+    if (long_value_parse_stub(*ret_source, ret->text, &stored)) {
+        ret->kind = stored.is_json ? VALUE_JSON : VALUE_TEXT;
+        status = state_read_long_value(view, &stored, 0, stored.size, text, err);
+    } else {
+        buffer_append_string(text, ret->text);
+    }
+    if (status == STATUS_NOT_FOUND)
+        return error_set(err, STATUS_INVALID, "the list \"%s\" is no longer stored; repeat the job that gives it",
+                         name);
+    TRY(status);
+
+    *ret = (struct value){.name = name, .text = text->size > 0 ? text->data : "", .kind = ret->kind};
+    return text->failed ? error_no_memory(err) : STATUS_OK;
+}
+
+/* As copy_output. INVALID also if it is no list. */
 static enum status read_output(struct state_view *view, const struct id *round, const struct job_spec *spec,
-                               struct buffer *ret, struct error *err)
+                               struct buffer *text, struct value *ret, struct error *err)
 {
     const char *use = texts_next(spec->rules.list_output, NULL), *dot = strrchr(use, '.');
     if (dot == NULL)
         return error_set(err, STATUS_INVALID, "\"each\" names no output");
 
     const struct value_reference reference = {.job = {use, (size_t)(dot - use)}, .name = {dot + 1, strlen(dot + 1)}};
-    struct value output;
     uint64_t source = 0;
-    const enum status status = state_find_referred_output(view, round, spec->serial, &reference, &source, &output, err);
-    if (status == STATUS_NOT_FOUND)
-        return error_set(err, STATUS_INVALID, "the round has no list: the output \"%s\" that \"each\" names is missing",
-                         dot + 1);
-    TRY(status);
-
-    buffer_append(ret, output.name, value_as_list(&output).size);
-    if (ret->failed)
-        return error_no_memory(err);
-    if (list_is_array(&output))
+    TRY(copy_output(view, round, spec, &reference, &source, text, ret, err));
+    if (list_is_array(ret))
         return STATUS_OK;
 
     /* Only a program writes lines. In a response, any other value is no list, and may be the text of an error. */
@@ -41,61 +92,173 @@ static enum status read_output(struct state_view *view, const struct id *round, 
         dot + 1);
 }
 
-enum status list_of_round(struct state_view *view, const struct id *round, const struct job_spec *spec,
-                          struct buffer *sets, struct error *err)
+/* `reading` is zeroed, and must not move afterwards. */
+static enum status reading_begin(struct list_reading *reading, struct state_view *view, const struct id *round,
+                                 const struct job_spec *spec, struct error *err)
 {
-    auto_buffer struct buffer copy = {.limit = ENTRY_SIZE_MAX};
-    struct value output = {.name = NULL};
-    TRY(read_output(view, round, spec, &copy, err));
-    (void)values_next(buffer_bytes(&copy), &output); /* it has this one */
+    uint32_t level = 0;
+    TRY(state_get_feature_level(view, &level, err));
+    const bool may_be_long = level_has_rule(level, RULE_LONG_LISTS);
+    buffer_init(&reading->text, LONG_VALUE_MAX);
+    buffer_init(&reading->sets, may_be_long ? LIST_SETS_BYTES_MAX : JOB_DOCUMENT_MAX);
 
+    struct value output = {.name = NULL};
     struct job_row job;
-    struct params *params = NULL;
+    TRY(read_output(view, round, spec, &reading->text, &output, err));
     TRY(state_get_job(view, &spec->id, &job, err));
-    TRY(params_of_document(job.document, &params, err));
-    const enum status status = list_read_output(params, &output, sets, err);
-    params_free(params);
-    return status;
+    TRY(params_of_document(job.document, &reading->params, err));
+    TRY(list_reader_init(&reading->reader, reading->params, &output, &reading->sets, err));
+    if (!may_be_long)
+        reading->reader.count_max = OLD_ITEMS_MAX;
+    return STATUS_OK;
 }
 
-/* NOT_FOUND: the start expands no list. */
-static enum status read_list_of_start(struct state_view *view, const struct event_key *start, struct buffer *sets,
-                                      uint32_t *ret_version, struct error *err)
+enum status list_check_of_round(struct state_view *view, const struct id *round, const struct job_spec *spec,
+                                struct error *err)
+{
+    __attribute__((cleanup(reading_deinit))) struct list_reading reading = {.params = NULL};
+    TRY(reading_begin(&reading, view, round, spec, err));
+    return list_reader_read(&reading.reader, UINT32_MAX, err);
+}
+
+/* --- the lists that the leader is reading --- */
+
+/* Returns the place of this event's reading, or with `start` NULL a free place. NULL: there is none. */
+static struct list_reading **find_place(struct scheduler *s, const struct event_key *start)
+{
+    for (size_t i = 0; i < LISTS_READ_MAX; i++) {
+        const struct list_reading *reading = s->lists[i];
+        if (start == NULL ? reading == NULL : reading != NULL && memcmp(&reading->start, start, sizeof *start) == 0)
+            return &s->lists[i];
+    }
+    return NULL;
+}
+
+static void free_place(struct list_reading **place)
+{
+    if (*place != NULL)
+        reading_deinit(*place);
+    free(*place);
+    *place = NULL;
+}
+
+void lists_forget(struct scheduler *s, const struct event_key *start)
+{
+    struct list_reading **place = start != NULL ? find_place(s, start) : NULL;
+    if (place != NULL)
+        free_place(place);
+    for (size_t i = 0; i < LISTS_READ_MAX && start == NULL; i++)
+        free_place(&s->lists[i]);
+}
+
+/* Finds the round and the job of the event. NOT_FOUND: the start expands no list. */
+static enum status read_start(struct state_view *view, const struct event_key *start, struct id *ret_round,
+                              struct job_spec *ret_spec, struct error *err)
 {
     struct row_key key;
     struct event_row event;
-    struct job_spec spec;
     (void)key_parse(&events_table, (struct bytes){start->bytes, sizeof start->bytes}, &key); /* any bytes are a key */
     TRY(row_get(view, &key, &event, err));
-    TRY(state_get_spec(view, (uint64_t)event.serial, &spec, err));
-    *ret_version = spec.version;
+    *ret_round = event.round;
+    TRY(state_get_spec(view, (uint64_t)event.serial, ret_spec, err));
 
     bool fans_out = false;
-    TRY(state_step_fans_out(view, &event.round, &spec, &fans_out, err));
-    if (!fans_out || event.reason != REASON_NONE || spec.rules.list_output.size == 0)
-        return STATUS_NOT_FOUND;
-    return list_of_round(view, &event.round, &spec, sets, err);
+    TRY(state_step_fans_out(view, ret_round, ret_spec, &fans_out, err));
+    const bool needs_list = fans_out && event.reason == REASON_NONE && ret_spec->rules.list_output.size > 0;
+    return needs_list ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
-bool list_of_start(struct scheduler *s, const struct event_key *start, struct buffer *out, uint32_t *ret_version)
+/* Writes the next piece of the sets that the state lacks, or else the field that names them. */
+static enum list_progress store_sets(struct list_reading *reading, struct state_view *view, uint64_t serial,
+                                     struct buffer *out)
+{
+    const struct bytes sets = buffer_bytes(&reading->sets);
+    const bool is_first = reading->stored.size == 0;
+    if (is_first && !long_value_of_text(serial, sets, &reading->stored))
+        return LIST_IS_UNREADABLE;
+
+    uint32_t stored = 0;
+    if (state_count_stored_bytes(view, &reading->stored, &stored, &reading->err) != STATUS_OK)
+        return LIST_IS_UNREADABLE;
+
+    /* The first piece also keeps the sets of an earlier round from expiring. */
+    if (is_first || stored < sets.size) {
+        long_piece_encode(&reading->stored, sets, stored, out);
+        return LIST_HAS_PIECE;
+    }
+    put_u8(out, LIST_STORED);
+    buffer_append(out, reading->stored.id.bytes, sizeof reading->stored.id);
+    put_u32(out, reading->stored.size);
+    return LIST_IS_READY;
+}
+
+static enum list_progress continue_reading(struct list_reading *reading, struct state_view *view, uint64_t serial,
+                                           struct buffer *out)
+{
+    if (reading->status == STATUS_BUSY)
+        reading->status = list_reader_read(&reading->reader, ITEMS_PER_TURN, &reading->err);
+    if (reading->status == STATUS_BUSY)
+        return LIST_IS_READING;
+
+    buffer_deinit(&reading->text);
+    if (reading->status == STATUS_INVALID || reading->status == STATUS_TOO_LARGE) {
+        put_u8(out, LIST_REFUSED);
+        buffer_append_string(out, reading->err.message);
+        return LIST_IS_READY;
+    }
+    if (reading->status != STATUS_OK)
+        return LIST_IS_UNREADABLE;
+    if (reading->sets.size > JOB_DOCUMENT_MAX)
+        return store_sets(reading, view, serial, out);
+
+    put_u8(out, LIST_VALID);
+    buffer_append(out, reading->sets.data, reading->sets.size);
+    return LIST_IS_READY;
+}
+
+static enum list_progress prepare_list(struct scheduler *s, struct state_view *view, const struct event_key *start,
+                                       struct buffer *out, uint32_t *ret_version)
+{
+    struct id round;
+    struct job_spec spec = {.version = 0};
+    struct error ignored; /* the leader tries again */
+    const enum status status = read_start(view, start, &round, &spec, &ignored);
+    *ret_version = spec.version;
+    if (status == STATUS_NOT_FOUND)
+        put_u8(out, LIST_REFUSED);
+    if (status)
+        return status == STATUS_NOT_FOUND ? LIST_IS_READY : LIST_IS_UNREADABLE;
+
+    struct list_reading **place = find_place(s, start);
+    if (place != NULL && (*place)->job_version != spec.version)
+        free_place(place);
+    if (place == NULL)
+        place = find_place(s, NULL);
+    if (place == NULL)
+        return LIST_IS_IN_LINE;
+
+    if (*place == NULL) {
+        struct list_reading *reading = *place = must_have(calloc(1, sizeof *reading));
+        *reading = (struct list_reading){.start = *start, .job_version = spec.version};
+        reading->status = reading_begin(reading, view, &round, &spec, &reading->err);
+        if (reading->status == STATUS_OK)
+            reading->status = STATUS_BUSY;
+    }
+
+    const enum list_progress progress = continue_reading(*place, view, spec.serial, out);
+    if (progress == LIST_IS_READY || progress == LIST_IS_UNREADABLE)
+        free_place(place);
+    return progress;
+}
+
+enum list_progress list_of_start(struct scheduler *s, const struct event_key *start, struct buffer *out,
+                                 uint32_t *ret_version)
 {
     struct state_view view;
     if (!flight_can_begin(s) || s->config.begin_view == NULL || !s->config.begin_view(s->config.arg, &view))
-        return false;
+        return LIST_IS_UNREADABLE;
 
-    auto_buffer struct buffer sets = {.limit = JOB_DOCUMENT_MAX};
-    struct error err = {.code = STATUS_OK};
-    const enum status status = read_list_of_start(&view, start, &sets, ret_version, &err);
+    const enum list_progress progress = prepare_list(s, &view, start, out, ret_version);
     state_view_end(&view);
-
-    const bool is_refused = status == STATUS_INVALID || status == STATUS_TOO_LARGE;
-    if (or_absent(status) != STATUS_OK && !is_refused)
-        return false;
-
-    put_u8(out, status == STATUS_OK ? LIST_VALID : LIST_REFUSED);
-    if (is_refused)
-        buffer_append_string(out, err.message);
-    else
-        buffer_append(out, sets.data, sets.size);
-    return out->failed == STATUS_OK;
+    return out->failed ? LIST_IS_UNREADABLE : progress;
 }

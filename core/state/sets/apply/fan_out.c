@@ -90,6 +90,15 @@ static enum status release_step(struct apply *a, struct step *step)
     return step_settle_stored(a, step);
 }
 
+/* Removes the reference to the list from which items were to be created. The caller saves or deletes the row. */
+static enum status release_rest(struct apply *a, uint64_t serial, struct fan_out_row *row)
+{
+    const struct long_value list = {.serial = serial, .id = row->rest.list};
+    const bool has_rest = row->rest.list_size > 0;
+    row->rest = (struct unmade_items){.index = 0};
+    return has_rest ? long_value_count(a, &list, -1) : STATUS_OK;
+}
+
 /* Forgets the list that the step had in this round. Its items go on without effect on the round. */
 static enum status drop_list(struct apply *a, const struct step *first, const struct item_jobs *jobs)
 {
@@ -97,6 +106,8 @@ static enum status drop_list(struct apply *a, const struct step *first, const st
     struct fan_out_row fan_out;
     TRY(apply_get_or_zeros(a, key, &fan_out));
     TRY(apply_delete_all(a, KEY(&items_table, &first->round, first->serial)));
+    TRY(apply_drop(a, KEY(&sums_table, &first->round, first->serial)));
+    TRY(release_rest(a, first->serial, &fan_out));
     TRY(apply_drop(a, key));
     if (fan_out.counts[RUN_RUNNING] > 0)
         TRY(round_count(a, &first->round, -1));
@@ -108,7 +119,11 @@ static enum status drop_list(struct apply *a, const struct step *first, const st
 
         struct step step;
         TRY(need_step(a, &first->round, serial, &step));
-        if ((uint64_t)step.row.fan_out == first->serial && !item_jobs_have(jobs, serial))
+        if ((uint64_t)step.row.fan_out != first->serial)
+            continue;
+        if (fan_out.deleted > 0)
+            TRY(apply_drop(a, KEY(&deleted_items_table, &first->round, serial)));
+        if (!item_jobs_have(jobs, serial))
             TRY(release_step(a, &step));
     }
 }
@@ -133,9 +148,25 @@ static const char *find_missing_param(const struct fan_out *fan_out, struct byte
     return NULL;
 }
 
-/* Counts the items, and checks what depends on the parameters of the round. */
-static uint32_t check_items(const struct fan_out *fan_out, char ret_refusal[ERROR_TEXT_SIZE])
+static void refuse_for_param(const struct apply *a, uint32_t number, struct bytes values, const char *missing,
+                             char ret_refusal[ERROR_TEXT_SIZE])
 {
+    char others[ITEM_NAME_SIZE] = "";
+    if (has_rule(a, RULE_LONG_LISTS))
+        values_describe(values, false, others, sizeof others);
+
+    const bool is_named = others[0] != '\0';
+    (void)snprintf(ret_refusal, ERROR_TEXT_SIZE, "item %u of the list%s%s%s has no value for the parameter \"%s\"",
+                   number, is_named ? " (" : "", others, is_named ? ")" : "", missing);
+}
+
+/* Counts the items, and checks what depends on the parameters of the round. */
+static uint32_t check_items(const struct apply *a, const struct fan_out *fan_out, char ret_refusal[ERROR_TEXT_SIZE])
+{
+    const bool is_old = !has_rule(a, RULE_LONG_LISTS);
+    const uint32_t count_max = is_old ? OLD_ITEMS_MAX : ITEMS_MAX;
+    const size_t bytes_max = is_old ? SETS_VALUES_BYTES_MAX : ITEMS_BYTES_MAX;
+
     uint32_t count = 0;
     size_t bytes = 0;
     for (struct value_set item = {.key = 0}; ret_refusal[0] == '\0' && sets_next(fan_out->list, &item);) {
@@ -144,32 +175,109 @@ static uint32_t check_items(const struct fan_out *fan_out, char ret_refusal[ERRO
         count++;
         bytes += size;
         if (missing != NULL)
-            (void)snprintf(ret_refusal, ERROR_TEXT_SIZE, "item %u of the list has no value for the parameter \"%s\"",
-                           count, missing);
-        else if (size > RUN_PARAMS_BYTES_MAX || bytes > SETS_VALUES_BYTES_MAX || count > ITEMS_MAX)
+            refuse_for_param(a, count, item.values, missing, ret_refusal);
+        else if (size > RUN_PARAMS_BYTES_MAX || bytes > bytes_max || count > count_max)
             (void)snprintf(
                 ret_refusal, ERROR_TEXT_SIZE,
-                "with the parameters of the round, an item is larger than %d KiB, or all together than %d MiB",
-                RUN_PARAMS_BYTES_MAX >> 10, SETS_VALUES_BYTES_MAX >> 20);
+                "with the parameters of the round, an item is larger than %d KiB, or all together than %zu MiB",
+                RUN_PARAMS_BYTES_MAX >> 10, bytes_max >> 20);
     }
     return count;
 }
 
-static void take_list(const struct apply *a, struct fan_out *fan_out, char ret_refusal[ERROR_TEXT_SIZE])
+static struct long_value stored_list_of(const struct fan_out *fan_out)
+{
+    return (struct long_value){
+        .serial = fan_out->spec->serial, .id = fan_out->start.list, .size = (uint32_t)fan_out->start.list_size};
+}
+
+/* NOT_FOUND: the state lacks the list. */
+static enum status read_stored_list(struct apply *a, struct fan_out *fan_out, size_t max)
+{
+    const struct long_value list = stored_list_of(fan_out);
+    TRY(state_read_long_value(&a->view, &list, (uint32_t)fan_out->start.offset, max, fan_out->room, a->err));
+    fan_out->list = buffer_bytes(fan_out->room);
+    return STATUS_OK;
+}
+
+static enum status take_list(struct apply *a, struct fan_out *fan_out, char ret_refusal[ERROR_TEXT_SIZE])
 {
     fan_out->list = fan_out->spec->rules.list;
     if (fan_out->spec->rules.list_output.size == 0)
-        return;
+        return STATUS_OK;
 
     const struct bytes field = a->own.values[COMMAND_FIELD_LIST - COMMAND_FIELD_OWN];
     const char *bytes = field.data;
-    if (field.size > 0 && bytes[0] == LIST_VALID)
+    if (field.size > 0 && bytes[0] == LIST_VALID) {
         fan_out->list = (struct bytes){bytes + 1, field.size - 1};
-    else if (field.size > 1)
+        return STATUS_OK;
+    }
+
+    const bool is_stored = field.size == 1 + ID_SIZE + sizeof(uint32_t) && bytes[0] == LIST_STORED;
+    if (is_stored && has_rule(a, RULE_LONG_LISTS)) {
+        memcpy(fan_out->start.list.bytes, bytes + 1, ID_SIZE);
+        fan_out->start.list_size = load_le32(bytes + 1 + ID_SIZE);
+        const enum status status = read_stored_list(a, fan_out, LONG_VALUE_MAX);
+        if (status != STATUS_NOT_FOUND)
+            return status;
+    } else if (field.size > 1) {
         (void)snprintf(ret_refusal, ERROR_TEXT_SIZE, "%.*s", (int)utf8_cut(bytes + 1, field.size - 1, RUN_ERROR_MAX),
                        bytes + 1);
+        return STATUS_OK;
+    }
+    (void)snprintf(ret_refusal, ERROR_TEXT_SIZE, "the leader has sent no list");
+    return STATUS_OK;
+}
+
+/* --- the items of one entry --- */
+
+/* Cuts `list` to the items that this entry creates, and returns their number. */
+static uint32_t cut_list(const struct apply *a, struct fan_out *fan_out)
+{
+    uint32_t count = 0;
+    size_t size = 0;
+    for (struct value_set item = {.key = 0}; sets_next(fan_out->list, &item);) {
+        const size_t end = (size_t)((const char *)item.values.data - (const char *)fan_out->list.data);
+        size = end + item.values.size;
+        count++;
+
+        const bool is_full =
+            count == ITEMS_PER_ENTRY || size + count * fan_out->inherited->size >= ITEM_BYTES_PER_ENTRY;
+        if (is_full && has_rule(a, RULE_LONG_LISTS))
+            break;
+    }
+    fan_out->list.size = size;
+    return count;
+}
+
+/* Keeps the whole list in the state for the later entries. */
+static enum status keep_rest(struct apply *a, struct fan_out *fan_out, struct bytes whole, struct fan_out_row *row)
+{
+    struct long_value list = stored_list_of(fan_out);
+    if (list.size == 0)
+        TRY(long_value_store(a, list.serial, whole, &list));
+
+    row->rest = fan_out->start;
+    row->rest.list = list.id;
+    row->rest.list_size = list.size;
+    return long_value_count(a, &list, 1);
+}
+
+/* Notes that this entry creates the `count` items of `list`, and saves the row. */
+static enum status advance(struct apply *a, struct fan_out *fan_out, uint32_t count, struct fan_out_row *row)
+{
+    const struct step *first = &fan_out->step;
+    row->rest.offset += (int64_t)fan_out->list.size;
+    row->rest.index += count;
+    if (row->rest.index < row->total)
+        TRY(list_continue_later(a, &first->round, first->serial));
     else
-        (void)snprintf(ret_refusal, ERROR_TEXT_SIZE, "the leader has sent no list");
+        TRY(release_rest(a, first->serial, row));
+    TRY(apply_put(a, KEY(&fan_outs_table, &first->round, first->serial), row));
+
+    TRY(need_round(a, &first->round, &fan_out->parent));
+    fan_out->parent.runs += count;
+    return save_round(a, &first->round, &fan_out->parent);
 }
 
 /* --- summaries --- */
@@ -227,8 +335,8 @@ enum status fan_out_begin(struct apply *a, const struct id *round, struct fan_ou
     TRY(find_inherited(a, fan_out));
 
     ret_refusal[0] = '\0';
-    take_list(a, fan_out, ret_refusal);
-    const uint32_t count = check_items(fan_out, ret_refusal);
+    TRY(take_list(a, fan_out, ret_refusal));
+    const uint32_t count = check_items(a, fan_out, ret_refusal);
     if (jobs.has_more)
         (void)snprintf(ret_refusal, ERROR_TEXT_SIZE, "more than %d jobs would run for each item", ITEM_JOBS_MAX);
     if (ret_refusal[0] != '\0')
@@ -236,16 +344,54 @@ enum status fan_out_begin(struct apply *a, const struct id *round, struct fan_ou
 
     /* The start's count in the round now stands for the open items, or for the event of an empty list. */
     TRY(drop_list(a, &fan_out->step, &jobs));
-    TRY(apply_put(a, KEY(&fan_outs_table, round, serial),
-                  &(struct fan_out_row){.total = count, .counts[RUN_RUNNING] = count}));
+    struct fan_out_row row = {.total = count, .counts[RUN_RUNNING] = count};
+    TRY(apply_put(a, KEY(&fan_outs_table, round, serial), &row));
     TRY(open_summaries(a, fan_out, &jobs));
     TRY(note_newest_list(a, &fan_out->step, count));
     if (count == 0)
         TRY(summaries_settle_later(a, round, serial));
 
-    TRY(need_round(a, round, &fan_out->parent));
-    fan_out->parent.runs += count;
-    return save_round(a, round, &fan_out->parent);
+    const struct bytes whole = fan_out->list;
+    const uint32_t first_count = cut_list(a, fan_out);
+    if (first_count < count)
+        TRY(keep_rest(a, fan_out, whole, &row));
+    return advance(a, fan_out, first_count, &row);
+}
+
+enum status fan_out_continue(struct apply *a, const struct id *round, const struct fan_out_row *row,
+                             struct fan_out *fan_out)
+{
+    fan_out->start = row->rest;
+    fan_out->first_index = (uint32_t)row->rest.index;
+    TRY(need_step(a, round, fan_out->spec->serial, &fan_out->step));
+    TRY(find_inherited(a, fan_out));
+    TRY(read_stored_list(a, fan_out, LONG_PIECE_MAX)); /* the last item may be cut, and then does not count */
+
+    struct fan_out_row next = *row;
+    const uint32_t count = cut_list(a, fan_out);
+    if (count == 0)
+        return error_set(a->err, STATUS_CORRUPT, "a stored list has fewer items than are counted");
+    TRY(advance(a, fan_out, count, &next));
+
+    const struct round_row *parent = &fan_out->parent;
+    if (parent->is_restored)
+        fan_out->stopped_as = REASON_RESTORED;
+    else if (parent->is_cancelled >= (fan_out->spec->rules.is_cleanup ? CANCEL_CLEANUPS : CANCEL_STEPS))
+        fan_out->stopped_as = REASON_ROUND_CANCELLED;
+    return STATUS_OK;
+}
+
+enum status fan_out_drop_rest(struct apply *a, const struct id *round, uint64_t serial)
+{
+    struct fan_out_row row;
+    TRY(apply_need(a, KEY(&fan_outs_table, round, serial), &row));
+
+    const int64_t count = row.total - row.rest.index;
+    row.counts[RUN_RUNNING] -= count;
+    row.counts[RUN_CANCELLED] += count;
+    TRY(release_rest(a, serial, &row));
+    TRY(apply_put(a, KEY(&fan_outs_table, round, serial), &row));
+    return row.counts[RUN_RUNNING] == 0 ? summaries_settle_later(a, round, serial) : STATUS_OK;
 }
 
 enum status fan_out_add_item(struct apply *a, const struct fan_out *fan_out, const struct new_item *item,
@@ -261,11 +407,16 @@ enum status fan_out_add_item(struct apply *a, const struct fan_out *fan_out, con
                               .repeated_ms = round_asked_ms(&first->round, parent),
                               .parent = first->round,
                               .item_index = item->index};
+    round.is_restored = fan_out->stopped_as == REASON_RESTORED;
+    if (fan_out->stopped_as == REASON_ROUND_CANCELLED) {
+        round.is_cancelled = parent->is_cancelled;
+        round.cancel_cursor = INT64_MAX;
+    }
     memcpy(round.triggered_by, parent->triggered_by, sizeof round.triggered_by);
     memcpy(round.link, parent->link, sizeof round.link);
     TRY(save_round(a, &item->round, &round));
     TRY(apply_put(a, KEY(&items_table, &first->round, first->serial, item->index),
-                  &(struct item_row){item->round, RUN_RUNNING, item->values}));
+                  &(struct item_row){.round = item->round, .status = RUN_RUNNING, .values = item->values}));
     if (parent->has_people)
         TRY(round_copy_people(a, &item->round, &first->round));
 

@@ -202,6 +202,8 @@ static const struct sample {
     /* test_pipelines.py for these */
     {"/api/v1/rounds/:round/cancel", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/rounds/:round/resume", METHOD_POST, NULL, NULL, NULL},
+    /* test_long_lists.py for this */
+    {"/api/v1/rounds/:round/skip", METHOD_POST, NULL, NULL, NULL},
     /* test_calls.py for these */
     {"/api/v1/jobs/:job/calls", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/jobs/:job/calls/:call", METHOD_DELETE, NULL, NULL, NULL},
