@@ -141,6 +141,13 @@ static int take_rows(cJSON *page, const char *member, cJSON *list, int64_t *coun
     return EXIT_CODE_OK;
 }
 
+/* That of the last page counts, which may have none. */
+static void take_member(cJSON *page, const char *name, cJSON *answer)
+{
+    cJSON_DeleteItemFromObjectCaseSensitive(answer, name);
+    (void)cJSON_AddItemToObject(answer, name, cJSON_DetachItemFromObjectCaseSensitive(page, name));
+}
+
 static int list_pages(struct invocation *invocation, const char *path, const char *member, int64_t limit, cJSON *answer)
 {
     cJSON *list = cJSON_AddArrayToObject(answer, member);
@@ -160,9 +167,8 @@ static int list_pages(struct invocation *invocation, const char *path, const cha
             code = EXIT_CODE_REFUSED;
         }
         (void)snprintf(cursor, sizeof cursor, "%s", next != NULL ? next : "");
-        cJSON_DeleteItemFromObjectCaseSensitive(answer, "complete_since"); /* that of the last page counts */
-        (void)cJSON_AddItemToObject(answer, "complete_since",
-                                    cJSON_DetachItemFromObjectCaseSensitive(page, "complete_since")); /* or none */
+        take_member(page, "complete_since", answer);
+        take_member(page, "deleted", answer);
         cJSON_Delete(page);
         if (next == NULL || (limit > 0 && count >= limit))
             break;

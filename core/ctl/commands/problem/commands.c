@@ -141,7 +141,7 @@ static void begin_card(struct invocation *invocation, struct card *card, const c
 
 static bool is_redundant(const cJSON *problem, const cJSON *member)
 {
-    static const char *const names[] = {"subject", "kind", "job_id", "job_name", "link", "can_retry"};
+    static const char *const names[] = {"subject", "kind", "job_id", "job_name", "link", "can_retry", "can_skip"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(member->string, names[i]) == 0)
             return true;
@@ -163,6 +163,12 @@ static void add_advice(struct invocation *invocation, const cJSON *problem)
         buffer_appendf(&room, "once %s is available: ", node);
     buffer_append_string(&room, json_get_text(problem, "command"));
     card_add(invocation, "try", CELL_PLAIN, room.data);
+    if (!json_has_true(problem, "can_skip"))
+        return;
+
+    auto_buffer struct buffer skip = {.limit = CELL_TEXT_MAX};
+    buffer_appendf(&skip, PROBLEM_SKIP_COMMAND, json_get_text(problem, "round"));
+    card_add(invocation, "or leave out", CELL_PLAIN, skip.data);
 }
 
 /* NULL: the name of the field is its label. */

@@ -4,6 +4,8 @@
 
 #include "ctl/client/invocation.h"
 
+#define PROBLEM_SKIP_COMMAND "chronosctl round retry %s --skip --comment reviewed" /* with the item's round */
+
 /* --- show.c --- */
 
 /* Appends each problem of an answer of GET /problems after an empty line, and says how many more there are.

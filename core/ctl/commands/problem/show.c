@@ -309,6 +309,12 @@ static void append_problem(const struct invocation *invocation, const cJSON *pro
     }
     append_safe(invocation, CELL_PLAIN, json_get_text(problem, "command"), out);
     buffer_append_char(out, '\n');
+    if (json_has_true(problem, "can_skip")) {
+        auto_buffer struct buffer skip = {.limit = CELL_TEXT_MAX};
+        buffer_appendf(&skip, "  or leave the item out: " PROBLEM_SKIP_COMMAND, json_get_text(problem, "round"));
+        append_safe(invocation, CELL_PLAIN, skip.data, out);
+        buffer_append_char(out, '\n');
+    }
     problem_append_lines(problem, "advice", out);
 }
 

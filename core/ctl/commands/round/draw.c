@@ -149,6 +149,7 @@ static void draw_item(struct canvas *c, const cJSON *item)
         return;
     buffer_appendf(&c->text, "item %" PRId64 " of round %s", json_get_int(item, "index", 0) + 1,
                    shown_id(c, text_of(item, "parent")));
+    buffer_append_string(&c->text, json_has_true(item, "skipped") ? "; a person has skipped it" : "");
     put_rest(c, CELL_PLAIN, SIZE_MAX);
 }
 

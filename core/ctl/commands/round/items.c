@@ -67,6 +67,54 @@ static void cell_notable_step(struct cell *cell)
     buffer_appendf(cell->text, "%s: %s", step_name(notable), error != NULL ? error : json_get_text(notable, "status"));
 }
 
+/* Makes the path of the round's items that have the values of --param. */
+static void items_path(const struct invocation *invocation, const char *round, struct buffer *ret)
+{
+    api_path(ret, "rounds", round, "/items");
+    const char *param;
+    for (size_t cursor = 0; (param = arguments_next(&invocation->arguments, "param", &cursor)) != NULL;)
+        query_append(ret, "param", param);
+}
+
+static int refuse_several(const char *round, const cJSON *items)
+{
+    enum { NAMED_MAX = 3 };
+    auto_buffer struct buffer names = {.limit = 4096};
+    const int count = cJSON_GetArraySize(items);
+    for (int i = 0; i < count && i < NAMED_MAX; i++)
+        buffer_appendf(&names, "%s%s", i > 0 ? "; " : "", json_get_text(cJSON_GetArrayItem(items, i), "name"));
+    return complain_usage("%d items of round %s have these values (%s%s); give a further --param, or add --all", count,
+                          round, names.failed ? "" : names.data, count > NAMED_MAX ? "; ..." : "");
+}
+
+int items_choose(struct invocation *invocation, const char *round, cJSON **ret)
+{
+    auto_buffer struct buffer path = {.limit = 0};
+    auto_json cJSON *answer = NULL;
+    items_path(invocation, round, &path);
+    const int code = rest_list(invocation, path.data, "items", 0, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    /* Among several, only the items that lack work count, unless the user repeats a step. */
+    cJSON *items = cJSON_GetObjectItemCaseSensitive(answer, "items");
+    const bool takes_successes = arguments_has(&invocation->arguments, "from");
+    for (cJSON *item = items != NULL ? items->child : NULL, *next; item != NULL; item = next) {
+        next = item->next;
+        const bool is_done = json_has_string(item, "status", "success") && !takes_successes;
+        if ((is_done || json_has_true(item, "skipped")) && items->child->next != NULL)
+            cJSON_Delete(cJSON_DetachItemViaPointer(items, item));
+    }
+
+    if (cJSON_GetArraySize(items) == 0)
+        return complain_usage(
+            "no item of round %s has these values; to list its items: chronosctl round get %s --items", round, round);
+    if (cJSON_GetArraySize(items) > 1 && !arguments_switch(&invocation->arguments, "all", false))
+        return refuse_several(round, items);
+    *ret = cJSON_DetachItemViaPointer(answer, items);
+    return EXIT_CODE_OK;
+}
+
 int items_show(struct invocation *invocation, const char *round)
 {
     static const struct column columns[] = {
@@ -79,15 +127,23 @@ int items_show(struct invocation *invocation, const char *round)
     };
     auto_buffer struct buffer path = {.limit = 0};
     auto_json cJSON *answer = NULL;
-    api_path(&path, "rounds", round, "/items");
+    items_path(invocation, round, &path);
     query_append(&path, "steps", "true");
     int code = rest_list(invocation, path.data, "items", 0, &answer);
     if (code != EXIT_CODE_OK)
         return code;
 
     const cJSON *items = json_get(answer, "items"), *item;
-    if (invocation->format == FORMAT_TABLE)
-        return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, items);
+    if (invocation->format == FORMAT_TABLE) {
+        const int64_t deleted = json_get_int(answer, "deleted", 0);
+        if (deleted == 0 || cJSON_GetArraySize(items) > 0)
+            code =
+                listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, items);
+        if (deleted > 0)
+            buffer_appendf(&invocation->out, "Retention has deleted %" PRId64 " item%s of this round.\n", deleted,
+                           deleted == 1 ? "" : "s");
+        return code;
+    }
     if (invocation->format != FORMAT_NAME)
         return invocation_show(invocation, answer);
     cJSON_ArrayForEach(item, items)

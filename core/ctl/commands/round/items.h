@@ -9,5 +9,8 @@
 void items_append(const cJSON *items, struct buffer *out);
 /* Prints all items of a round in the chosen format. Returns an exit code. */
 int items_show(struct invocation *invocation, const char *round);
+/* Finds the items of the round that have the values of --param. Several need --all. Returns an exit code. *ret: an
+ * array of objects with "id"; free it with cJSON_Delete. */
+int items_choose(struct invocation *invocation, const char *round, cJSON **ret);
 
 #endif

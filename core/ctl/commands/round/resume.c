@@ -6,6 +6,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/choice.h"
+#include "ctl/commands/round/items.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
 #include "lib/base/cleanup.h"
@@ -100,7 +101,9 @@ static int write_body(struct invocation *invocation, struct buffer *body)
         code = write_jobs(invocation, "mark-done", "mark_done", &w);
     if (code != EXIT_CODE_OK)
         return code;
-    if (arguments_has(&invocation->arguments, "from") && arguments_switch(&invocation->arguments, "all", false))
+    const bool is_for_list =
+        arguments_has(&invocation->arguments, "from") && !arguments_has(&invocation->arguments, "param");
+    if (is_for_list && arguments_switch(&invocation->arguments, "all", false))
         json_member_bool(&w, "all_items", true);
     if (arguments_has(&invocation->arguments, "with-output"))
         write_outputs(&invocation->arguments, NULL, &w);
@@ -113,7 +116,8 @@ static int write_body(struct invocation *invocation, struct buffer *body)
 static int send_resume(struct invocation *invocation, const char *id, bool is_dry, cJSON **ret)
 {
     struct buffer path, body;
-    api_path(&path, "rounds", id, is_dry ? "/resume?dry_run=true" : "/resume");
+    const char *action = is_dry ? "/resume?dry_run=true" : "/resume";
+    api_path(&path, "rounds", id, arguments_switch(&invocation->arguments, "skip", false) ? "/skip" : action);
     buffer_init(&body, BODY_MAX);
     int code = write_body(invocation, &body);
     const struct request request = {
@@ -222,22 +226,73 @@ static int resume_one(struct invocation *invocation, const char *id, bool is_one
     return waits ? round_follow(invocation, id) : code;
 }
 
+/* With --wait, it follows the parent round, because the steps that gather are there. */
+static int skip_one(struct invocation *invocation, const char *id, bool is_last)
+{
+    auto_json cJSON *answer = NULL;
+    int code = send_resume(invocation, id, false, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const cJSON *item = json_get(answer, "item");
+    const bool waits = is_last && arguments_switch(&invocation->arguments, "wait", false);
+    if (invocation->format == FORMAT_TABLE)
+        buffer_appendf(&invocation->out, "item %s of round %s skipped\n", json_get_text(item, "name"),
+                       json_get_text(item, "parent"));
+    else if (!waits)
+        code = round_show(invocation, answer, false);
+    return waits ? round_follow(invocation, json_get_text(item, "parent")) : code;
+}
+
+/* `rounds`: objects with "id". */
+static int resume_all(struct invocation *invocation, const cJSON *rounds)
+{
+    const bool are_several = invocation->arguments.operand_count > 1 || cJSON_GetArraySize(rounds) > 1;
+    const bool skips = arguments_switch(&invocation->arguments, "skip", false);
+    int code = EXIT_CODE_OK;
+    const cJSON *round;
+    cJSON_ArrayForEach(round, rounds) {
+        const char *id = json_get_text(round, "id");
+        const int one = skips ? skip_one(invocation, id, round->next == NULL) : resume_one(invocation, id, are_several);
+        if (one == EXIT_CODE_UNREACHABLE)
+            return one;
+        code = code == EXIT_CODE_OK ? one : code;
+    }
+    return code;
+}
+
 static int resume_operand(struct invocation *invocation, const char *operand)
 {
     auto_json cJSON *rounds = NULL;
     int code = rounds_choose_for_retry(invocation, operand, &rounds);
     if (code != EXIT_CODE_OK)
         return code;
+    if (!arguments_has(&invocation->arguments, "param"))
+        return resume_all(invocation, rounds);
 
-    const bool are_several = invocation->arguments.operand_count > 1 || cJSON_GetArraySize(rounds) > 1;
     const cJSON *round;
     cJSON_ArrayForEach(round, rounds) {
-        const int one = resume_one(invocation, json_get_text(round, "id"), are_several);
-        if (one == EXIT_CODE_UNREACHABLE)
-            return one;
+        auto_json cJSON *items = NULL;
+        int one = items_choose(invocation, json_get_text(round, "id"), &items);
+        if (one == EXIT_CODE_OK)
+            one = resume_all(invocation, items);
         code = code == EXIT_CODE_OK ? one : code;
     }
     return code;
+}
+
+static int check_skip(const struct arguments *arguments)
+{
+    static const char *const others[] = {"from", "mark-done", "with-output", "dry-run"};
+    if (!arguments_switch(arguments, "skip", false))
+        return EXIT_CODE_OK;
+
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        if (arguments_has(arguments, others[i]))
+            return complain_usage("--skip repeats nothing, so it cannot be combined with --%s", others[i]);
+    if (!arguments_has(arguments, "comment"))
+        return complain_usage("--skip needs --comment: say why the item is left out");
+    return EXIT_CODE_OK;
 }
 
 static int run_round_retry(struct invocation *invocation)
@@ -248,6 +303,8 @@ static int run_round_retry(struct invocation *invocation)
     if (is_dry && waits)
         return complain_usage("--dry-run starts nothing that --wait could wait for");
     int code = check_outputs(arguments);
+    if (code == EXIT_CODE_OK)
+        code = check_skip(arguments);
     if (code != EXIT_CODE_OK)
         return code;
     for (size_t i = 0; i < arguments->operand_count; i++) {
@@ -260,7 +317,9 @@ static int run_round_retry(struct invocation *invocation)
 static const struct flag resume_flags[] = {
     {"from", 0, FLAG_LIST, "JOB", "repeat this step, even if it succeeded, instead of the failed ones; repeatable"},
     {"all", 0, FLAG_SWITCH, NULL,
-     "all rounds that the name stands for; with --from, also the items that have succeeded"},
+     "all rounds that the name stands for, or all items of --param; with --from, also the items that have succeeded"},
+    {"param", 'p', FLAG_LIST, "NAME=VALUE", "only the item of the round's list that has this value; repeatable"},
+    {"skip", 0, FLAG_SWITCH, NULL, "leave the item out instead, so that the round goes on without it; needs --comment"},
     {"mark-done", 0, FLAG_LIST, "JOB", "count this step as a success, without a run; repeatable"},
     {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE",
      "supply an output of a --mark-done step, or another missing output; repeatable"},
@@ -282,7 +341,8 @@ const struct command command_round_retry = {
     .examples = "chronosctl round retry extract --dry-run\n"
                 "chronosctl round retry extract --wait\n"
                 "chronosctl round retry exec_01k5 --from transform\n"
-                "chronosctl round retry extract --mark-done extract --with-output extract.file=/srv/day.csv\n",
+                "chronosctl round retry extract --mark-done extract --with-output extract.file=/srv/day.csv\n"
+                "chronosctl round retry customers -p customer=shop13 --skip --comment 'billed by hand'\n",
     .details =
         "The steps get the round's parameters, outputs and due time, and use the jobs as they are now. A step for\n"
         "all hosts or nodes runs only where it has not succeeded, unless you name it with --from. Several rounds\n"

@@ -127,7 +127,8 @@ static int run_round_get(struct invocation *invocation)
 {
     const bool is_whole = arguments_switch(&invocation->arguments, "all", false);
     const bool waits = arguments_switch(&invocation->arguments, "wait", false);
-    const bool lists_items = arguments_switch(&invocation->arguments, "items", false);
+    const bool lists_items =
+        arguments_switch(&invocation->arguments, "items", false) || arguments_has(&invocation->arguments, "param");
     char id[REFERENCE_SIZE];
     cJSON *round;
     if ((is_whole || lists_items) && waits)
@@ -219,6 +220,7 @@ const struct command command_round_list = {
 static const struct flag get_flags[] = {
     {"all", 0, FLAG_SWITCH, NULL, "show each step of a large round"},
     {"items", 0, FLAG_SWITCH, NULL, "list the items of its steps with each, instead of the drawing"},
+    {"param", 'p', FLAG_LIST, "NAME=VALUE", "list only the items with this value; repeatable"},
     {"wait", 0, FLAG_SWITCH, NULL, "follow the round to its end; exit code 4 if it does not succeed"},
     END_OF_FLAGS,
 };

@@ -30,6 +30,7 @@ const ACTIONS = {
   "call.drop": "deleted failed calls of",
   "round.cancel": "cancelled a round of",
   "round.resume": "retried a round of",
+  "round.skip": "skipped an item of",
   "round.retry": "retried a round of",
   "problem.retry": "retried a problem of",
   "problem.dismiss": "dismissed a problem of",

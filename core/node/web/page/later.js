@@ -5,7 +5,7 @@ export {Findings} from "./parts/findings.js";
 export {ManyProblems} from "./parts/many-problems.js";
 export {MuteDialog, Mutes} from "./parts/mutes.js";
 export {PauseDialog} from "./parts/pauses.js";
-export {Dismiss, Retry} from "./parts/problem-dialogs.js";
+export {Dismiss, Retry, Skip} from "./parts/problem-dialogs.js";
 export {Within} from "./parts/within.js";
 export {Adopt} from "./views/adopt.js";
 export {Audit} from "./views/audit.js";

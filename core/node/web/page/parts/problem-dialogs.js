@@ -1,4 +1,4 @@
-// The dialogs "Retry", with the daemon's plan, and "Dismiss".
+// The dialogs "Retry", with the daemon's plan, "Dismiss" and "Skip".
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {call, useApi} from "../api.js";
 import {subjectOf} from "../causes.js";
@@ -88,3 +88,18 @@ export function Dismiss({problem, onClose}) {
       h(Field, {label: "Only this due time", help: "Such as yesterday 2:00. Empty: all of them.", value: only, error: time.error?.message, onChange: (event) => setOnly(event.target.value)}),
   );
 }
+
+/** Leaves the item with this round out. */
+export function SkipItem({round, name, onClose}) {
+  const [comment, setComment] = useState("");
+  const send = async () => {
+    await call("POST", `rounds/${round}/skip`, {comment});
+    say("The item is skipped, and the round goes on without it.");
+  };
+  return h(Ask, {title: `Skip ${name}?`, action: "Skip it", isReady: comment.trim() !== "", onConfirm: send, onClose},
+    h("p", null, "Its problems close, and its later steps do not run. The steps that gather see it as skipped, and run once the other items are done. A retry of this item takes it back."),
+    h(Field, {label: "Comment for the audit log", value: comment, required: true, maxLength: 400, onChange: (event) => setComment(event.target.value)}),
+  );
+}
+
+export const Skip = ({problem, onClose}) => h(SkipItem, {round: problem.round, name: "this item", onClose});

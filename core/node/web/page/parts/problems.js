@@ -129,6 +129,7 @@ export function ProblemActions({problem, isMain = true}) {
     problem.can_retry && action("Retry", () => setDialog("Retry")),
     kind === "silent" && h(RunNow, {name: job, primary: isMain && !problem.can_retry, "aria-label": `Run now: ${told(subject)}`}),
     kind === "stopped" && action("Enable", () => enable(job), isMain && !problem.can_retry),
+    problem.can_skip && action("Skip the item", () => setDialog("Skip"), false),
     action("Dismiss", () => setDialog("Dismiss"), false),
     job && !problem.mute && action("Mute", () => setDialog("MuteDialog"), false),
     dialog && h(Later, {part: dialog, problem, targets: [{job}], onClose: () => setDialog("")}),

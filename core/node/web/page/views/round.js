@@ -15,6 +15,7 @@ import {ApprovalOf} from "../parts/approval.js";
 import {Paused} from "../parts/decide.js";
 import {Choice} from "../parts/form.js";
 import {DeadlineNotice, deadlineFacts, deadlineWords} from "../parts/notes.js";
+import {SkipItem} from "../parts/problem-dialogs.js";
 import {useTitle} from "../parts/tab.js";
 import {act, Action, Confirm, Facts, JobLink, joined, Mark, noted, say, Title, Waiting} from "../parts/parts.js";
 import {setLine, Values} from "../parts/values.js";
@@ -118,6 +119,7 @@ function Cancel({round, onClose}) {
 function Head({round, counts, isMain, onAsk, now}) {
   const actions = mayChange(round) && h(Fragment, null,
     round.can_resume && h(Action, {primary: isMain, onClick: () => onAsk({resume: {}})}, "Retry"),
+    round.item?.can_skip && h(Action, {onClick: () => onAsk({isSkip: true})}, "Skip the item"),
     isOpen(round) && h(Action, {onClick: () => onAsk({isCancel: true})}, "Cancel the round"),
   );
   return h(Fragment, null,
@@ -166,6 +168,7 @@ function Whole({round, first, now}) {
     h(Head, {round, counts, isMain: waiting.length === 0, onAsk: setAsked, now}),
     h(Facts, {of: facts(round, now)}),
     h(DeadlineNotice, {of: round, now}),
+    round.item?.skipped && h("p", {className: "notice"}, "A person has skipped this item. The audit log says who, and why."),
     round.lost_parts && h("p", {className: "notice"}, "Parts of this round are no longer stored, so it cannot be retried."),
     round.is_truncated && h("p", {className: "notice"}, "This round is too large to show in full: some steps, lines or outputs are left out."),
     waiting.map(({execution_id: id}, i) => h(ApprovalOf, {key: id, id, isMain: i === 0, now})),
@@ -182,6 +185,7 @@ function Whole({round, first, now}) {
     h(Times, {steps, span, now}),
     round.job_id && h(OtherRounds, {round, boxes, steps, now}),
     asked?.resume && h(Resume, {round, ...asked.resume, onClose: () => setAsked(null)}),
+    asked?.isSkip && h(SkipItem, {round: round.id, name: round.item.name, onClose: () => setAsked(null)}),
     asked?.isCancel && h(Cancel, {round, onClose: () => setAsked(null)}),
   );
 }
