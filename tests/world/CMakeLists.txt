@@ -32,7 +32,8 @@ set_target_properties(chronos-world PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${world}
 set(shell ${PROJECT_SOURCE_DIR}/plugins/executor_shell)
 file(GLOB shell_sources CONFIGURE_DEPENDS ${shell}/*.c ${shell}/common/*.c ${shell}/../run_cgroups/*.c)
 list(FILTER shell_sources EXCLUDE REGEX "/(supervisor|guardian_reports|root_link|run_(cancel|finish|pipes|spawn))\\.c$")
-add_library(world_shell MODULE shell_supervisor.c ${shell_sources} ${shell}/../run_outputs.c)
+add_library(world_shell MODULE shell_supervisor.c ${shell_sources} ${shell}/../run_outputs.c
+            ${shell}/guardian/input_files.c ${shell}/guardian/command_file.c)
 set_source_files_properties(shell_supervisor.c PROPERTIES INCLUDE_DIRECTORIES ${shell}
   COMPILE_DEFINITIONS WORLD_COMMANDS="${world}/commands")
 target_link_libraries(world_shell PRIVATE chronos_flags chronos_sdk world_threads ${CMAKE_DL_LIBS})

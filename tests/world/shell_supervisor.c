@@ -21,6 +21,8 @@
 
 #include "../as_cron/as_cron_marks.h"
 #include "command_wait.h"
+#include "guardian/command_file.h"
+#include "guardian/input_files.h"
 #include "outcome.h"
 #include "supervisor.h"
 #include "threads.h"
@@ -39,6 +41,7 @@ struct command {
     struct supervisor *supervisor;
     pthread_t thread;
     int output, waits, ended, cancelled; /* descriptors */
+    struct input_files inputs;
 };
 
 static void need(bool is_true, const char *what)
@@ -108,6 +111,8 @@ static void spawn(struct command *command)
     char **environment = arguments + spec.argument_count + 1;
     need(texts[SPEC_TEXTS - 1][0] == '\0', "the world has no #!");
     const int input = open_input(&run->job);
+    need(spec.input_count == 0 || input_files_make(&command->inputs, "world", environment, spec.input_count) == 0,
+         "input files");
     adapt_environment(environment, spec.has_outputs);
     need(pipe2(output, O_CLOEXEC) == 0 && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, waits) == 0, "pipe");
     run->outputs_fd = memfd_create("outputs", MFD_CLOEXEC);
@@ -203,6 +208,9 @@ static void complete(struct command *command)
         else if (result.outcome == CHRONOS_OUTCOME_SUCCESS)
             result = outcome_plain(CHRONOS_OUTCOME_FAILED, CHRONOS_RETRY_BY_OUTCOME, problem);
     }
+    outcome_warn_of_long_variable(run, &result, message);
+    input_files_end(&command->inputs);
+    command_files_end();
     run_output_end(&run->output, run->pid, true);
     (void)host->ops->complete(host, run->token, &result);
 }

@@ -213,12 +213,14 @@ class Items(RetryCase):
             return {one["name"]: [(effect["level"], effect["text"]) for effect in one["effects"] if effect["kind"] == "items"]
                     for one in self.plan(*jobs)["changes"]}
 
+        alone = "runs one item at a time; to run more, give it concurrency: allow and max_concurrent"
         advice = "runs once for each item of extract; to run it once after all items, give it gather: true"
-        self.assertEqual(effects(*self.jobs()), {"customers": [], "extract": [("info", "It runs once for each item of its list.")],
-                                                 "load": [("info", f"It {advice}.")], "report": [("info", "It runs once, after all items of extract.")]})
+        self.assertEqual(effects(*self.jobs()), {"customers": [], "extract": [("info", "It runs once for each item of its list."), ("info", "It runs up to 10 items at once.")],
+                                                 "load": [("info", f"It {advice}."), ("info", f"It {alone}.")], "report": [("info", "It runs once, after all items of extract.")]})
         for job in self.jobs():
             self.node.create(**{key: value for key, value in job.items() if key not in ("each", "gather")})
-        self.assertEqual(effects(self.jobs()[1])["extract"][1:], [("warning", f"load {advice}."), ("warning", f"report {advice}.")])
+        self.assertEqual(effects(self.jobs()[1])["extract"][2:], [("warning", f"load {advice}."), ("info", f"load {alone}."),
+                                                                  ("warning", f"report {advice}."), ("info", f"report {alone}.")])
 
         self.say("job", "update", "report", "--gather")
         self.assertIn("none of its parents runs for each item", self.say("job", "get", "report"))
@@ -265,7 +267,7 @@ class Items(RetryCase):
         [failed] = self.get(f"rounds/{items[0]['id']}/items?status=failed&steps=true&job=load")["items"]
         self.assertEqual([(one["job_name"], one["status"]) for one in failed["steps"]], [("extract", "failed"), ("load", "skipped")])
         self.assertEqual(self.get(f"rounds/{parent}/items?job=report")["items"], [])
-        self.assertEqual(self.get(f"rounds/{failed['id']}")["item"], {"parent": parent, "index": 1, "name": "customer=globex"})
+        self.assertEqual(self.get(f"rounds/{failed['id']}")["item"], {"parent": parent, "index": 1, "name": "customer=globex", "can_skip": True})
 
         _, extract, load, report = self.get(f"rounds/{parent}")["steps"]
         self.assertEqual([(one["round"], one["name"]) for one in extract["items"]["failed"]], [(failed["id"], "customer=globex")])

@@ -83,7 +83,13 @@ class Billing(SqlCase):
         self.assertEqual(self.invoices(), {**paid, "shop13": "Please pay 30\n", "shop17": "Please pay 70\n"})
         self.assertEqual(self.mails.received, [(["finance@example.com"], page.says("12 customers owe 1100."))])
         self.assertEqual([len(self.node.executions(job)) for job in ("customers", "extract")], [1, 14])
-        self.assertEqual((self.node.get("/api/v1/problems").json["problems"], GUIDE.untested()), ([], []))
+        self.assertEqual(self.problems(), [])
+
+        self.database.ask("DELETE FROM orders WHERE customer = 'shop17'")
+        self.out("pipeline", "trigger", "customers", "--wait", code=RUN_FAILED)
+        self.type(GUIDE["Leave a customer out"]["--skip"].strip() + " --wait")
+        self.assertIn("11 customers owe 1030.", self.mails.received[-1][1])
+        self.assertEqual((self.problems(), GUIDE.untested()), ([], []))
 
 
 class Lists(SqlCase):
@@ -111,7 +117,7 @@ class Lists(SqlCase):
         self.assertEqual(("no items" in drawn, ran, gathered), (True, [], []), drawn)
 
     def test_a_bad_list_starts_no_item(self):
-        for name, lines, why in ("twice", "aba", "same values"), ("long", range(1001), "more than 1000 items"):
+        for name, lines, why in ("twice", "aba", "same values"), ("long", range(10001), "more than 10000 items"):
             drawn, ran, gathered = self.run_list(name, lines, RUN_FAILED)
             [run] = self.node.executions(f"{name}-each")
             self.assertEqual((run["status"], ran, gathered), ("failed", [], None), drawn)

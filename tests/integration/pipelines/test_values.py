@@ -17,6 +17,7 @@ from support.values import NASTY, Steps
 SECRET = "open-sesame-4711"
 ANSWER = ('\ufeff { "skip": [1, "]}\\"", {"a": null}], "data" : {"id": 12345678901234567890, "a/b": [true, { "x": 1.50 }], "text": %s},'
           ' "none": null, "top": -1e3, "nul": "a\\u0000b"}' % json.dumps(NASTY)).encode()
+LONG_LIST = json.dumps([{"who": f"c{number}", "note": "x" * ((4 << 20) // 5 - 32)} for number in range(5)])
 WRITE = 'printf "text<<END\\n%s\\nEND\\n" "$CHRONOS_PARAM_TEXT" >>"$CHRONOS_OUTPUTS"'
 
 
@@ -121,8 +122,10 @@ class ValuesTest(TestCase):
         self.assertEqual(len(self.written("a=" + "x" * 16380)["outputs"]["a"]), 16380)
         for text, words in (("b=1", "output a is missing"), ("a=1\nrest", "line 2 of $CHRONOS_OUTPUTS"), ("a<<E\n1", "last line is missing"),
                             ("a=1\nA=2", "line 2 of $CHRONOS_OUTPUTS gives an output a second"), ("a=1\na<<E\n2\nE", "second, different value"),
-                            ("a=" + "x" * 16381, "larger than 16 KiB"), ("a=1" + "\n" * 65534, "larger than 64 KiB")):
+                            ("a=" + "x" * 16381, "larger than 16 KiB")):
             self.assertIn(words, self.failure(self.written(text)))
+        huge = self.steps.run("shell", {"command": '{ echo a=1; yes "" | head -c 5000000; } >"$CHRONOS_OUTPUTS"'}, outputs=["a"])
+        self.assertIn("larger than 4 MiB", self.failure(huge))
 
     def test_the_file_is_private_and_goes_with_the_run(self):
         run = self.steps.run("shell", {"command": 'stat -c %a "$CHRONOS_OUTPUTS"; echo "a=$CHRONOS_OUTPUTS" >>"$CHRONOS_OUTPUTS"'}, outputs=["a"])
@@ -185,16 +188,13 @@ class ValuesTest(TestCase):
             [answer] = self.steps.node.get(f"/api/v1/jobs/{run['job_id']}/explain?at={run['scheduled_time']}").json["answers"]
             self.assertIn(f"no output {first['name']}.a", answer["detail"])
 
-    def test_the_limit_of_all_values_of_a_run(self):
+    def test_a_run_gets_more_than_half_a_mebibyte_of_outputs(self):
         write, chain = {"command": 'printf a=%016000d 0 >"$CHRONOS_OUTPUTS"'}, []
         for _ in range(33):
             chain.append(self.steps.below(chain[-1], "shell", write, outputs=["a"]) if chain else self.steps.create("shell", write, outputs=["a"]))
-        users = [self.steps.below(chain[-1], "shell", {"command": "env | sed -n 's/^PART_[0-9]*=//p' | tr -d '\\n' | wc -c",
-                                                       "env": {f"PART_{i}": f"${{output:{job['name']}.a}}" for i, job in enumerate(jobs)}})
-                 for jobs in (chain[1:], chain)]
-        fits, too_large = self.steps.round(chain[0], *(job["name"] for job in users))
-        self.assertEqual(fits["output"], "512000\n")
-        self.assertIn("larger than 512 KiB", self.failure(too_large))
+        user = self.steps.below(chain[-1], "shell", {"command": "env | sed -n 's/^PART_[0-9]*=//p' | tr -d '\\n' | wc -c",
+                                                     "env": {f"PART_{i}": f"${{output:{job['name']}.a}}" for i, job in enumerate(chain)}})
+        self.assertEqual(self.steps.round(chain[0], user["name"])[0]["output"], "528000\n")
 
     def test_an_inherited_value_must_fit_the_own_declaration(self):
         first = self.steps.create("shell", {"command": ":"}, {"region": "mars"})
@@ -229,6 +229,42 @@ class ValuesTest(TestCase):
         gate.write_text("a=1")
         agent.start()
         self.assertEqual(self.node.ended(run).get("outputs"), {"a": "1"})
+
+    def assert_has_items(self, run):
+        """Each item of LONG_LIST has run."""
+        self.assertEqual(self.node.ended(run)["status"], "success")
+        ended = wait_for(lambda: (found := self.node.get(f"/api/v1/rounds/{run}").json)["completed_at"] and found, "the end of the round")
+        self.assertEqual(ended["items"]["counts"], {"success": 5})
+
+    def list_source(self, executor, config, **fields):
+        source = self.steps.create(executor, config, **fields)
+        self.steps.below(source, "shell", {"command": "true"}, params=["who"], each=f"${{output:{source['name']}.list}}")
+        return source
+
+    def test_a_webhook_gives_a_list_of_four_mebibytes(self):
+        url = self.enterContext(Receiver(lambda path, nth: (200, {}, f'{{"data": {LONG_LIST}}}'.encode()))).url
+        self.assert_has_items(self.steps.trigger(self.list_source("http", {"url": url}, outputs={"list": "/data"})))
+
+    def test_a_list_of_four_mebibytes_outlives_the_daemon(self):
+        self.node = self.enterContext(Node(LISTENS))  # a new start changes its ports
+        self.steps, fleet = Steps(self.node), self.enterContext(Fleet(self.node))
+        fleet.add("web-1")
+        for name, daemon, placement in ("agent", fleet.agents["web-1"], {"hosts": ["web-1"]}), ("node", self.node, None):
+            with self.subTest(name):
+                gate = fleet.folder / name
+                os.mkfifo(gate)
+                run = self.steps.trigger(self.list_source("shell", {"command": f'cat {gate} >"$CHRONOS_OUTPUTS"'}, outputs=["list"], placement=placement))
+                with gate.open("w") as writer:  # it opens once the command runs
+                    daemon.kill9()
+                    writer.write(f"list={LONG_LIST}")
+                daemon.start()
+                self.assert_has_items(run)
+
+    def test_an_input_file_is_private_and_goes_with_the_run(self):
+        config = {"command": 'stat -c %a "$ROWS"; echo "$ROWS"; cat "$ROWS"', "input_files": {"ROWS": "${param:text}"}}
+        mode, path, text = self.steps.run("shell", config, {"text": NASTY})["output"].split("\n", 2)
+        self.assertEqual((mode[-1], text), ("0", NASTY))
+        wait_for(lambda: not os.path.exists(path), "the removal")
 
     def test_skip_exit_codes_need_no_outputs_and_no_retry(self):
         for placement in None, {"hosts": ["web-1"]}:

@@ -14,7 +14,7 @@
 enum role { LIST, EXTRACT, LOAD, REPORT, PIPELINE_JOBS };
 static const char *const names[PIPELINE_JOBS] = {"items-list", "items-extract", "items-load", "items-report"};
 
-enum { LIST_LENGTH = 3, ROUNDS_IN_REACH = 4, CANCELS_ONE_IN = 25, REWORKS_ONE_IN = 3 };
+enum { LIST_LENGTH = 3, ROUNDS_IN_REACH = 4, CANCELS_ONE_IN = 25, REWORKS_ONE_IN = 3, SKIPS_ONE_IN = 5 };
 static const char list_values[] = "list\0ta\nb\nc", short_list_values[] = "list\0tc\na";
 static const char document[] = "{\"name\":\"a\",\"params\":{\"who\":{}}}";
 
@@ -183,6 +183,16 @@ static bool has_succeeded(struct sim *sim, struct node *node, const struct work 
     return status == STATUS_OK;
 }
 
+static bool is_left_out(struct sim *sim, struct node *node, const struct id *item)
+{
+    struct state_view view;
+    struct round_row row;
+    STACK_OK(sim, state_view_begin(node->stack->state, &view, &stack_error));
+    const enum status status = state_get_round(&view, item, &row, &stack_error);
+    state_view_end(&view);
+    return status == STATUS_OK && row.is_left_out;
+}
+
 static void check_new_run(struct sim *sim, struct node *node, const struct item_run *run, enum role role, int64_t index)
 {
     const struct list_round *round = run->round;
@@ -192,13 +202,15 @@ static void check_new_run(struct sim *sim, struct node *node, const struct item_
     if (role == LOAD)
         sim_require(sim, has_succeeded(sim, node, &round->works[EXTRACT][index]),
                     "items: a step starts before its parent", NULL);
+    if (role == EXTRACT || role == LOAD)
+        sim_require(sim, !is_left_out(sim, node, &round->items[index]), "items: a skipped one runs", NULL);
     if (role != REPORT)
         return;
 
     sim_require(sim, round->length > 0, "items: a part of the list is gathered", NULL);
     for (uint32_t i = 0; i < round->length; i++)
-        sim_require(sim, has_succeeded(sim, node, &round->works[LOAD][i]), "items: a part of the list is gathered",
-                    NULL);
+        sim_require(sim, has_succeeded(sim, node, &round->works[LOAD][i]) || is_left_out(sim, node, &round->items[i]),
+                    "items: a part of the list is gathered", NULL);
 }
 
 static void open_run(struct sim *sim, struct node *node, const struct state_change *change, enum role role)
@@ -387,7 +399,20 @@ static void rework(struct sim *sim, struct node *node, struct state_view *view, 
         TRACE(sim, NULL, "rework %d (0: a new list, 1: an old item, 2: an edit)", (int)way);
 }
 
-/* Cancels or resumes one of the newest rounds, or one of its items. The view may be old. */
+/* Skips some of the items that a person can skip. Returns whether this one is, or is to be, left out. */
+static bool skip(struct state_view *view, const struct id *id, struct buffer *command)
+{
+    struct round item = {.id = *id};
+    if (state_get_round(view, id, &item.row, &stack_error) != STATUS_OK)
+        return false;
+
+    const bool skips = id->bytes[sizeof id->bytes - 1] % SKIPS_ONE_IN == 0;
+    if (skips && state_check_skip(view, &item, &stack_error) == STATUS_OK)
+        item_skip_encode(id, "by hand", command);
+    return item.row.is_left_out || command->size > 0;
+}
+
+/* Cancels, skips or resumes one of the newest rounds, or one of its items. The view may be old. */
 static void repair_or_cancel(struct sim *sim, struct state_view *view, struct buffer *command)
 {
     struct list_round *round = draw_round(sim);
@@ -400,13 +425,13 @@ static void repair_or_cancel(struct sim *sim, struct state_view *view, struct bu
     round->was_cancelled |= cancels;
     if (cancels)
         round_cancel_encode(id, command);
-    else
+    else if (!skip(view, id, command))
         resume(view, id, NULL, command);
 
     char text[ID_TEXT_SIZE];
     id_format("exec_", &round->id, text);
     if (command->size > 0)
-        TRACE(sim, NULL, "round %s: %s of item %d (%d: all)", text, cancels ? "cancel" : "resume", (int)item,
+        TRACE(sim, NULL, "round %s: %s of item %d (%d: all)", text, cancels ? "cancel" : "resume or skip", (int)item,
               LIST_LENGTH);
 }
 

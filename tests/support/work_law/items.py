@@ -1,10 +1,10 @@
-"""The work of a list. One seed: a pipeline that fans out and gathers, and some rounds with random lists, faults, cancels and repairs.
+"""The work of a list. One seed: a pipeline that fans out and gathers, and some rounds with random lists, faults, cancels, skips and repairs.
 
 Each item's work is done once, a gathering step gets the truth about its whole list, and each lack of work is a problem."""
 import contextlib
 import json
 import random
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from support.world import Fleet, Node, listens
 
@@ -43,6 +43,7 @@ class Round:
     number: str
     items: list
     was_cancelled: bool = False
+    skips: list = field(default_factory=list)  # (item, lines of the journal before its skip, and before it was taken back or None)
 
 
 class Story(contextlib.ExitStack):
@@ -50,6 +51,7 @@ class Story(contextlib.ExitStack):
         super().__init__()
         self.numbers, self.diary, self.rounds = random.Random(seed), [], []
         self.has_host, self.has_retention, self.gathers_on = seed % 3 == 0, seed % 2 == 0, "any" if seed % 5 == 0 else "success"
+        self.has_skips = seed % 4 == 1
         self.literal = self.draw_items(1) if seed % 7 == 0 else None
 
     def draw_items(self, least):
@@ -118,12 +120,30 @@ class Story(contextlib.ExitStack):
         return target
 
     def retry(self):
-        target = self.draw_target()
-        return target, self.api("POST", f"/rounds/{target}/resume", may_refuse=True) is not None
+        target, lines = self.draw_target(), len(self.journal())
+        answer = self.api("POST", f"/rounds/{target}/resume", may_refuse=True)
+        if answer and "item" in answer:
+            self.take_back(answer["params"]["who"], lines)
+        return target, answer is not None
+
+    def skip(self):
+        """Skips the first item of the newest round that has failed."""
+        newest, lines = self.rounds[-1], len(self.journal())
+        for item in self.api("GET", f"/rounds/{newest.id}/items?status=failed&limit=1")["items"]:
+            if self.api("POST", f"/rounds/{item['id']}/skip", {"comment": "by hand"}, may_refuse=True):
+                newest.skips.append((item["params"]["who"], lines, None))
+        return newest.skips
+
+    def take_back(self, who, lines):
+        skips = self.rounds[-1].skips
+        skips[:] = [(name, since, lines if name == who and until is None else until) for name, since, until in skips]
 
     def trigger_item(self):
         who = self.numbers.choice(NAMES)
-        self.api("POST", "/jobs/extract/trigger", {"params": {"who": who}}, may_refuse=True)
+        lines = len(self.journal())
+        run = self.api("POST", "/jobs/extract/trigger", {"params": {"who": who}}, may_refuse=True)
+        if run and "item" in (self.api("GET", f"/rounds/{run['id']}", may_refuse=True) or {}):
+            self.take_back(who, lines)
         return who
 
     def edit(self):
@@ -140,6 +160,8 @@ class Story(contextlib.ExitStack):
         for _ in range(self.numbers.randint(0, 6)):
             self.node.clock.step(self.numbers.choice((0.2, 1.1, 2.5, 9)))
             act = self.numbers.choice((self.cancel, self.trigger_item, self.edit, self.restart, *[self.retry] * 5))
+            if self.has_skips and self.numbers.random() < 0.3:
+                act = self.skip
             if act == self.retry:
                 self.plan(0.1)
             self.diary.append(f"after {len(self.journal())} lines: {act.__name__} {act()}")
@@ -151,12 +173,21 @@ def done_in(journal, number):
     return [(line.job, line.who) for line in journal if (line.number, line.code) == (number, "0")]
 
 
+def skipped_at(one, line_count):
+    return {who for who, since, until in one.skips if since <= line_count and (until is None or line_count < until)}
+
+
 def work_is_done_once(story, journal, one):
     done = done_in(journal, one.number)
+    for at, line in enumerate(journal):
+        if line.number == one.number and line.who in skipped_at(one, at):
+            yield f"{line.job} ran for {line.who}, which is skipped"
+
+    taken_back = sum(until is not None for _, _, until in one.skips)  # each is a repair, which the report follows
     for job, who in set(done):
         if who not in (*one.items, ONCE):
             yield f"{job} ran for {who}, which is not in the list"
-        if done.count((job, who)) > 1 and (job, story.gathers_on) != ("report", "any"):  # that one follows each repair
+        if done.count((job, who)) > 1 + (taken_back if job == "report" else 0) and (job, story.gathers_on) != ("report", "any"):  # that one follows each repair
             yield f"{job} was done twice for {who}"
         if job == "load" and ("extract", who) not in done[:done.index((job, who))]:
             yield f"load was done for {who} before extract"
@@ -168,15 +199,23 @@ def gathers_tell_the_truth(story, journal, one):
             continue
         done = done_in(journal[:at], one.number)
         got = [(item["params"]["who"], item["status"] == "success", item["value"]) for item in json.loads(line.got)]
-        if got != [(who, ("load", who) in done, one.number + who if ("load", who) in done else None) for who in one.items]:
+        seen = [(who, is_done, value if is_done or story.gathers_on == "success" else None) for who, is_done, value in got]
+        if seen != [(who, ("load", who) in done, one.number + who if ("load", who) in done else None) for who in one.items]:
             yield f"report got {line.got}"
-        if story.gathers_on == "success" and not all(is_done for _, is_done, _ in got):
+        if any(value not in (None, one.number + who) for who, _, value in got):
+            yield f"report got the value of another item: {line.got}"
+
+        skipped = skipped_at(one, at)
+        if any(item["status"] != "skipped" for item in json.loads(line.got) if item["params"]["who"] in skipped):
+            yield f"report does not see {skipped} as skipped: {line.got}"
+        if story.gathers_on == "success" and not all(is_done or who in skipped for who, is_done, _ in got):
             yield "report ran for a part of the list"
 
 
 def lacking_work(journal, one):
     done = done_in(journal, one.number)
-    return [work for work in [*((job, who) for job in PER_ITEM for who in one.items), ("report", ONCE)] if work not in done]
+    wanted = [who for who in one.items if who not in skipped_at(one, len(journal))]
+    return [work for work in [*((job, who) for job in PER_ITEM for who in wanted), ("report", ONCE)] if work not in done]
 
 
 def is_covered(journal, one, job, who):

@@ -155,6 +155,13 @@ class Samples:
     def resumeRound(self):
         return f"rounds/{self.failed_round()}/resume", None
 
+    def skipItem(self):
+        first = self.job(command="true")
+        step = self.job(schedule=None, depends_on=[first], command="false", params=["who"], each=["a"], retry_policy={"max_attempts": 1})
+        self.node.trigger(first)
+        [run] = wait_for(lambda: self.done("GET", f"jobs/{step}/executions?status=failed")["executions"], "the item to fail")
+        return f"rounds/{run['round']}/skip", {"comment": "by hand"}
+
     def retryRound(self):
         return f"rounds/{self.failed_round()}/retry", None
 
