@@ -60,7 +60,11 @@
     /* sets/sets.c */ \
     X(set_runs_table) X(set_results_table) \
     /* sets/items.c */ \
-    X(fan_outs_table) X(items_table) \
+    X(fan_outs_table) X(items_table) X(sums_table) X(deleted_items_table) \
+    /* sets/long_values.c */ \
+    X(long_values_table) X(long_pieces_table) X(idle_values_table) \
+    /* problems/tally.c */ \
+    X(problem_tallies_table) X(problem_ids_table) \
     /* retention/rows.c */ \
     X(histories_table) X(deleted_times_table) X(sweep_walks_table) \
     /* inventory/rows.c */ \

@@ -19,9 +19,23 @@ static const struct forecast_job *find_gathered(const struct forecast_job *job)
 
 static bool keeps_role(struct forecast_pair job)
 {
-    return job.before->exists && job.before->gathers == job.after->gathers &&
+    const bool keeps_places = job.after->fan_out == NULL || job.before->sets_at_once == job.after->sets_at_once;
+    return job.before->exists && job.before->gathers == job.after->gathers && keeps_places &&
            member_of(job.before->fan_out) == member_of(job.after->fan_out) &&
            member_of(find_gathered(job.before)) == member_of(find_gathered(job.after));
+}
+
+static void tell_places(struct forecast_comparison *c, const struct forecast_job *job, const char *subject)
+{
+    if (job->sets_at_once > 1)
+        forecast_effect_add(c->edits, job->cause, "items", 0, "%s runs up to %u items at once.", subject,
+                            job->sets_at_once);
+    else if (job->fan_out == job)
+        forecast_effect_add(c->edits, job->cause, "items", 0, "%s runs one item at a time.", subject);
+    else
+        forecast_effect_add(c->edits, job->cause, "items", 0,
+                            "%s runs one item at a time; to run more, give it concurrency: allow and max_concurrent.",
+                            subject);
 }
 
 void forecast_tell_items(struct forecast_comparison *c, struct forecast_pair job)
@@ -31,11 +45,12 @@ void forecast_tell_items(struct forecast_comparison *c, struct forecast_pair job
     if (edit == NULL || !after->is_visible || keeps_role(job))
         return;
 
+    const bool has_new_list = member_of(job.before->fan_out) != member_of(after->fan_out);
     const char *subject = after->member->edit != NULL ? "It" : after->name;
     if (after->fan_out == after)
         forecast_effect_add(c->edits, edit, "items", 0, "%s runs once for each item of its list.", subject);
     else if (after->fan_out != NULL)
-        forecast_effect_add(c->edits, edit, "items", job.before->exists ? EFFECT_WARNS : 0,
+        forecast_effect_add(c->edits, edit, "items", job.before->exists && has_new_list ? EFFECT_WARNS : 0,
                             "%s runs once for each item of %s; to run it once after all items, give it gather: true.",
                             subject, words_name(after->fan_out));
     else if (gathered != NULL)
@@ -46,4 +61,7 @@ void forecast_tell_items(struct forecast_comparison *c, struct forecast_pair job
                             "%s has gather: true, but none of its parents runs for each item.", subject);
     else if (job.before->fan_out != NULL)
         forecast_effect_add(c->edits, edit, "items", 0, "%s runs once, and no longer for each item.", subject);
+
+    if (after->fan_out != NULL)
+        tell_places(c, after, subject);
 }
