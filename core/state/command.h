@@ -39,6 +39,7 @@ enum {
     COMMAND_FIELD_TAKEN_BY = 8,
     COMMAND_FIELD_CREDENTIAL = 9,  /* level 3: struct command_credential */
     COMMAND_FIELD_DEPLOYMENT = 10, /* level 5: see deployment_add_field */
+    COMMAND_FIELD_GRANT = 11,      /* level 10: see state/audit/grant.h */
     COMMAND_FIELD_OWN = 64,
     COMMAND_FIELD_NODE = COMMAND_FIELD_OWN,       /* of DRAIN: drain.name; of ROSTER: roster_news.replaced */
     COMMAND_FIELD_DEPENDS = COMMAND_FIELD_OWN,    /* of JOB_PUT: struct depends_item, packed */

@@ -9,9 +9,6 @@
  */
 enum { LEVEL_GRANTS = 10 };
 
-/* One of the fields that any command may have (state/command.h). */
-enum { COMMAND_FIELD_GRANT = 11 };
-
 /* Returns the name in a command of format 2; empty if it has none. */
 struct bytes audit_grant_of(struct bytes command);
 

@@ -142,7 +142,7 @@ class Readers(unittest.TestCase):
         self.check(["migrate", "ofelia", "FILE"], {
             "sections": (lambda: times(job, 100_000), "at most 10000 sections"),
             "values": (lambda: "".join(job.replace("#", str(i)) + times("k#\n", 490) for i in range(1000)), "at most 500 values"),
-            "words": (lambda: times(job + "command = " + fill("a ", 100_000) + "\n", 40), TOO_MANY)})
+            "words": (lambda: times(job + "command = " + fill("a ", 8000) + "\n", 300), TOO_MANY)})
 
     def test_json(self):
         members = ",".join(f'"{key}":"xx"' for key in "abcdefghijkl")

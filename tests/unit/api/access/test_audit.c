@@ -231,6 +231,7 @@ static const struct sample {
     {"/api/v1/executors/:executor/release", METHOD_POST, NULL, NULL, NULL},
     /* and tests/integration/access/test_sign_in.py for these */
     {"/api/v1/session", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/session", METHOD_PATCH, NULL, NULL, NULL},
     {"/api/v1/session", METHOD_DELETE, NULL, NULL, NULL},
     {"/api/v1/sessions/:session", METHOD_DELETE, NULL, NULL, NULL},
 };
