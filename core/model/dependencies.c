@@ -14,6 +14,7 @@
 #include "model/fields.h"
 #include "state/jobs/selection.h"
 #include "lib/base/codec.h"
+#include "state/rounds/awaited.h"
 #include "state/tables.h"
 
 enum { PATH_SIZE = 200, LISTED_SIZE = 160, REFERENCE_MAX = JOB_NAME_MAX };
@@ -47,10 +48,33 @@ enum status list_links(struct state_view *view, const struct row_table *table, u
     return rows_end(&rows, STATUS_OK);
 }
 
+/* A job has its parents in only one of the two tables. */
+static enum status list_parents(struct state_view *view, uint64_t serial, struct link_list *ret, struct error *err)
+{
+    TRY(list_links(view, &parents_table, serial, DEPENDS_ON_MAX, ret, err));
+    if (ret->count > 0)
+        return STATUS_OK;
+
+    free(ret->items);
+    return list_links(view, &awaited_parents_table, serial, AWAITED_PARENTS_MAX, ret, err);
+}
+
+/* Lists the steps below the job, and then the jobs that wait for it with `start_when: both`. */
+static enum status list_children(struct state_view *view, uint64_t serial, struct link_list *ret, struct error *err)
+{
+    TRY(list_links(view, &children_table, serial, DEPENDS_ON_MAX, ret, err));
+
+    struct link_row link;
+    struct rows rows = rows_of(view, KEY(&awaiting_jobs_table, serial), err);
+    while (ret->count < DEPENDS_ON_MAX && rows_next(&rows, &link))
+        ret->items[ret->count++] = found_link_of(key_number(&rows.key, 1), &link);
+    return rows_end(&rows, STATUS_OK);
+}
+
 enum status depends_load(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
 {
     struct link_list links;
-    enum status status = list_links(view, &parents_table, serial, DEPENDS_ON_MAX, &links, err);
+    enum status status = list_parents(view, serial, &links, err);
     for (uint32_t i = 0; status == STATUS_OK && i < links.count; i++) {
         struct job_spec spec;
         status = state_get_spec(view, links.items[i].serial, &spec, err);
@@ -111,7 +135,7 @@ enum status depends_append(struct state_view *view, uint64_t serial, struct buff
 {
     struct link_list links;
     struct json_writer w = json_writer_on(out);
-    enum status status = list_links(view, &parents_table, serial, DEPENDS_ON_MAX, &links, err);
+    enum status status = list_parents(view, serial, &links, err);
     if (status == STATUS_OK && links.count > 0) {
         buffer_append_string(out, ",\"depends_on\":");
         json_array_begin(&w);
@@ -166,7 +190,7 @@ enum status depends_name_children(struct state_view *view, uint64_t serial, stru
     struct link_list links;
     char names[LISTED_SIZE] = "";
     bool has_others = false;
-    enum status status = list_links(view, &children_table, serial, DEPENDS_ON_MAX, &links, err);
+    enum status status = list_children(view, serial, &links, err);
     if (status == STATUS_OK)
         status = name_children(view, &links, &(struct scope){.tags_size = 0}, names, &has_others, err);
     free(links.items);
@@ -183,7 +207,7 @@ enum status depends_check_none(const struct state *state, uint64_t serial, const
     enum status status = state_view_begin(state, &view, err);
     if (status != STATUS_OK)
         return status;
-    status = list_links(&view, &children_table, serial, DEPENDS_ON_MAX, &links, err);
+    status = list_children(&view, serial, &links, err);
     if (status == STATUS_OK)
         status = name_children(&view, &links, scope, names, &has_others, err);
     uint32_t count = links.count;
@@ -227,6 +251,8 @@ static bool may_name(const struct reading *r, uint64_t serial)
         return true;
     if (r->own != 0 &&
         row_find(r->view, KEY(&parents_table, r->own, serial), &ignored) == STATUS_OK) /* the cheaper one */
+        return true;
+    if (r->own != 0 && row_find(r->view, KEY(&awaited_parents_table, r->own, serial), &ignored) == STATUS_OK)
         return true;
     return scope_has_job(r->view, serial, r->scope);
 }
@@ -363,10 +389,10 @@ static void describe_cycle(struct state_view *view, const struct search *search,
         (void)snprintf(out + at, PATH_SIZE - at, " -> %s", own);
 }
 
-static bool follow(struct state_view *view, struct search *search, uint32_t at)
+static bool follow(struct state_view *view, const struct row_table *table, struct search *search, uint32_t at)
 {
     struct error ignored; /* apply searches again */
-    struct rows rows = rows_of(view, KEY(&parents_table, search->steps[at].serial), &ignored);
+    struct rows rows = rows_of(view, KEY(table, search->steps[at].serial), &ignored);
     bool fits = true;
     while (fits && rows_next_key(&rows))
         fits = visit(search, key_number(&rows.key, 1), at);
@@ -387,7 +413,7 @@ static void check_cycle(const struct reading *r)
         if (found)
             describe_cycle(r->view, &search, at, path);
         else
-            fits = follow(r->view, &search, at);
+            fits = follow(r->view, &parents_table, &search, at) && follow(r->view, &awaited_parents_table, &search, at);
     }
     map_deinit(&search.seen);
     free(search.steps);

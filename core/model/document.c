@@ -18,6 +18,7 @@
 #include "model/bounds.h"
 #include "model/command_text.h"
 #include "model/config_warnings.h"
+#include "model/counting.h"
 #include "model/each/sets.h"
 #include "model/effects/conditions.h"
 #include "model/effects/unused.h"
@@ -37,6 +38,7 @@
 #include "model/rules.h"
 #include "model/schedule.h"
 #include "model/short_forms.h"
+#include "model/start_when.h"
 #include "model/step_zone.h"
 #include "model/tags.h"
 #include "model/values.h"
@@ -751,16 +753,6 @@ static void check_detaching(struct parsing *p)
         field_refuse(&p->fields, "executor", "\"%s\" does not run on hosts; remove placement.hosts", executor->id);
 }
 
-/* An agent reports old results in ranges, which do not say which of their times have failed. */
-static void read_every_run_counts(struct parsing *p, const struct job_target *to)
-{
-    static const char name[] = "every_run_counts";
-    const bool is_set = job_value_copy_named(&p->fields, name, to);
-    if (is_set && to->spec->rules.is_autonomous)
-        field_refuse(&p->fields, name,
-                     "needs the cluster, and an autonomous job runs without it; remove one of the two");
-}
-
 static enum mistakes_answer has_parameter(void *arg, const char *name)
 {
     const struct parsing *p = arg;
@@ -793,27 +785,27 @@ static enum implied_origin origin_of(const struct parsing *p)
     return defaults_era_of(p->input) == DEFAULTS_EARLIER ? ORIGIN_EXPORT : ORIGIN_FILE;
 }
 
-/* False: out of memory. */
-static bool add_implied(struct parsing *p)
+static struct implied_context context_of(const struct parsing *p)
 {
     const struct job_defaults *defaults = p->defaults;
     const bool is_job = !defaults->is_notifier && !defaults->is_trial && !defaults->is_of_line;
-    const struct implied_context context = {.stored = p->stored,
-                                            .origin = origin_of(p),
-                                            .has_rounds = is_job && defaults->feature_level >= LEVEL_ROUND_HOLDS};
-    return implied_add(p->input, &context);
+    return (struct implied_context){.stored = p->stored,
+                                    .origin = origin_of(p),
+                                    .has_rounds = is_job && defaults->feature_level >= LEVEL_ROUND_HOLDS};
 }
 
 static void parse(struct parsing *p)
 {
     const struct job_target target = {p->defaults->feature_level, &p->job->spec, &p->out};
+    const struct implied_context context = context_of(p);
     int64_t after_last_day_ms = 0;
+    start_when_prepare(p->input, p->defaults->feature_level);
     if (!job_adapt_texts(p->input) || !bounds_normalise(p->input, p->defaults, &after_last_day_ms) ||
         !job_short_expand(p->input, p->defaults->registry, job_field_names(JOB_NAMES_ALL), p->fields.errors,
                           &p->form) ||
         !sets_prepare(p->input, p->stored, &p->job->warnings) ||
         !ping_set_schedule(p->input, &p->fields, &p->job->warnings) || !hook_prepare(p->input, p->stored) ||
-        !add_implied(p)) {
+        !implied_add(p->input, &context)) {
         p->no_memory = true;
         return;
     }
@@ -842,7 +834,8 @@ static void parse(struct parsing *p)
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     deadline_read(&p->fields, &p->job->spec.rules, &p->out);
     autonomous_read(&p->fields, p->stored, p->schedule, p->job, &p->out);
-    read_every_run_counts(p, &target);
+    start_when_read(&p->fields, &context, p->defaults, p->job, &p->out);
+    every_run_counts_read(&p->fields, &context, p->defaults, p->job, &target);
     const bool counts_from_end = p->schedule != NULL && schedule_after_ms(p->schedule) > 0;
     if (counts_from_end)
         schedule_check_after(&p->fields, &p->job->spec);
@@ -946,6 +939,7 @@ void job_document_deinit(struct job_document *document)
         buffer_deinit(&document->hosts[i]);
     buffer_deinit(&document->variables);
     buffer_deinit(&document->depends);
+    buffer_deinit(&document->awaited);
     buffer_deinit(&document->values.defaults);
     buffer_deinit(&document->values.param_names);
     buffer_deinit(&document->values.outputs);

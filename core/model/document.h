@@ -29,6 +29,7 @@ struct job_document {
     struct buffer hosts[JOB_HOST_LISTS]; /* texts: `hosts`, `tags` and `for` of a placement on hosts */
     struct buffer variables;             /* texts: the variables that the config names */
     struct buffer depends;               /* jobs that it depends on: COMMAND_FIELD_DEPENDS; not in `text` */
+    struct buffer awaited;               /* the same, in its place, with `start_when: both` */
     struct {
         struct buffer defaults, param_names, outputs, uses, optional_uses, exit_codes, sets, set_names, list_output;
     } values; /* for the members of the rules (model/pipeline.h) */
@@ -38,6 +39,12 @@ struct job_document {
     const char *given_url;       /* ping_url or hook_url, whichever applies; borrowed from the input; NULL: none */
     struct warnings warnings;
 };
+
+/* All that `depends_on` names, whatever `start_when` is. */
+static inline struct bytes job_document_links(const struct job_document *job)
+{
+    return buffer_bytes(job->awaited.size > 0 ? &job->awaited : &job->depends);
+}
 
 /* The documents of a plan, with which the job changes. */
 struct job_set {

@@ -173,7 +173,8 @@ const struct job_field job_fields[] = {
     {.name = "every_run_counts", BOOLEAN, MEMBER(rules.every_run_counts), .level = 4, .standard = "false",
      FLAG(FAILURE, "every-run-counts", NULL, "a failed due time stays a problem even if a later run succeeds; =false turns it off"),
      .label = "Every run counts",
-     .help = "`true`: each due time needs a success of its own, or it stays a [problem](../guides/failures.md#problems)."},
+     .help = "`true`: each due time needs a success of its own, or it stays a [problem](../guides/failures.md#problems). "
+             "A new step inherits it from the first job of its pipeline."},
     {.name = "failover_after", OR_NEVER(0, FAILOVER_MAX_MS), .level = 7, 
      AT(rules.failover_after.ms), .keeps_zero = true,
      FLAG(WHERE, "failover-after", "DURATION", "how long a command waits for its node before it moves, or never (default: never outside the sandbox, else 5m); '' removes it"),
@@ -269,6 +270,11 @@ const struct job_field job_fields[] = {
      .label = "If a calendar excludes a due time",
      .help = "`next` and `previous` [move an excluded due time](../guides/calendars.md#business-days) to the next or "
              "previous allowed day, at the same time of day. `skip` drops it."},
+    {.name = "retention", DURATION(DAYS, 3650 * DAYS), .level = 10, AT(rules.retention_ms),
+     FLAG(NAME, "retention", "DURATION", "keep the runs of this job and its steps for this long, with their output; '' removes it"),
+     .label = "Keep its runs for", .hint = "Such as 400d.",
+     .help = "How long [the history](../operation/storage.md#a-jobs-own-retention) of this job and its steps stays, in "
+             "place of `storage.execution_retention` and `storage.executions_per_job`. The size limits still apply."},
     {.name = "concurrency_covers", CHOICE(WORDS("run", "round")), .level = 10, IN_DOCUMENT, .keeps_zero = true,
      .standard = "round",
      FLAG(PIPELINE, "concurrency-covers", "WHAT", "what the next run of a pipeline's first job waits for: round (default), or only its own run"),
@@ -286,6 +292,13 @@ const struct job_field job_fields[] = {
      FLAG(PIPELINE, "depends-match", "WHICH", "run after all jobs of --depends-on (default), or after any of them"),
      .label = "Wait for all or any",
      .help = "`all`: the job runs once all jobs of `depends_on` have ended. `any`: it runs whenever one of them ends."},
+    {.name = "start_when", CHOICE(WORDS("both", "either")), .level = 10,
+     FLAG(PIPELINE, "start-when", "WHICH", "with a schedule and --depends-on: both (each due time waits for the parents), or either (each of them starts a run)"),
+     .label = "With a schedule and parents",
+     .word_labels = WORDS("Each due time waits for the parents", "Run at each due time, and also after the parents"),
+     .help = "Required for a new job with [a schedule and `depends_on`](../guides/pipelines.md#a-schedule-and-parents). "
+             "`both`: each due time waits until the parents have succeeded. `either`: the job runs at each due time, and "
+             "also after its parents."},
     {.name = "ping", GROUP("{\"grace\": \"5m\"}"), .level = 2,
      .label = "Reports by ping",
      .help = "The work runs elsewhere and reports to `ping_url`. Such a job has no executor, placement, locks or "

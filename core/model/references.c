@@ -7,6 +7,7 @@
 #include "lib/options/value_places.h"
 #include "model/lineage.h"
 #include "model/scope.h"
+#include "model/start_when.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
@@ -154,9 +155,12 @@ static void bind_output(struct binding *b, const struct value_reference *referen
         if (is_above && is_declared)
             warn_if_optional(b, &spec, name);
     }
-    if (!add_use(b, use) || is_in_file(b, is_above ? spec.name : job, name))
+    const bool is_first_job = start_when_is_both(b->job->document);
+    if (!add_use(b, use) || (!is_first_job && is_in_file(b, is_above ? spec.name : job, name)))
         return;
-    if (!is_above && (b->trusts_file || b->job->defaults->files != NULL)) /* the state lacks the parents */
+    if (is_first_job)
+        report_reference(b, "a job with start_when: both begins its own round, so it gets no outputs of \"%s\"", job);
+    else if (!is_above && (b->trusts_file || b->job->defaults->files != NULL)) /* the state lacks the parents */
         report_reference(b, "no job \"%s\" before this one declares an output \"%s\"", job, name);
     else if (!is_above)
         report_reference(
@@ -234,9 +238,9 @@ static bool has_any(const cJSON *declared)
 /* A job that had references keeps them, so that an edit of depends_on cannot turn them into text unnoticed. */
 static bool is_live(struct binding *b)
 {
-    return b->known.size > 0 || b->trusts_file || has_any(member_of(b->job->document, "params")) ||
-           has_any(member_of(b->job->document, "outputs")) || lineage_declares(&b->above, NULL) ||
-           files_may_declare(b, NULL, NULL);
+    return b->known.size > 0 || b->trusts_file || start_when_is_both(b->job->document) ||
+           has_any(member_of(b->job->document, "params")) || has_any(member_of(b->job->document, "outputs")) ||
+           lineage_declares(&b->above, NULL) || files_may_declare(b, NULL, NULL);
 }
 
 static void bind_config(struct binding *b, cJSON *config)
@@ -282,7 +286,8 @@ bool references_bind(const struct referrer *job, cJSON *config)
     if (defaults->state != NULL) {
         if (defaults->job != NULL && state_get_spec_by_id(&view, defaults->job, &stored, &ignored) == STATUS_OK)
             b.known = stored.rules.value_uses;
-        lineage_add_depends(&b.above, job->depends);
+        if (!start_when_is_both(job->document))
+            lineage_add_depends(&b.above, job->depends);
     }
     bind_config(&b, config);
     const bool done =

@@ -88,6 +88,7 @@
     X(OUTAGE,          73, apply_outage,          7,  0, LEADER,   INTERNAL) \
     X(EXCLUDED_HOURS,  74, apply_excluded_hours,  9,  0, LEADER,   INTERNAL) \
     X(NODE_PROGRAMS,   75, apply_node_programs,   9,  0, ANY_NODE, INTERNAL) \
+    X(AWAIT_PARENTS,   76, apply_await_parents,  10,  0, LEADER,   RUN_STARTS) \
     X(LONG_VALUE,      77, apply_long_value,     10,  0, ANY_NODE, RUN_REPORTS) \
     X(ITEM_SKIP,       78, apply_item_skip,      10,  0, ANY_NODE, SETTINGS)
 /* clang-format on */

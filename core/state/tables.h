@@ -22,6 +22,7 @@
     X(resources_table) X(tallies_table) X(parents_table) X(children_table) X(calendar_users_table) \
     X(notifier_users_table) X(ping_keys_table) X(variable_users_table) X(approvals_table) X(events_table) \
     X(holders_table) X(backfills_table) X(job_strikes_table) X(plugin_strikes_table) \
+    X(awaited_parents_table) X(awaiting_jobs_table) \
     /* audit/rows.c */ \
     X(audit_table) \
     /* rounds/rows.c */ \

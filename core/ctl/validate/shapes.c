@@ -8,6 +8,7 @@
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
 #include "model/each/shapes.h"
+#include "state/rounds/awaited.h"
 #include "state/rows/members.h"
 
 /* Returns 0 if no file has the job. */
@@ -55,7 +56,8 @@ static void bind_list(const struct manifest *manifest, struct bytes list_output,
 }
 
 /* Links the job to its parents. False: a parent is not among the jobs, so nothing was added. */
-static bool add_links(struct draft *jobs, const struct manifest *manifest, uint64_t serial, const cJSON *parents)
+static bool add_links(struct draft *jobs, const struct manifest *manifest, uint64_t serial, const cJSON *parents,
+                      struct link_tables tables)
 {
     const cJSON *reference = NULL;
     JOB_FILE_EACH_REFERENCE(reference, parents)
@@ -64,9 +66,10 @@ static bool add_links(struct draft *jobs, const struct manifest *manifest, uint6
 
     JOB_FILE_EACH_REFERENCE(reference, parents) {
         const uint64_t parent = find_parent(manifest, reference);
-        const struct link_row link = {.on = LINK_ON_SUCCESS}; /* no rule depends on the condition */
-        draft_put(jobs, KEY(&parents_table, serial, parent), &link);
-        draft_put(jobs, KEY(&children_table, parent, serial), &link);
+        const bool handles_failure = json_has_string(reference, "on", "failed"); /* No rule needs the other words. */
+        const struct link_row link = {.on = handles_failure ? LINK_ON_FAILED : LINK_ON_SUCCESS};
+        draft_put(jobs, KEY(tables.up, serial, parent), &link);
+        draft_put(jobs, KEY(tables.down, parent, serial), &link);
     }
     return true;
 }
@@ -76,7 +79,7 @@ void shapes_add(struct draft *jobs, const struct manifest *manifest, const struc
 {
     const uint64_t serial = (uint64_t)(item - manifest->items) + 1;
     const cJSON *parents = json_get_given(item->json, "depends_on");
-    if (parents != NULL && !add_links(jobs, manifest, serial, parents))
+    if (parents != NULL && !add_links(jobs, manifest, serial, parents, link_tables_of(&job->spec.rules)))
         return;
 
     auto_buffer struct buffer list_output = {.limit = JOB_DOCUMENT_MAX};

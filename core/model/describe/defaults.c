@@ -178,6 +178,8 @@ static void drop_followers(const cJSON *job, cJSON *defaults)
 
     if (json_has_true(job, "every_run_counts"))
         cJSON_DeleteItemFromObjectCaseSensitive(defaults, "concurrency");
+    if (cJSON_IsFalse(json_get(job, "every_run_counts"))) /* the step would inherit it */
+        cJSON_DeleteItemFromObjectCaseSensitive(defaults, "every_run_counts");
 
     const int64_t grace_ms = duration_of(json_get(json_get(job, "ping"), "grace"));
     if (grace_ms > duration_of(json_get(defaults, "timeout")))

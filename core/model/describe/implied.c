@@ -211,10 +211,18 @@ bool implied_add(cJSON *input, const struct implied_context *context)
     return true;
 }
 
+/* A new job must have this field, so it has no default (model/start_when.h). */
+static bool omits_start_when(const cJSON *job)
+{
+    const bool has_schedule = json_get_given(job, "schedule") != NULL && !json_has_string(job, "schedule", "@manually");
+    const bool has_parents = cJSON_GetArraySize(json_get(job, "depends_on")) > 0;
+    return has_schedule && has_parents && json_get_given(job, "ping") == NULL && json_get(job, "start_when") == NULL;
+}
+
 bool implied_spell_out(cJSON *job)
 {
     for (const struct implied_field *field = implied_fields; field < implied_fields + IMPLIED_COUNT; field++)
         if (omits(job, field) && !set_value(job, field, DEFAULTS_EARLIER))
             return false;
-    return true;
+    return !omits_start_when(job) || cJSON_AddStringToObject(job, "start_when", "either") != NULL;
 }

@@ -3,11 +3,14 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "model/scope.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/awaited.h"
 #include "state/rows/members.h"
 #include "state/sets/items.h"
 
@@ -257,6 +260,115 @@ static enum status check_fan_out(struct fan_out_check *c, uint64_t fan_out)
     return STATUS_OK;
 }
 
+/* --- the parents of a job with `start_when: both` --- */
+
+enum { STEPS_ABOVE_MAX = 100 }; /* in a row, because the searches for due times are recursive */
+
+/* The jobs that the search for one parent has finished. */
+struct due_search {
+    uint32_t count;
+    bool is_too_far;
+    struct {
+        uint64_t serial;
+        bool has_due_times;
+    } jobs[AWAITED_JOBS_ABOVE_MAX];
+};
+
+static enum status find_due_times(struct fan_out_check *c, struct due_search *search, uint64_t serial, uint32_t depth,
+                                  bool *ret);
+
+/* A join needs the due times of each parent, and a handler of failures has none. */
+static enum status find_due_times_above(struct fan_out_check *c, struct due_search *search, const struct job_spec *step,
+                                        uint32_t depth, bool *ret)
+{
+    const bool needs_one = step->rules.depends_any != 0;
+    struct rows rows = rows_of(c->view, KEY(&parents_table, step->serial), c->err);
+    struct link_row link;
+    enum status status = STATUS_OK;
+    bool has_any = false, has_all = true;
+    while (!status && !search->is_too_far && rows_next(&rows, &link)) {
+        bool has_times = false;
+        if (link.on != LINK_ON_FAILED)
+            status = find_due_times(c, search, key_number(&rows.key, 1), depth + 1, &has_times);
+        has_any |= has_times;
+        has_all &= has_times;
+    }
+    *ret = has_any && (needs_one || has_all);
+    return rows_end(&rows, status);
+}
+
+/* Agrees with state/scheduler/parents/due_times.c. */
+static enum status find_due_times(struct fan_out_check *c, struct due_search *search, uint64_t serial, uint32_t depth,
+                                  bool *ret)
+{
+    for (uint32_t i = 0; i < search->count; i++) {
+        *ret = search->jobs[i].has_due_times;
+        if (search->jobs[i].serial == serial)
+            return STATUS_OK;
+    }
+
+    struct job_spec spec;
+    *ret = false;
+    search->is_too_far |= depth > STEPS_ABOVE_MAX || search->count + depth >= AWAITED_JOBS_ABOVE_MAX;
+    if (search->is_too_far)
+        return STATUS_OK;
+    TRY(state_get_spec(c->view, serial, &spec, c->err));
+
+    const bool has_own = spec_has_schedule(&spec) && strcmp(spec.schedules[0], "@reboot") != 0;
+    TRY(find_due_times_above(c, search, &spec, depth, ret));
+    *ret |= has_own;
+    search->jobs[search->count].serial = serial;
+    search->jobs[search->count++].has_due_times = *ret;
+    return STATUS_OK;
+}
+
+/* `changed`: the one of the two jobs that gets the error. */
+static enum status check_awaited(struct fan_out_check *c, uint64_t waiting, uint64_t parent, uint64_t changed)
+{
+    const char *field = changed == waiting ? "/depends_on" : "/schedule";
+    uint64_t fan_out = 0;
+    TRY(state_find_fan_out(c->view, parent, &fan_out, c->err));
+    if (fan_out != 0)
+        return refuse(c, changed, "/depends_on",
+                      "%s has start_when: both, but its parent %s runs for each item; let it wait for a step with "
+                      "gather: true below that parent",
+                      NAME(waiting), NAME(parent));
+
+    auto_free struct due_search *search = calloc(1, sizeof *search);
+    bool has_due_times = false;
+    if (search == NULL)
+        return error_no_memory(c->err);
+    TRY(find_due_times(c, search, parent, 0, &has_due_times));
+
+    if (search->is_too_far)
+        return refuse(c, changed, "/depends_on",
+                      "%s has start_when: both, but its parent %s has more than %d jobs above it, or %d in a row",
+                      NAME(waiting), NAME(parent), AWAITED_JOBS_ABOVE_MAX, STEPS_ABOVE_MAX);
+    if (has_due_times)
+        return STATUS_OK;
+    return refuse(c, changed, field,
+                  "%s has start_when: both, but its parent %s would have no due times to wait for; that parent needs a "
+                  "schedule, or must be a step below one",
+                  NAME(waiting), NAME(parent));
+}
+
+static enum status check_awaited_parents(struct fan_out_check *c, uint64_t serial)
+{
+    enum status status = STATUS_OK;
+    struct rows rows = rows_of(c->view, KEY(&awaited_parents_table, serial), c->err);
+    while (status == STATUS_OK && rows_next_key(&rows))
+        status = check_awaited(c, serial, key_number(&rows.key, 1), serial);
+    return rows_end(&rows, status);
+}
+
+/* All jobs that wait for this one need the same of it. */
+static enum status check_awaiting_jobs(struct fan_out_check *c, uint64_t serial)
+{
+    struct rows rows = rows_of(c->view, KEY(&awaiting_jobs_table, serial), c->err);
+    const enum status status = rows_first_key(&rows);
+    return status ? or_absent(status) : check_awaited(c, key_number(&rows.key, 1), serial, serial);
+}
+
 /* --- the jobs that a change concerns --- */
 
 void fan_out_check_init(struct fan_out_check *check, struct state_view *view, const struct scope *scope,
@@ -317,6 +429,8 @@ static enum status check_gathers_above(struct fan_out_check *c, uint64_t serial)
 enum status fan_out_check_job(struct fan_out_check *c, uint64_t serial)
 {
     c->refused = 0;
+    TRY(check_awaited_parents(c, serial));
+    TRY(check_awaiting_jobs(c, serial));
     TRY(check_boundary(c, serial));
     TRY(check_fan_outs_of_parents(c, serial));
     TRY(check_gathers_above(c, serial));
@@ -325,6 +439,7 @@ enum status fan_out_check_job(struct fan_out_check *c, uint64_t serial)
     for (const struct relative *at = lineage_next(&c->below, c->checked); at != NULL;
          at = lineage_next(&c->below, at)) {
         c->checked = at;
+        TRY(check_awaiting_jobs(c, at->serial));
         TRY(check_boundary(c, at->serial));
     }
     return end_walk(c, &c->below);

@@ -1,6 +1,6 @@
 /* Refuses the pipelines that fan-out and fan-in do not support (docs/guides/fan-out.md, "Limits"). The state machine
  * relies on these shapes: all parents of a per-item job run for the same items, and no item has items of its own.
- * The thread of the view. */
+ * It also refuses a parent without due times for `start_when: both`. The thread of the view. */
 #ifndef CHRONOS_MODEL_EACH_SHAPES_H
 #define CHRONOS_MODEL_EACH_SHAPES_H
 

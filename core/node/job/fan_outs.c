@@ -4,12 +4,13 @@
 #include "lib/base/cleanup.h"
 #include "model/dependencies.h"
 #include "state/draft.h"
+#include "state/rounds/awaited.h"
 #include "state/rows/members.h"
 
 #define NEW_SERIAL (UINT64_C(1) << 40) /* above all real ones */
 
-static enum status link_parents(struct draft *draft, struct state_view *view, uint64_t serial, struct bytes depends,
-                                bool adds, struct error *err)
+static enum status link_parents(struct draft *draft, struct state_view *view, struct link_tables tables,
+                                uint64_t serial, struct bytes depends, bool adds, struct error *err)
 {
     for (size_t at = 0; at < depends.size; at += DEPENDS_ITEM_SIZE) {
         const uint8_t *item = (const uint8_t *)depends.data + at;
@@ -20,11 +21,11 @@ static enum status link_parents(struct draft *draft, struct state_view *view, ui
 
         if (adds) {
             const struct link_row link = {.on = item[sizeof id.bytes]};
-            draft_put(draft, KEY(&parents_table, serial, parent.serial), &link);
-            draft_put(draft, KEY(&children_table, parent.serial, serial), &link);
+            draft_put(draft, KEY(tables.up, serial, parent.serial), &link);
+            draft_put(draft, KEY(tables.down, parent.serial, serial), &link);
         } else {
-            draft_drop(draft, KEY(&parents_table, serial, parent.serial));
-            draft_drop(draft, KEY(&children_table, parent.serial, serial));
+            draft_drop(draft, KEY(tables.up, serial, parent.serial));
+            draft_drop(draft, KEY(tables.down, parent.serial, serial));
         }
     }
     return STATUS_OK;
@@ -41,9 +42,13 @@ static enum status draft_edit(struct draft *draft, struct state_view *view, cons
 
     auto_buffer struct buffer depends = {.limit = DEPENDS_BYTES_MAX};
     TRY(depends_load(view, row.serial, &depends, err));
-    if (!texts_equal(buffer_bytes(&depends), buffer_bytes(&job->depends))) {
-        TRY(link_parents(draft, view, row.serial, buffer_bytes(&depends), false, err));
-        TRY(link_parents(draft, view, row.serial, buffer_bytes(&job->depends), true, err));
+
+    struct job_spec stored = {.serial = 0};
+    TRY(or_absent(state_get_spec(view, row.serial, &stored, err)));
+    const struct link_tables old = link_tables_of(&stored.rules), new = link_tables_of(&job->spec.rules);
+    if (old.up != new.up || !texts_equal(buffer_bytes(&depends), job_document_links(job))) {
+        TRY(link_parents(draft, view, old, row.serial, buffer_bytes(&depends), false, err));
+        TRY(link_parents(draft, view, new, row.serial, job_document_links(job), true, err));
     }
 
     struct job_spec spec = job->spec;

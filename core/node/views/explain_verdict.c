@@ -365,7 +365,10 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
         return status;
     enum reason reason = reason_parse(json_get_string(execution, "reason"));
     bool has_started = json_get_string(execution, "started_at") != NULL;
-    if (reason == REASON_NODE_ABSENT && json_get(execution, "awaited_node") != NULL) {
+    if (reason == REASON_PARENT && run->status == RUN_PENDING) {
+        verdict_judge(verdict, EXPLAIN_WAITING, reason_name(reason)); /* the reason's sentence is about a skip */
+        verdict_say(verdict, "The job has start_when: both.");
+    } else if (reason == REASON_NODE_ABSENT && json_get(execution, "awaited_node") != NULL) {
         verdict_judge(verdict, EXPLAIN_WAITING, reason_name(reason)); /* the reason's sentence is wrong for a drain */
     } else if (run->status == RUN_PENDING) {
         status = say_wait(e, run, reason, verdict);

@@ -494,6 +494,8 @@ static enum status write_help(const struct writing *p)
         operand = "lost";
     } else if (kind == PROBLEM_HELD && strcmp(p->part->error, STEPS_QUEUE_UP) == 0) {
         words = "run list --status running,pending --job";
+    } else if (kind == PROBLEM_HELD && spec.rules.awaited_count > 0) {
+        words = "job explain";
     } else if (kind == PROBLEM_HELD) {
         words = spec.rules.hosts.size > 0 ? "host" : "node";
         operand = "list";

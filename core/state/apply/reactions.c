@@ -133,6 +133,7 @@ static const struct job_edit_reaction {
     {.run = calls_follow_edit, .needs_put = true},
     {.run = warnings_follow_edit, .since = RULE_RUN_WARNINGS},
     {.run = round_holds_follow_edit, .needs_put = true},
+    {.run = links_follow_edit, .needs_put = true},
 };
 
 enum status react_to_job_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after, bool is_put)

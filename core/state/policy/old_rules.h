@@ -223,6 +223,8 @@ enum rule {
         9,               /* no due time moves, and a late run also starts in the hours that a calendar excludes */
     RULE_HOOK_NAMES = 9, /* a message about an approval names a hook by the id of its job */
 
+    RULE_OWN_RETENTION = 10, /* no job has its own retention, and only the newest list of a step stays at any age */
+
     RULE_FAILURE_TOLD_ONCE = 9, /* a host that misses a run repeats the message about another host's failure in it */
     RULE_CAUGHT_UP_WORK = 9,    /* a retry or backfill also starts where the agent has caught up its due time since */
     RULE_LATE_FAILURE = 9,      /* the message about a run that fails after a newer one describes the newer run again */

@@ -93,6 +93,8 @@ static const struct member_field rule_fields[] = {
     INT(193, job_rules, gathers),
     INT(200, job_rules, program),
     INT(220, job_rules, step_zone),
+    INT(230, job_rules, awaited_count),
+    INT(231, job_rules, retention_ms),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),
@@ -161,6 +163,8 @@ static const struct member_field extra_fields[] = {
     INT(183, run_extras, hours.is_lifted),
     INT(200, run_extras, program),
     INT(210, run_extras, claim),
+    INT(230, run_extras, parent_wait),
+    INT(231, run_extras, awaited_parent),
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),
@@ -525,6 +529,28 @@ const struct row_table children_table = {
     .needs = {&parents_table, {1, 0}, "the dependency is listed in one direction only"},
 };
 
+/* Level 10, as parents_table, for a job with `start_when: both`. */
+const struct row_table awaited_parents_table = {
+    .name = "awaited_parents",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(11), KEY_U64, KEY_U64},
+    ROW_FIELDS(link_row, link_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "AWAITED_PARENTS_MAX for the job that waits", &sched_table},
+    .is_possible = link_is_possible,
+    .needs = {&awaiting_jobs_table, {1, 0}, "the dependency is listed in one direction only"},
+};
+
+/* Key: the same two the other way round. */
+const struct row_table awaiting_jobs_table = {
+    .name = "awaiting_jobs",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(12), KEY_U64, KEY_U64},
+    ROW_FIELDS(link_row, link_fields),
+    .limit = {LIMIT_OWNER, "its row of awaited_parents", &awaited_parents_table},
+    .is_possible = link_is_possible,
+    .needs = {&awaited_parents_table, {1, 0}, "the dependency is listed in one direction only"},
+};
+
 /* Key: name, serial of a job that names it; as the next one, and variable_users_table. */
 const struct row_table calendar_users_table = {
     .name = "calendar_users",
@@ -563,7 +589,7 @@ const struct row_table variable_users_table = {
     .is_possible = link_is_possible,
 };
 
-/* Key: id of a run in PHASE_APPROVAL; `on` is the serial of its job. */
+/* Key: id of a run that waits for approval; `on` is the serial of its job. */
 const struct row_table approvals_table = {
     .name = "approvals",
     .store = STATE_LINKS,

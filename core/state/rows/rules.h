@@ -116,6 +116,8 @@ struct job_rules {
     int64_t on_excluded;      /* level 9: enum on_excluded */
     int64_t program;          /* level 9: enum program_kind of its executor (state/homes/programs.h) */
     int64_t step_zone;        /* level 10: enum step_zone */
+    int64_t awaited_count;    /* level 10, `start_when: both`: in place of depends_count (state/rounds/awaited.h) */
+    int64_t retention_ms;     /* level 10: state/retention/own.h */
 };
 bool job_rules_are_used(const struct job_rules *rules);
 /* Whether the job's runs need locks or the turn of their round. The leader gives both to the oldest run first. */
@@ -201,6 +203,15 @@ struct run_hours {
     int64_t is_lifted; /* 1: a person has asked for the next attempt, so no hours hold the run */
 };
 
+/* Level 10: the wait of a due time for the parents of its job (state/rounds/awaited.h). Numbers are on disk. */
+enum parent_wait {
+    PARENT_WAIT_NONE,
+    PARENT_WAIT_PENDING, /* a parent has not ended yet */
+    PARENT_WAIT_BLOCKED, /* a parent has ended in another way than asked, so the job has a problem */
+    PARENT_WAIT_OVER,
+    PARENT_WAIT_SUPERSEDED, /* another run does its work */
+};
+
 /* Part of struct open_run. */
 struct run_extras {
     int64_t no_dependents; /* 1: its end starts no dependent run */
@@ -247,9 +258,11 @@ struct run_extras {
     struct run_lease lease;
     int64_t moved_from_ms; /* level 9: the time from which `on_excluded` has moved its due time; 0: none */
     struct run_hours hours;
-    int64_t claim;       /* level 10: enum claim of its newest attempt (state/runs/claims.h) */
-    struct bytes causes; /* only inside the codec: `cause` and `is_output_lost` of the run's history */
-    struct bytes usages; /* likewise: `output_bytes` and `usage` */
+    int64_t claim;          /* level 10: enum claim of its newest attempt (state/runs/claims.h) */
+    int64_t parent_wait;    /* level 10: enum parent_wait */
+    int64_t awaited_parent; /* the serial of the parent that it waits for; 0: none, or not known yet */
+    struct bytes causes;    /* only inside the codec: `cause` and `is_output_lost` of the run's history */
+    struct bytes usages;    /* likewise: `output_bytes` and `usage` */
 };
 enum { ON_ONE_HOST = 1, ON_ALL_HOSTS = 2 };
 enum { WARNED_AT_LEVEL_2 = 1, WARNED_AS_SLOW = 2 /* it counts in the job's row of `health` */ };

@@ -2,6 +2,7 @@
 #include "state/runs/approval.h"
 
 #include "state/command_decode.h"
+#include "state/rounds/awaited.h"
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"
 #include "state/runs/inputs.h"
@@ -31,7 +32,7 @@ bool approval_is_of_same_time(const struct open_run *a, const struct open_run *b
 
 bool approval_is_shared(const struct open_run *a, const struct open_run *b)
 {
-    return a->phase == PHASE_APPROVAL && b->phase == PHASE_APPROVAL && approval_is_of_same_time(a, b);
+    return run_awaits_approval(a) && run_awaits_approval(b) && approval_is_of_same_time(a, b);
 }
 
 void approval_write(struct json_writer *w, const struct run_extras *extras, bool has_ended)

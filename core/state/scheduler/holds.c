@@ -26,7 +26,7 @@ uint64_t hold_hash(const char *why)
     return why[0] == '\0' ? 0 : hash64(0, why, strlen(why)) | 1;
 }
 
-/* --- runs whose executor cannot go on --- */
+/* --- runs whose executor cannot go on, or that a parent blocks --- */
 
 struct stuck_run {
     struct id execution;
@@ -36,7 +36,9 @@ struct stuck_run {
 void hold_follow_run(struct scheduler *s, const struct run *run, const struct open_run *open)
 {
     const char *why = open != NULL ? texts_next(open->extras.attachment.waiting_for, NULL) : NULL;
-    const bool is_stuck = why != NULL && strncmp(why, CHRONOS_WAITS_STUCK, strlen(CHRONOS_WAITS_STUCK)) == 0;
+    const bool is_blocked = why != NULL && open->extras.parent_wait == PARENT_WAIT_BLOCKED;
+    const bool is_stuck =
+        is_blocked || (why != NULL && strncmp(why, CHRONOS_WAITS_STUCK, strlen(CHRONOS_WAITS_STUCK)) == 0);
     struct stuck_run *stuck = map_remove(&s->stuck, &run->execution, sizeof run->execution);
     if (run->job != NULL && (is_stuck || stuck != NULL))
         watched_look_at(s, must_have(watched_need(s, run->serial)), INT64_MIN);
@@ -65,6 +67,14 @@ static bool has_stuck_run(const struct scheduler *s, const struct job *job, char
     if (stuck != NULL)
         memcpy(why, stuck->why, ERROR_TEXT_SIZE);
     return stuck != NULL;
+}
+
+static bool is_blocked_by_parent(const struct job *job)
+{
+    for (const struct run *run = job->runs; run != NULL; run = run->job_next)
+        if (run->is_blocked_by_parent)
+            return true;
+    return false;
 }
 
 /* --- steps that queue up --- */
@@ -230,7 +240,8 @@ bool hold_look(struct scheduler *s, struct watched *watched, struct holding *hol
     if (job == NULL)
         return false;
     const bool awaits_last_run =
-        job->disabled_itself && (job_waits_in_vain(s, job, hold->why) || connection_wait_find_hold(s, job, hold->why));
+        job->disabled_itself && (is_blocked_by_parent(job) || job_waits_in_vain(s, job, hold->why) ||
+                                 connection_wait_find_hold(s, job, hold->why));
     const bool may_be_held = job->enabled || watched->hold != 0 || awaits_last_run;
     if (!may_be_held)
         return false;

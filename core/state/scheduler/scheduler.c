@@ -17,6 +17,7 @@
 #include "state/scheduler/nodes/claims.h"
 #include "state/scheduler/nodes/late_order.h"
 #include "state/scheduler/offers_internal.h"
+#include "state/scheduler/parents/waits.h"
 
 int64_t scheduler_wait_ms(const struct scheduler *s, int64_t ms)
 {
@@ -52,6 +53,7 @@ void scheduler_free(struct scheduler *s)
     if (s == NULL)
         return;
     index_deinit(s);
+    parent_waits_free(s);
     excess_search_free(s->excess_search);
     for (uint32_t i = 0; i < FLIGHTS_MAX; i++) {
         free(s->flights[i].items);
@@ -111,6 +113,8 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_due_time
     restore_hold_locks(s, now_ms);
     if (s->hour_reviews.count > 0)
         hours_propose(s);
+    if (s->parent_waits != NULL)
+        parent_waits_propose(s);
     runs_propose(s, now_ms);
     fleet_propose(s, now_ms);
     events_propose(s, now_ms);
@@ -163,6 +167,8 @@ static int64_t next_of_rules(const struct scheduler *s)
         next = fleet_next_ms(s);
     if (s->deadlines != NULL && deadlines_next_ms(s) < next)
         next = deadlines_next_ms(s);
+    if (s->parent_waits != NULL && parent_waits_next_ms(s) < next)
+        next = parent_waits_next_ms(s);
     if (!s->roll.is_awaited && s->call_turns.count > 0 && heap_peek(&s->call_turns)->key < next)
         next = heap_peek(&s->call_turns)->key;
     if (s->hour_reviews.count > 0 && heap_peek(&s->hour_reviews)->key < next)

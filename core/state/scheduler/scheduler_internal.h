@@ -265,6 +265,7 @@ struct run {
     bool is_of_set : 1;            /* ROUND_OF_SET */
     bool fills_set_queue : 1;      /* RUN_FILLS_SET_QUEUE */
     bool is_held_by_round : 1;     /* RUN_IS_HELD_BY_ROUND */
+    bool is_blocked_by_parent : 1; /* PARENT_WAIT_BLOCKED */
     bool is_queued_step : 1;       /* it counts for the job's limit of waiting steps (holds.c) */
     bool is_ruled : 1;             /* has a struct ruled_run */
     bool lacks_place : 1;          /* in the last pass of the gate its locks were free, but no place was */
@@ -554,9 +555,10 @@ struct scheduler {
     /* nodes/connection_waits.c */
     int64_t connections_ms; /* when the next wait for a connection becomes a long one; 0: never */
     /* calls.c */
-    struct map calls;                 /* by serial */
-    struct heap call_turns;           /* those whose next call only waits for its time */
-    struct deadline_watch *deadlines; /* deadlines.c; NULL: there were none yet */
+    struct map calls;                  /* by serial */
+    struct heap call_turns;            /* those whose next call only waits for its time */
+    struct deadline_watch *deadlines;  /* deadlines.c; NULL: there were none yet */
+    struct parent_waits *parent_waits; /* parents/waits.c; NULL: no run waits for its parents */
     /* Retention. */
     bool sweeping, sweep_in_flight;
     struct id sweep_from;

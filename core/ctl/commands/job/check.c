@@ -275,7 +275,7 @@ static int send_check(struct invocation *invocation, const cJSON *job, const cha
 
 static int check_places(struct invocation *invocation, const cJSON *written, bool is_on_hosts, cJSON *result)
 {
-    static const char *const references[] = {"depends_on", "depends_match", "exclude", "only", "notify"};
+    static const char *const references[] = {"depends_on", "depends_match", "start_when", "exclude", "only", "notify"};
     auto_json cJSON *check = NULL;
     int status = send_check(invocation, written, "/api/v1/jobs:check", &check);
 

@@ -65,13 +65,15 @@ void cell_causes(struct cell *cell)
     const char *schedule = json_get_string(job, "schedule");
     if (cJSON_GetArraySize(parents) == 0 || schedule == NULL || strcmp(schedule, "@manually") != 0)
         append_schedule(json_get(job, "schedule"), out);
+
+    const char *besides = json_has_string(job, "start_when", "both") ? ", but only after " : "; after ";
     cJSON_ArrayForEach(parent, parents) {
         const char *name = cJSON_IsString(parent) ? parent->valuestring : json_get_string(parent, "job");
         if (out->size > CELL_TEXT_MAX / 2)
             return; /* the cell is cut long before */
         buffer_appendf(out, "%s%s",
                        parent != parents->child ? ", "
-                       : out->size > 0          ? "; after "
+                       : out->size > 0          ? besides
                                                 : "after ",
                        name != NULL ? name : "?");
     }

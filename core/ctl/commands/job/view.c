@@ -279,7 +279,7 @@ static void add_limits(const struct invocation *invocation, const cJSON *job)
         card_add(invocation, "overlap", CELL_PLAIN, "an event waits if the previous run is still going");
         return;
     }
-    if (cJSON_GetArraySize(json_get(job, "depends_on")) == 0) {
+    if (cJSON_GetArraySize(json_get(job, "depends_on")) == 0 || json_has_string(job, "start_when", "both")) {
         card_add(invocation, "overlap", CELL_PLAIN, "a new run is skipped if the previous run is still going");
         return;
     }

@@ -12,7 +12,7 @@ static enum status read_document(const struct job_row *row, cJSON **ret, struct 
 static enum status read_spec(struct job_current *present, struct error *err)
 {
     enum status status = state_get_spec(&present->view, present->row.serial, &present->spec, err);
-    if (status != STATUS_OK || present->spec.rules.depends_count == 0)
+    if (status != STATUS_OK || present->spec.rules.depends_count + present->spec.rules.awaited_count == 0)
         return status;
     return depends_load(&present->view, present->row.serial, &present->depends, err);
 }

@@ -207,7 +207,8 @@ static enum status parse_document(struct edit *edit, cJSON *input, const cJSON *
     edit->is_autonomous = ret->spec.rules.is_autonomous != 0;
     keep_warnings(edit, ret);
     buffer_clear(&edit->depends);
-    buffer_append(&edit->depends, ret->depends.data, ret->depends.size);
+    const struct bytes links = job_document_links(ret);
+    buffer_append(&edit->depends, links.data, links.size);
     return STATUS_OK;
 }
 
@@ -539,9 +540,9 @@ static bool may_change_fan_outs(const struct edit *edit, const struct job_curren
                                 const struct job_document *job)
 {
     static const char *const members[] = {"each", "gather", "schedule", "depends_match", "placement",
-                                          "name", "tags",   "executor", "outputs"};
+                                          "name", "tags",   "executor", "outputs",       "start_when"};
     if (present == NULL)
-        return job->depends.size > 0;
+        return job_document_links(job).size > 0;
 
     bool differs = job->spec.rules.gathers || edit_depends_differ(edit, present);
     for (size_t i = 0; i < sizeof members / sizeof *members && !differs; i++)

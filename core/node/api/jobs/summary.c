@@ -109,6 +109,15 @@ static void describe_limits(const struct job_spec *spec, struct buffer *out)
         buffer_append_string(out, " if a parent starts it, and is skipped otherwise");
 }
 
+/* Writes nothing unless the job has both a schedule and parents. */
+static void describe_start(const struct job_spec *spec, struct buffer *out)
+{
+    if (spec->rules.awaited_count > 0)
+        buffer_append_string(out, "each due time waits for its parents, but a trigger does not");
+    else if (spec->rules.depends_count > 0 && spec_has_schedule(spec) && spec->rules.ping_grace_ms == 0)
+        buffer_append_string(out, "runs at each due time, and also after its parents");
+}
+
 /* Writes nothing if the job's rounds hold no run back. */
 static enum status describe_hold(struct state_view *view, const struct job_spec *spec, struct buffer *out,
                                  struct error *err)
@@ -223,6 +232,10 @@ enum status job_summary_append(const struct api *api, struct state_view *view, u
         describe_limits(&spec, &sentence);
         end_sentence(&w, &sentence);
     }
+
+    describe_start(&spec, &sentence);
+    if (sentence.size > 0)
+        end_sentence(&w, &sentence);
 
     TRY(describe_hold(view, &spec, &sentence, err));
     if (sentence.size > 0)

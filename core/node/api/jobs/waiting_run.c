@@ -8,6 +8,7 @@
 #include "replication/cluster/cluster.h"
 #include "state/homes/failover.h"
 #include "state/homes/staying.h"
+#include "state/rounds/awaited.h"
 
 enum { RUNS_READ_MAX = 16 }; /* the run at the front is among the oldest */
 
@@ -106,14 +107,38 @@ static enum status warn_of_kept_home(struct cluster *cluster, struct state_view 
     return STATUS_OK;
 }
 
+/* A trigger does not wait for the parents, so it may come before the data that the due time waits for. */
+static enum status warn_of_parents(struct state_view *view, const struct job_spec *job, struct warnings *warnings,
+                                   struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&open_by_job_table, job->serial), err);
+    enum status status = STATUS_OK;
+    for (int i = 0; !status && i < RUNS_READ_MAX && rows_next_key(&rows); i++) {
+        const struct id execution = key_id(&rows.key, 1);
+        struct open_run run;
+        status = row_get(view, KEY(&open_table, &execution), &run, err);
+        if (status || !run_awaits_parents(&run))
+            continue;
+
+        char id[ID_TEXT_SIZE];
+        id_format(EXECUTION_ID_PREFIX, &execution, id);
+        warnings_add(warnings, "starts_before_parents", "",
+                     "this run does not wait for the parents of the job, although the run %s still does", id);
+        break;
+    }
+    return rows_end(&rows, status);
+}
+
 enum status waiting_run_warn(struct cluster *cluster, const struct state *state, const struct job_spec *job,
                              struct warnings *warnings, struct error *err)
 {
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    TRY(state_view_begin(state, &view, err));
+    if (job->rules.awaited_count > 0)
+        TRY(warn_of_parents(&view, job, warnings, err));
     if (job->placement == PLACEMENT_ALL)
         return STATUS_OK;
 
-    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
-    TRY(state_view_begin(state, &view, err));
     struct kept_home kept;
     TRY(state_get_kept_home(&view, job, &kept, err));
     if (kept.node[0] != '\0')

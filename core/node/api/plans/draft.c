@@ -8,6 +8,7 @@
 #include "node/api/plans/plan.h"
 #include "node/api/request/team_rules.h"
 #include "model/dependencies.h"
+#include "state/rounds/awaited.h"
 #include "state/tables.h"
 
 /* Serials of new jobs: above all real ones, also those that others create meanwhile. */
@@ -181,9 +182,10 @@ static void link_names(struct draft *draft, const struct job_spec *spec, bool ad
             link_row(draft, KEY(lists[i].table, name, spec->serial), 0, adds);
 }
 
-static enum status link_parents(struct draft *draft, struct state_view *view, uint64_t serial, struct bytes depends,
-                                bool adds, struct error *err)
+static enum status link_parents(struct draft *draft, struct state_view *view, const struct job_spec *spec,
+                                struct bytes depends, bool adds, struct error *err)
 {
+    const struct link_tables tables = link_tables_of(&spec->rules);
     for (const uint8_t *item = depends.data; depends.size > 0;
          depends.size -= DEPENDS_ITEM_SIZE, item += DEPENDS_ITEM_SIZE) {
         struct job_row parent;
@@ -192,8 +194,8 @@ static enum status link_parents(struct draft *draft, struct state_view *view, ui
         const enum status status = state_get_job(view, &id, &parent, err);
         if (status)
             return or_absent(status);
-        link_row(draft, KEY(&parents_table, serial, parent.serial), item[sizeof id.bytes], adds);
-        link_row(draft, KEY(&children_table, parent.serial, serial), item[sizeof id.bytes], adds);
+        link_row(draft, KEY(tables.up, spec->serial, parent.serial), item[sizeof id.bytes], adds);
+        link_row(draft, KEY(tables.down, parent.serial, spec->serial), item[sizeof id.bytes], adds);
     }
     return STATUS_OK;
 }
@@ -210,7 +212,7 @@ static enum status unlink_job(struct draft *draft, struct state_view *view, uint
     buffer_init(&depends, DEPENDS_BYTES_MAX);
     status = depends_load(view, serial, &depends, err);
     if (status == STATUS_OK)
-        status = link_parents(draft, view, serial, buffer_bytes(&depends), false, err);
+        status = link_parents(draft, view, &spec, buffer_bytes(&depends), false, err);
     buffer_deinit(&depends);
     return status;
 }
@@ -233,7 +235,7 @@ static enum status put_job(struct plan_step *step, struct state_view *view, stru
     if (row->version == 1)
         draft_put(draft, KEY(&marks_table, row->serial), &(struct job_marks){.last_status = RUN_PENDING});
     link_names(draft, &spec, true);
-    return link_parents(draft, view, row->serial, buffer_bytes(&part->depends), true, err);
+    return link_parents(draft, view, &spec, buffer_bytes(&part->depends), true, err);
 }
 
 /* Another node has checked the new job. The jobs below it need only its name. */

@@ -226,6 +226,8 @@ static enum status free_name(const struct search *s, const struct claim *claim, 
     uint32_t children = 0;
     TRY(state_get_job(s->view, &claim->displaced.id, &row, s->err));
     TRY(rows_count(s->view, KEY(&children_table, row.serial), 1, &children, s->err));
+    if (children == 0)
+        TRY(rows_count(s->view, KEY(&awaiting_jobs_table, row.serial), 1, &children, s->err));
     if (children > 0)
         return STATUS_OK;
 

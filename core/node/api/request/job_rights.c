@@ -90,14 +90,14 @@ static enum status check_unchanged(const char *option, const cJSON *document, co
 
 /* What others than administrators may change in a protected job. A field that is missing here is protected. */
 static const char *const open_fields[] = {
-    "name", "description", "tags", "enabled", "watched", "cron_entry",
+    "name", "description", "tags", "enabled", "watched", "cron_entry", "retention",
     /* When it runs: */
     "schedule", "timezone", "own_timezone", "dst_gap", "dst_overlap", "day_match", "start_at", "end_at", "max_runs",
     "after_last", "jitter", "exclude", "only", "on_excluded", "missed_run_policy", "catchup_window", "catchup_limit",
     "autonomous", "ping",
     /* Overlaps and pipelines; protection.h has further rules for some of them: */
     "concurrency", "max_concurrent", "locks", "rollout", "calls", "depends_on", "depends_match", "outputs", "approval",
-    "one_round_at_a_time", "concurrency_covers",
+    "one_round_at_a_time", "concurrency_covers", "start_when",
     /* Failures and alerts: */
     "timeout", "retry_policy", "on_node_loss", "on_lease_loss", "disable_on_failure", "every_run_counts", "deadline",
     "notify", "warn_after", "max_silence", "notify_after_failures", "notify_after", "ignore_advice",

@@ -10,6 +10,7 @@
 #include "node/views/retry/words.h"
 #include "node/views/run_json.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/awaited.h"
 #include "state/runs/approval.h"
 #include "state/runs/ended.h"
 #include "state/runs/inputs.h"
@@ -91,7 +92,7 @@ static enum status build_decision(struct change *change, struct state_view *view
     if (!scope_has_run(view, &command.execution, &change->caller->scope))
         return execution_missing(&command.execution, err);
     status = state_get_open(view, &command.execution, &run, err);
-    if (status == STATUS_NOT_FOUND || (status == STATUS_OK && run.phase != PHASE_APPROVAL))
+    if (status == STATUS_NOT_FOUND || (status == STATUS_OK && !run_awaits_approval(&run)))
         return explain_conflict(view, &command.execution, err);
     if (status == STATUS_OK)
         status = approval_check_caller(&run.extras.approval, change->caller, command.is_approved, err);

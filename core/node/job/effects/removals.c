@@ -220,7 +220,7 @@ enum status removals_warn(const struct state *state, const struct job_before *be
                           const struct job_document *after, struct warnings *warnings, struct error *err)
 {
     const enum status status = compare_documents(before->document, patch, after, warnings, err);
-    return status ? status : compare_parents(state, before->depends, buffer_bytes(&after->depends), warnings, err);
+    return status ? status : compare_parents(state, before->depends, job_document_links(after), warnings, err);
 }
 
 /* --- the problems of removed sets (state/problems/apply/sets.c closes them) --- */

@@ -2,6 +2,7 @@
 #include "node/views/rounds/round.h"
 
 #include "model/scope.h"
+#include "state/rounds/awaited.h"
 #include "state/rounds/conditions.h"
 #include "state/sets/items.h"
 #include "state/tables.h"
@@ -97,7 +98,7 @@ static void take_open_run(const struct open_run *run, struct shown_step *step)
     struct step_row *row = &step->row;
     step->status = run->phase == PHASE_RUNNING ? RUN_RUNNING : RUN_PENDING;
     step->reason = run->reason;
-    step->awaits_approval = run->phase == PHASE_APPROVAL;
+    step->awaits_approval = run_awaits_approval(run);
     step->is_alone |= run->extras.no_dependents != 0;
     row->execution = run->execution;
     row->attempts = run->started_ms != 0 ? run->attempt : 0;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/map.h"
 #include "state/health/apply/health_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
@@ -94,19 +95,29 @@ static enum status visit(struct apply *a, struct search *search, uint64_t serial
     return STATUS_OK;
 }
 
+static enum status visit_parents(struct apply *a, struct search *search, const struct row_table *table, uint64_t serial)
+{
+    for (uint64_t parent = 0; search->followed <= LINKS_FOLLOWED_MAX;) {
+        const enum status status = next_link(a, table, serial, parent, &parent);
+        if (status)
+            return or_absent(status);
+        TRY(visit(a, search, parent));
+    }
+    return STATUS_OK;
+}
+
 static enum status follow_all(struct apply *a, struct search *search, uint64_t wanted, bool *ret_found)
 {
-    enum status status = STATUS_OK;
-    while (!status && search->next < search->count && !*ret_found && search->followed <= LINKS_FOLLOWED_MAX) {
-        uint64_t at = search->list[search->next++], parent = 0;
+    while (search->next < search->count && search->followed <= LINKS_FOLLOWED_MAX) {
+        const uint64_t at = search->list[search->next++];
         *ret_found = at == wanted;
-        while (!status && !*ret_found && search->followed <= LINKS_FOLLOWED_MAX &&
-               (status = next_link(a, &parents_table, at, parent, &parent)) == STATUS_OK)
-            status = visit(a, search, parent);
-        if (status == STATUS_NOT_FOUND)
-            status = STATUS_OK;
+        if (*ret_found)
+            break;
+
+        TRY(visit_parents(a, search, &parents_table, at));
+        TRY(visit_parents(a, search, &awaited_parents_table, at));
     }
-    return status;
+    return STATUS_OK;
 }
 
 enum status check_depends(struct apply *a, const struct id *job, enum status *ret)
@@ -154,28 +165,46 @@ static enum status flag_dependents(struct apply *a, uint64_t serial)
     return save_marks(a, serial, &marks);
 }
 
-enum status remove_links(struct apply *a, const struct row_table *table, uint64_t serial, bool *ret_any)
+/* Whether these are the links of a step, and not those of a job with `start_when: both`. */
+static bool are_of_step(struct link_tables tables)
 {
-    uint64_t other = 0;
-    enum status status = STATUS_OK;
-    *ret_any = false;
-    while (!status && (status = next_link(a, table, serial, other, &other)) == STATUS_OK) {
-        const struct row_key *there = KEY(table, serial, other);
-        const struct row_key *back = KEY(table == &parents_table ? &children_table : &parents_table, other, serial);
-        *ret_any = true;
-        status = apply_delete(a, there);
-        if (!status)
-            status = apply_delete(a, back);
-        if (!status && table == &parents_table)
-            status = flag_dependents(a, other);
-    }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return tables.up == &parents_table;
 }
 
-/* Whether the job has the links that the command lists, and no others. */
-static enum status has_these_links(struct apply *a, uint64_t serial, bool *ret)
+enum status remove_links(struct apply *a, struct link_tables tables, uint64_t serial)
 {
-    struct bytes items = depends_of(a);
+    for (uint64_t parent = 0;;) {
+        const enum status status = next_link(a, tables.up, serial, parent, &parent);
+        if (status)
+            return or_absent(status);
+
+        TRY(apply_delete(a, KEY(tables.up, serial, parent)));
+        TRY(apply_delete(a, KEY(tables.down, parent, serial)));
+        if (are_of_step(tables))
+            TRY(flag_dependents(a, parent));
+    }
+}
+
+static enum status add_links(struct apply *a, struct link_tables tables, uint64_t serial, struct bytes items)
+{
+    for (size_t at = 0; at + DEPENDS_ITEM_SIZE <= items.size; at += DEPENDS_ITEM_SIZE) {
+        const uint8_t *item = (const uint8_t *)items.data + at;
+        const struct link_row link = {.on = item[ID_SIZE]};
+        uint64_t parent;
+        TRY(serial_of(a, item, &parent));
+
+        TRY(apply_put(a, KEY(tables.up, serial, parent), &link));
+        TRY(apply_put(a, KEY(tables.down, parent, serial), &link));
+        if (are_of_step(tables))
+            TRY(flag_dependents(a, parent));
+    }
+    return STATUS_OK;
+}
+
+/* Whether the job has these links, and no others. */
+static enum status has_these_links(struct apply *a, const struct row_table *table, uint64_t serial, struct bytes items,
+                                   bool *ret)
+{
     uint64_t parent = 0, counted = 0;
     enum status status = STATUS_OK;
     *ret = true;
@@ -183,15 +212,15 @@ static enum status has_these_links(struct apply *a, uint64_t serial, bool *ret)
         const uint8_t *item = (const uint8_t *)items.data + at;
         struct link_row link;
         status = serial_of(a, item, &parent);
-        const struct row_key *key = KEY(&parents_table, serial, parent);
+        const struct row_key *key = KEY(table, serial, parent);
         if (!status)
             status = apply_get(a, key, &link);
         if (!status)
-            status = next_link(a, &parents_table, serial, counted, &counted);
+            status = next_link(a, table, serial, counted, &counted);
         *ret = !status && link.on == item[ID_SIZE];
     }
     if (!status && *ret)
-        *ret = (status = next_link(a, &parents_table, serial, counted, &counted)) == STATUS_NOT_FOUND;
+        *ret = (status = next_link(a, table, serial, counted, &counted)) == STATUS_NOT_FOUND;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -204,33 +233,67 @@ static bool stays_step(struct bytes items)
     return false;
 }
 
+static enum status replace_links(struct apply *a, struct link_tables tables, uint64_t serial, struct bytes items)
+{
+    bool is_same = false;
+    if (has_rule(a, RULE_ROUNDS))
+        TRY(has_these_links(a, tables.up, serial, items, &is_same));
+    if (is_same)
+        return STATUS_OK; /* a join keeps what it has collected */
+
+    if (are_of_step(tables) && has_rule(a, RULE_STEPS_WAIT) && stays_step(items))
+        TRY(rounds_expect_job(a, serial));
+    TRY(remove_links(a, tables, serial));
+    TRY(add_links(a, tables, serial, items));
+    if (!are_of_step(tables))
+        return STATUS_OK;
+
+    if (has_rule(a, RULE_HEALTH) && items.size == 0)
+        TRY(health_unblock(a, serial, INT64_MAX));
+    return forget_collected(a, serial);
+}
+
 enum status set_depends(struct apply *a, uint64_t serial)
 {
-    struct bytes items = depends_of(a);
-    bool is_same = false, ignored;
-    enum status status = has_rule(a, RULE_ROUNDS) ? has_these_links(a, serial, &is_same) : STATUS_OK;
-    if (status || is_same)
-        return status; /* a join keeps what it has collected */
-    if (has_rule(a, RULE_STEPS_WAIT) && stays_step(items))
-        status = rounds_expect_job(a, serial);
-    if (!status)
-        status = remove_links(a, &parents_table, serial, &ignored);
-    for (size_t at = 0; !status && at + DEPENDS_ITEM_SIZE <= items.size; at += DEPENDS_ITEM_SIZE) {
-        const uint8_t *item = (const uint8_t *)items.data + at;
-        struct link_row link = {.on = item[ID_SIZE]};
-        uint64_t parent;
-        status = serial_of(a, item, &parent);
+    struct job_spec spec;
+    TRY(need_spec(a, serial, &spec));
+    return replace_links(a, link_tables_of(&spec.rules), serial, depends_of(a));
+}
+
+/* Appends the links of the job in the form of the command. */
+static enum status list_items(struct apply *a, const struct row_table *table, uint64_t serial, struct buffer *out)
+{
+    for (uint64_t parent = 0;;) {
+        const enum status status = next_link(a, table, serial, parent, &parent);
         if (status)
-            break;
-        status = apply_put(a, KEY(&parents_table, serial, parent), &link);
-        if (!status)
-            status = apply_put(a, KEY(&children_table, parent, serial), &link);
-        if (!status)
-            status = flag_dependents(a, parent);
+            return out->failed ? apply_buffer_failed(a, out, "a list of parents") : or_absent(status);
+
+        struct link_row link;
+        struct job_spec spec;
+        TRY(apply_need(a, KEY(table, serial, parent), &link));
+        TRY(need_spec(a, parent, &spec));
+        buffer_append(out, spec.id.bytes, ID_SIZE);
+        buffer_append_char(out, (char)link.on);
     }
-    if (!status && has_rule(a, RULE_HEALTH) && items.size == 0)
-        status = health_unblock(a, serial, INT64_MAX);
-    return status ? status : forget_collected(a, serial);
+}
+
+enum status links_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
+{
+    const struct link_tables old = link_tables_of(&before->rules), new = link_tables_of(&after->rules);
+    if (old.up == new.up)
+        return STATUS_OK;
+
+    auto_buffer struct buffer items = {.limit = (size_t)DEPENDS_ON_MAX * DEPENDS_ITEM_SIZE};
+    if (depends_of(a).data == NULL)
+        TRY(list_items(a, old.up, after->serial, &items));
+    TRY(replace_links(a, old, after->serial, NO_BYTES));
+    return replace_links(a, new, after->serial, buffer_bytes(&items));
+}
+
+enum status is_depended_on(struct apply *a, const struct job *job, bool *ret)
+{
+    *ret = (job->marks.flags & MARKS_HAS_DEPENDENTS) != 0;
+    return *ret ? STATUS_OK : rows_exist(&a->view, KEY(&awaiting_jobs_table, job->row.serial), ret, a->err);
 }
 
 enum status has_dependents(struct apply *a, uint64_t serial, bool *ret)

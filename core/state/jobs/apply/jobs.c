@@ -716,12 +716,15 @@ static enum status remove_job(struct apply *a, const struct job *job)
 enum status delete_released_job(struct apply *a, const struct id *id)
 {
     struct job job;
-    enum status status = load_job(a, id, &job);
-    if (status || (job.marks.flags & MARKS_HAS_DEPENDENTS) != 0)
-        return status;
+    bool is_parent;
+    TRY(load_job(a, id, &job));
+    TRY(is_depended_on(a, &job, &is_parent));
+    if (is_parent)
+        return STATUS_OK;
+
     job.marks.deleted = true;
-    status = end_open_runs(a, &job, false);
-    return status ? status : remove_job(a, &job);
+    TRY(end_open_runs(a, &job, false));
+    return remove_job(a, &job);
 }
 
 enum status apply_job_delete(struct apply *a)
@@ -744,7 +747,9 @@ enum status apply_job_delete(struct apply *a)
         return apply_refuse(a, STATUS_VERSION_MISMATCH);
     if (!due_fits(command.due, &job))
         return apply_refuse(a, STATUS_STALE);
-    if (has_rule(a, RULE_JOB_RULES) && (job.marks.flags & MARKS_HAS_DEPENDENTS) != 0)
+    if (has_rule(a, RULE_JOB_RULES))
+        TRY(is_depended_on(a, &job, &is_used));
+    if (is_used)
         return apply_refuse(a, STATUS_CONFLICT);
     if (job.spec.rules.watched && job.spec.enabled)
         return apply_refuse(a, STATUS_INVALID);

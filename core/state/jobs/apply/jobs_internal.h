@@ -3,6 +3,7 @@
 #define CHRONOS_STATE_JOBS_APPLY_JOBS_INTERNAL_H
 
 #include "state/apply/apply_internal.h"
+#include "state/rounds/awaited.h"
 
 /* --- jobs.c --- */
 
@@ -65,7 +66,7 @@ uint16_t marks_flags_of(const struct job_rules *rules, uint16_t old);
 
 /* --- dependencies.c --- */
 
-/* `table` is parents_table or children_table. The first link from `from` whose other end is after `after`. NOT_FOUND:
+/* `table` is one of struct link_tables. The first link from `from` whose other end is after `after`. NOT_FOUND:
  * there is none. */
 must_use enum status next_link(struct apply *a, const struct row_table *table, uint64_t from, uint64_t after,
                                uint64_t *ret);
@@ -75,8 +76,12 @@ must_use enum status need_parent_link(struct apply *a, uint64_t serial, uint64_t
  * search for a cycle takes too long). */
 must_use enum status check_depends(struct apply *a, const struct id *job, enum status *ret);
 must_use enum status set_depends(struct apply *a, uint64_t serial);
-must_use enum status remove_links(struct apply *a, const struct row_table *table, uint64_t serial, bool *ret_any);
-must_use enum status has_dependents(struct apply *a, uint64_t serial, bool *ret);
+must_use enum status remove_links(struct apply *a, struct link_tables tables, uint64_t serial); /* to its parents */
+/* A change of `start_when` moves the links of the job to the other two tables. */
+must_use enum status links_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after);
+must_use enum status has_dependents(struct apply *a, uint64_t serial, bool *ret); /* steps */
+/* By a step, or by a job with `start_when: both`. */
+must_use enum status is_depended_on(struct apply *a, const struct job *job, bool *ret);
 must_use enum status forget_collected(struct apply *a, uint64_t serial);
 must_use enum status link_names(struct apply *a, const struct row_table *table, struct bytes names, uint64_t serial,
                                 bool add);

@@ -242,7 +242,8 @@ uint16_t marks_flags_of(const struct job_rules *rules, uint16_t old)
 {
     bool has_rules = rules->disable_on_failure > 0 || rules->max_silence_ms > 0 || job_rules_have_gate(rules) ||
                      rules->deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
-    bool has_more = rules->depends_count > 0 || rules->ping_grace_ms > 0 || rules->has_hook;
+    bool has_more = rules->depends_count > 0 || rules->ping_grace_ms > 0 || rules->has_hook ||
+                    rules->awaited_count > 0 || rules->retention_ms > 0;
     old = (uint16_t)((old & ~MARKS_LEFT_SANDBOX) | (rules->has_left_sandbox ? MARKS_LEFT_SANDBOX : 0));
     return (uint16_t)((old & ~(MARKS_HAS_RULES | MARKS_HAS_MORE)) | (has_rules ? MARKS_HAS_RULES : 0) |
                       (has_more ? MARKS_HAS_MORE : 0));
@@ -328,9 +329,8 @@ enum status collected_follow_edit(struct apply *a, const struct job_spec *before
 enum status job_delete_links(struct apply *a, const struct job *job)
 {
     const struct job_spec *spec = &job->spec;
-    bool ignored;
     TRY(link_lists(a, &spec->rules, spec->serial, false));
-    if (spec->rules.depends_count > 0)
-        TRY(remove_links(a, &parents_table, spec->serial, &ignored));
+    if (spec->rules.depends_count > 0 || spec->rules.awaited_count > 0)
+        TRY(remove_links(a, link_tables_of(&spec->rules), spec->serial));
     return spec->rules.depends_count > 1 ? apply_delete_all(a, KEY(&joined_ends_table, spec->serial)) : STATUS_OK;
 }

@@ -2,6 +2,7 @@
 #include "state/runs/apply/runs_internal.h"
 
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/awaited.h"
 #include "state/rows/members.h"
 #include "state/runs/approval.h"
 #include "state/runs/inputs.h"
@@ -15,7 +16,7 @@ enum status approval_is_asked(struct apply *a, const struct open_run *run, bool 
     enum status status = run->pinned ? load_open(a, &run->previous, &previous) : STATUS_NOT_FOUND;
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    *ret = previous.phase == PHASE_APPROVAL && approval_is_of_same_time(run, &previous);
+    *ret = run_awaits_approval(&previous) && approval_is_of_same_time(run, &previous);
     return STATUS_OK;
 }
 
@@ -60,9 +61,8 @@ enum status approval_follow_move(struct apply *a, const struct job_spec *spec, s
 
 enum status approval_end_wait(struct apply *a, const struct open_run *run, struct job_marks *marks)
 {
-    const struct row_key *key = KEY(&approvals_table, &run->execution);
     marks->asking--;
-    return apply_delete(a, key);
+    return run_awaits_parents(run) ? STATUS_OK : apply_delete(a, KEY(&approvals_table, &run->execution));
 }
 
 bool approval_is_overdue(const struct apply *a, const struct open_run *run)
@@ -169,7 +169,7 @@ enum status apply_approve(struct apply *a)
     enum status status = load_open(a, &command.execution, &run);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
-    if (run.phase != PHASE_APPROVAL || approval_is_overdue(a, &run))
+    if (!run_awaits_approval(&run) || approval_is_overdue(a, &run))
         return apply_refuse(a, STATUS_CONFLICT);
     if (command.is_approved && command.revision != inputs_revision(run.extras.approval.inputs, NULL))
         return apply_refuse(a, STATUS_CONFLICT);

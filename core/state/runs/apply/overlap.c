@@ -19,6 +19,7 @@
 #include "state/rounds/shared.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/due_order.h"
+#include "state/runs/apply/parent_waits.h"
 #include "state/runs/apply/runs_internal.h"
 #include "state/runs/binding.h"
 #include "state/runs/leases.h"
@@ -704,12 +705,17 @@ static enum status supersede_step(struct apply *a, struct job_marks *marks, stru
 
 /* --- the steps of begin_run --- */
 
+static bool needs_hosts(const struct apply *a, const struct job_spec *spec, const struct open_run *run)
+{
+    return spec->rules.hosts.size > 0 && has_rule(a, RULE_HOSTS) && !run->pinned && spec->rules.ping_grace_ms == 0;
+}
+
 /* Gives the run its job's version, its round and its parameters. */
 static enum status prepare(struct apply *a, struct new_run *n)
 {
     const struct job_rules *rules = &n->spec->rules;
     describe_run(a, n->spec, n->marks, n->run);
-    n->is_on_hosts = rules->hosts.size > 0 && has_rule(a, RULE_HOSTS) && !n->run->pinned && rules->ping_grace_ms == 0;
+    n->is_on_hosts = needs_hosts(a, n->spec, n->run);
 
     if (n->marks->active > 0 && rules->hosts.size > 0)
         TRY(due_time_follow_absence(a, n->spec, n->run));
@@ -880,35 +886,31 @@ static enum status pass_held_runs(struct apply *a, struct new_run *n)
     return run_waits_only_for_held(a, n->run, false, &n->is_forced);
 }
 
-enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
-                      bool force, const struct placement_node *node)
+/* The run is prepared, and needs no parents. */
+static enum status admit_run(struct apply *a, struct new_run *n, const struct placement_node *node)
 {
-    struct lane whole = whole_job(marks);
-    struct new_run n = {.spec = spec, .marks = marks, .run = run, .is_forced = force, .lane = &whole};
-
-    TRY(prepare(a, &n));
-    TRY(pass_held_runs(a, &n));
-    if (needs_approval(spec, run, force))
-        return begin_asking(a, &n);
-
-    if (node == NULL && !n.is_forced) {
+    const struct job_spec *spec = n->spec;
+    struct job_marks *marks = n->marks;
+    struct open_run *run = n->run;
+    struct lane *whole = n->lane;
+    if (node == NULL && !n->is_forced) {
         TRY(backlog_admit(a, spec, marks, run));
-        whole = whole_job(marks);
+        *whole = whole_job(marks);
     }
 
-    TRY(judge(a, &n));
-    if (is_skipped(&n))
-        return begin_skipped(a, marks, run, n.admission.skipped_as, n.admission.why);
+    TRY(judge(a, n));
+    if (is_skipped(n))
+        return begin_skipped(a, marks, run, n->admission.skipped_as, n->admission.why);
 
-    if (n.admission.waits && n.is_on_hosts) {
+    if (n->admission.waits && n->is_on_hosts) {
         TRY(backlog_supersede_behind_host(a, spec, marks, run));
-        whole = whole_job(marks);
+        *whole = whole_job(marks);
     }
 
-    TRY(enter_lane(a, &n));
+    TRY(enter_lane(a, n));
     const bool is_held = run_is_held_by_round(run);
-    if (n.admission.waits || (is_held && run->extras.on_hosts != ON_ALL_HOSTS))
-        return begin_waiting(a, spec, marks, n.lane, run);
+    if (n->admission.waits || (is_held && run->extras.on_hosts != ON_ALL_HOSTS))
+        return begin_waiting(a, spec, marks, n->lane, run);
     if (is_held) {
         run->reason = REASON_WAITING;
         return begin_started(a, spec, run, NULL);
@@ -916,4 +918,29 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
 
     TRY(begin_at_once(a, spec, run, node));
     return round_hold_take(a, run);
+}
+
+enum status admit_after_parents(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                struct open_run *run)
+{
+    struct lane whole = whole_job(marks);
+    struct new_run n = {.spec = spec, .marks = marks, .run = run, .lane = &whole};
+    n.is_on_hosts = needs_hosts(a, spec, run);
+    return needs_approval(spec, run, false) ? begin_asking(a, &n) : admit_run(a, &n, NULL);
+}
+
+enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
+                      bool force, const struct placement_node *node)
+{
+    struct lane whole = whole_job(marks);
+    struct new_run n = {.spec = spec, .marks = marks, .run = run, .is_forced = force, .lane = &whole};
+
+    TRY(prepare(a, &n));
+    if (run_needs_parents(spec, run) && !force) {
+        const bool is_full = marks->waiting >= JOB_WAITING_MAX;
+        return is_full ? begin_skipped(a, marks, run, REASON_QUEUE_FULL, NULL) : parent_wait_begin(a, marks, run);
+    }
+
+    TRY(pass_held_runs(a, &n));
+    return needs_approval(spec, run, force) ? begin_asking(a, &n) : admit_run(a, &n, node);
 }

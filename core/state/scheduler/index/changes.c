@@ -3,12 +3,16 @@
 #include "state/scheduler/index/index_internal.h"
 #include "state/scheduler/messages/warnings.h"
 #include "state/scheduler/messages/withhold.h"
+#include "state/scheduler/parents/waits.h"
 
 void scheduler_change(struct scheduler *s, const struct state_change *change)
 {
     struct error err;
     struct node_row node;
     struct job *job;
+    if (s->parent_waits != NULL)
+        parent_waits_follow_change(s, change);
+
     switch (change->kind) {
     case CHANGE_JOB:
         must_be(index_put_job(s, change->serial, change->row, &change->marks, &err));

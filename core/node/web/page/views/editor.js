@@ -57,7 +57,7 @@ const withDefaultTimeout = (described, job) =>
 /** Some defaults follow other fields. A stored job without `concurrency_covers` is from an earlier release. */
 function withImpliedDefaults(described, job, base) {
   const implied = {
-    "/concurrency": job.every_run_counts && !job.depends_on?.length && "queue_all",
+    "/concurrency": job.every_run_counts && (!job.depends_on?.length || job.start_when === "both") && "queue_all",
     "/concurrency_covers": base.catchup_limit && !base.concurrency_covers && base.concurrency !== "allow" && "run",
   };
   return described.map((field) => (implied[field.pointer] ? {...field, default: implied[field.pointer]} : field));
@@ -311,7 +311,7 @@ function Preview({job, formatted, outcome, written, setJob, meaning, now}) {
           (job.autonomous ? warningsWithout(times, "reboot_needs_autonomous") : times.warnings).map((warning) => h("p", {key: warning, className: "quiet"}, `Advice: ${warning}.`)),
         ),
       job.ping?.every && h("p", {className: "sentence"}, `A ping is due ${job.ping.every} after the last one.`),
-      after(job) && h("p", {className: "sentence"}, hasSchedule(job) ? `Also ${after(job)}. For that alone, make the schedule @manually.` : `${capital(after(job))}.`),
+      after(job) && h("p", {className: "sentence"}, hasSchedule(job) ? (job.start_when === "both" ? `But only ${after(job)}.` : `Also ${after(job)}. For that alone, make the schedule @manually.`) : `${capital(after(job))}.`),
     ),
     outcome,
     h(Yaml, {job, formatted, written, setJob}),

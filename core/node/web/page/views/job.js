@@ -293,7 +293,7 @@ function Lead({job, steps, problems, pause, now}) {
     job.held && health.state !== "held" && h("strong", null, `${job.held}. `),
     pause && `The pause lasts ${pauseTerms(pause, now)}. `,
     !job.enabled && STOPPED[job.disabled_reason],
-    after(job) && h(Fragment, null, "Runs after ", h(Parents, {job}), ". "),
+    after(job) && h(Fragment, null, job.start_when === "both" ? "Each due time runs only after " : "Runs after ", h(Parents, {job}), ". "),
     times(job),
     below.length > 0 && h(Fragment, null, "Starts ", joined(below.slice(0, FOLLOWERS).map((name) => h(JobLink, {name}))), below.length > FOLLOWERS && ` and ${below.length - FOLLOWERS} more`, ". "),
     job.description && h("span", {className: "purpose"}, h(Linked, {text: job.description})),

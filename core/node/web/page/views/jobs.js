@@ -53,7 +53,7 @@ function nextRun(job, now) {
 function Schedule({job}) {
   const lines = [].concat(job.schedule || []).join(", ");
   const own = job.ping?.every ? `a ping every ${job.ping.every}` : hasSchedule(job) && `${job.ping ? "a ping " : ""}${job.schedule_description || lines}`;
-  const text = [own, after(job)].filter(Boolean).join(", and ") || "only when triggered";
+  const text = [own, after(job)].filter(Boolean).join(job.start_when === "both" ? ", but only " : ", and ") || "only when triggered";
   const isElsewhere = hasSchedule(job) && !job.ping?.every && job.timezone !== zone();
   const whole = isElsewhere ? `${text}, ${zoneName(job.timezone).replace(/ time$/, "")}` : text;
   return h("span", {title: own ? lines : undefined}, whole);
