@@ -70,6 +70,7 @@ enum status forecast_edit_job(struct forecast_edits *edits, uint32_t key, const 
         spec.version = 1; /* as in each stored spec, it is not 0 */
         job_spec_encode(&spec, &edit->spec);
         edit->covers_rounds = job_covers_rounds(&spec, given->document);
+        edit->awaits_parents = spec.rules.awaited_count > 0;
     }
     if ((given->stored_name != NULL && (edit->stored_name = strdup(given->stored_name)) == NULL) ||
         (given->depends_on != NULL && (edit->depends_on = cJSON_Duplicate(given->depends_on, true)) == NULL))

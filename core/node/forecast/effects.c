@@ -46,9 +46,9 @@ static bool have_same_times(const struct job_spec *a, const struct job_spec *b)
     bool is_same = a->enabled == b->enabled && a->schedule_count == b->schedule_count &&
                    strcmp(a->timezone, b->timezone) == 0 && a->rules.step_zone == b->rules.step_zone &&
                    a->dst_gap == b->dst_gap && a->dst_overlap == b->dst_overlap && a->day_match == b->day_match &&
-                   a->rules.on_excluded == b->rules.on_excluded && a->rules.start_ms == b->rules.start_ms &&
-                   a->rules.end_ms == b->rules.end_ms && texts_equal(a->rules.exclude, b->rules.exclude) &&
-                   texts_equal(a->rules.only, b->rules.only);
+                   a->rules.on_excluded == b->rules.on_excluded && a->rules.awaited_count == b->rules.awaited_count &&
+                   a->rules.start_ms == b->rules.start_ms && a->rules.end_ms == b->rules.end_ms &&
+                   texts_equal(a->rules.exclude, b->rules.exclude) && texts_equal(a->rules.only, b->rules.only);
     for (uint32_t i = 0; is_same && i < a->schedule_count; i++)
         is_same = strcmp(a->schedules[i], b->schedules[i]) == 0;
     return is_same;

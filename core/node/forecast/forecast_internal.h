@@ -33,7 +33,8 @@ enum forecast_side { BEFORE, AFTER, SIDES };
 struct forecast_edit {
     uint32_t key;
     bool is_job, is_deleted, is_left_out;
-    bool covers_rounds; /* job_covers_rounds */
+    bool covers_rounds;  /* job_covers_rounds */
+    bool awaits_parents; /* `start_when: both` */
     enum resource_kind kind;
     char *name, *stored_name;
     struct buffer spec;     /* encoded */
@@ -227,6 +228,10 @@ struct forecast_job {
 
     struct forecast_link *parents, *children; /* an array; a list */
     uint32_t parent_count;
+    /* In place of these two with `start_when: both`: */
+    struct forecast_link *awaited, *waiters;
+    uint32_t awaited_count;
+    bool awaits_parents;
     struct forecast_job *origin;  /* the only schedule that starts it; NULL: none, or several */
     struct forecast_job *fan_out; /* the job with `each` for whose items it runs; NULL: it runs once */
     bool is_ordered;              /* false: it is below a cycle, and gets no runs */
@@ -235,7 +240,11 @@ struct forecast_job {
     /* Of the simulation: */
     struct forecast_run *first_run, *last_run; /* the open ones */
     uint32_t open, turns, waiting, running;
-    uint32_t round_runs;                     /* with has_one_round: the runs of all jobs in its open round */
+    uint32_t round_runs;           /* with has_one_round: the runs of all jobs in its open round */
+    struct forecast_run *awaiting; /* parents.c: a list of the due times that wait for the parents */
+    uint32_t awaiting_count;
+    int64_t last_due_ms, succeeded_ms; /* the newest due time, and the newest one with a success; 0: none */
+    int64_t edited_ms, due_before_edit_ms;
     struct forecast_run *last_item;          /* with fans_out, while the open runs are loaded: see take_open_item */
     struct forecast_arrivals *arrivals;      /* of a join within rounds */
     const struct forecast_job *reached_from; /* a round of this job gets to ... */

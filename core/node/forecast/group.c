@@ -169,6 +169,7 @@ static void take_limits(struct forecast_group *g, struct forecast_job *job, cons
     job->has_one_round = rules->one_round_at_a_time != 0;
     job->ignores_hours = is_awaited || rules->is_cleanup != 0;
     job->is_any_join = rules->depends_any != 0;
+    job->awaits_parents = rules->awaited_count > 0;
 }
 
 static enum status take_items(struct forecast_group *g, struct forecast_job *job, const struct job_spec *spec)
@@ -368,9 +369,14 @@ static enum status link_jobs(struct forecast_group *g)
         job->parents = link;
         for (uint32_t i = 0; i < job->parent_count; i++, link++) {
             struct forecast_job *parent = &g->jobs[g->model->members[ties[i].parent].position];
-            *link = (struct forecast_link){
-                .parent = parent, .child = job, .next_child = parent->children, .on = ties[i].on};
-            parent->children = link;
+            struct forecast_link **list = job->awaits_parents ? &parent->waiters : &parent->children;
+            *link = (struct forecast_link){.parent = parent, .child = job, .next_child = *list, .on = ties[i].on};
+            *list = link;
+        }
+        if (job->awaits_parents) {
+            job->awaited = job->parents;
+            job->awaited_count = job->parent_count;
+            job->parent_count = 0;
         }
         status = take_collection(g, job);
     }

@@ -232,19 +232,21 @@ enum status forecast_model_spec(struct forecast_model *m, const struct forecast_
 
 /* --- dependencies --- */
 
-static enum status add_tie(struct forecast_model *m, uint32_t child, const struct forecast_tie *tie)
+/* A job that only waits for its parents is in their group, but begins a pipeline of its own. */
+static enum status add_tie(struct forecast_model *m, uint32_t child, const struct forecast_tie *tie, bool is_step)
 {
     if (!ARRAY_RESERVE(&m->ties, &m->tie_capacity, m->tie_count + 1))
         return error_no_memory(m->err);
     m->ties[m->tie_count++] = *tie;
-    unite(m, child, tie->parent, true);
+    if (is_step)
+        unite(m, child, tie->parent, true);
     unite(m, child, tie->parent, false);
     return STATUS_OK;
 }
 
-static enum status load_ties(struct forecast_model *m)
+static enum status load_ties(struct forecast_model *m, const struct row_table *table)
 {
-    struct rows rows = rows_of(m->view, KEY(&parents_table), m->err);
+    struct rows rows = rows_of(m->view, KEY(table), m->err);
     struct link_row link;
     enum status status = STATUS_OK;
     while (!status && rows_next(&rows, &link)) {
@@ -264,7 +266,7 @@ static enum status load_ties(struct forecast_model *m)
                           .stands_for_ms = link.stands_for_ms}};
         if (child->tie_count++ == 0)
             child->first_tie = m->tie_count;
-        status = add_tie(m, (uint32_t)(child - m->members), &tie);
+        status = add_tie(m, (uint32_t)(child - m->members), &tie, table == &parents_table);
     }
     return rows_end(&rows, status);
 }
@@ -321,7 +323,8 @@ static enum status tie_edit(struct forecast_model *m, struct forecast_edit *edit
         enum status status = parent == 0 ? find_stored(m, name, &parent) : STATUS_OK;
         if (!status && parent != 0)
             status =
-                add_tie(m, edit->member - 1, &(struct forecast_tie){.parent = parent - 1, .on = condition_of(item)});
+                add_tie(m, edit->member - 1, &(struct forecast_tie){.parent = parent - 1, .on = condition_of(item)},
+                        !edit->awaits_parents);
         if (status)
             return status;
     }
@@ -352,9 +355,13 @@ enum status forecast_model_load(struct forecast_model *m, forecast_wants wants, 
     enum status status = zone_table_new(m->asker->zones, &m->zones, m->err);
     for (uint32_t i = 0; m->edits != NULL && i < m->edits->count && !status; i++)
         status = m->edits->items[i]->is_job ? STATUS_OK : edit_resource(m, m->edits->items[i]);
-    if (status || (status = load_pauses(m)) || (status = load_jobs(m, wants, arg)) || (status = load_ties(m)) ||
-        (m->edits != NULL && (status = edit_jobs(m))))
-        return status;
+    TRY(status);
+    TRY(load_pauses(m));
+    TRY(load_jobs(m, wants, arg));
+    TRY(load_ties(m, &parents_table));
+    TRY(load_ties(m, &awaited_parents_table));
+    if (m->edits != NULL)
+        TRY(edit_jobs(m));
     list_groups(m);
     return forecast_notifiers_load(m);
 }

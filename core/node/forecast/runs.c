@@ -285,13 +285,19 @@ void forecast_run_end(struct forecast_simulation *s, struct forecast_run *run, e
 
 /* --- new runs --- */
 
+/* Whether the due time has waited for its parents since before the run in front began, so that it overlaps nothing. */
+static bool precedes_front(const struct forecast_job *job, int64_t due_ms)
+{
+    return job->awaits_parents && job->running > 0 && job->first_run->start_ms > due_ms;
+}
+
 /* False: the policy skips the new run. */
-static bool make_way(struct forecast_simulation *s, struct forecast_job *job, bool is_step)
+static bool make_way(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms, bool is_step)
 {
     const bool is_at_gate =
         job->round_runs > 0 || (job->first_run != NULL && job->first_run->stage == STAGE_LOCKED_OUT);
-    const struct crowd crowd = {.waiting = job->waiting,
-                                .overlap = job->running > 0 || is_at_gate ? REASON_OVERLAP : REASON_NONE};
+    const bool overlaps = (job->running > 0 && !precedes_front(job, due_ms)) || is_at_gate;
+    const struct crowd crowd = {.waiting = job->waiting, .overlap = overlaps ? REASON_OVERLAP : REASON_NONE};
     const bool forbids = policy_queues_steps(job->concurrency);
     const bool lacks_stand_in = (is_step || job->counts_each_run) && job->running == 0;
     const bool keeps_turn = job->concurrency != CONCURRENCY_REPLACE && ((is_step && forbids) || lacks_stand_in);
@@ -356,7 +362,7 @@ void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, con
     }
     if (!is_step)
         end_held_runs(s, job, round->due_ms);
-    if (job->open >= job->places && !make_way(s, job, is_step)) {
+    if (job->open >= job->places && !make_way(s, job, round->due_ms, is_step)) {
         forecast_note_skip(s, job, round);
         forecast_pass(s, job, round, END_BLOCKED);
         return;

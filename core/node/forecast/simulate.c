@@ -3,6 +3,7 @@
 #include "lib/schedule/count.h"
 #include "lib/schedule/walk.h"
 #include "node/forecast/simulate_internal.h"
+#include "state/rounds/awaited.h"
 #include "state/rounds/read.h"
 #include "state/tables.h"
 
@@ -58,6 +59,7 @@ static void take_due_time(struct forecast_simulation *s, struct forecast_job *jo
     if (is_better_counted(s, job)) {
         heap_remove(&s->events, &job->due.node);
         forecast_count(s->group, s->span, job, s->now_ms);
+        forecast_release_all(s);
         return;
     }
     const enum reason refusal = forecast_job_refuses(job, s->now_ms, &until_ms);
@@ -67,13 +69,16 @@ static void take_due_time(struct forecast_simulation *s, struct forecast_job *jo
                                          .next_ms = forecast_job_next(job, s->now_ms),
                                          .sets = job->sets};
     job->rounds += refusal == REASON_NONE;
-    if (refusal == REASON_NONE)
+    job->last_due_ms = refusal != REASON_CALENDAR ? s->now_ms : job->last_due_ms;
+    if (refusal == REASON_NONE && job->awaits_parents)
+        forecast_await_parents(s, job, &round);
+    else if (refusal == REASON_NONE)
         forecast_offer(s, job, &round, false);
     else
         forecast_pass(s, job, &round, refusal == REASON_PAUSED ? END_BLOCKED : END_NOT_PLANNED);
     s->events_left -= refusal != REASON_NONE;
     const bool tells_joins = job->children != NULL && s->events_left > 0; /* they collect each due time */
-    if (counts_from_end(job) && job->open > 0)
+    if (counts_from_end(job) && job->open + job->awaiting_count > 0)
         await_due_time(s, job, NEVER);
     else if (counts_from_end(job)) /* it counts from the last due time that is dropped */
         await_after(s, job, refusal == REASON_PAUSED ? last_paused(s, job, until_ms) : s->now_ms);
@@ -101,7 +106,7 @@ static void await_first(struct forecast_simulation *s, struct forecast_job *job)
                                  job->runs_left == INT64_MAX;
         await_due_time(s, job,
                        forecast_job_next(job, skips_ahead ? later(s->now_ms, s->span->from_ms - lead_ms) : s->now_ms));
-    } else if (job->open == 0) {
+    } else if (job->open + job->awaiting_count == 0) {
         await_after(s, job, job->mark_ms);
     }
 }
@@ -156,6 +161,11 @@ static void take_open_run(struct forecast_simulation *s, struct forecast_job *jo
                         (open->extras.round_flags & (ROUND_IS_MANUAL | ROUND_IS_REPAIR)) == ROUND_IS_MANUAL,
         .has_turn = source != NULL && source != job && source->has_one_round,
         .sets = 1};
+    if (open->trigger == TRIGGER_SCHEDULE || open->trigger == TRIGGER_CATCHUP)
+        job->last_due_ms = later(job->last_due_ms, open->scheduled_ms);
+    if (run_awaits_parents(open))
+        forecast_add_waiting(s, job, &round);
+
     struct forecast_run *run = open->phase != PHASE_APPROVAL ? forecast_run_new(s, job, &round) : NULL;
     if (run == NULL)
         return;
@@ -226,11 +236,14 @@ static void take_run_event(struct forecast_simulation *s, struct forecast_run *r
     if (run->stage < STAGE_RUNNING && !has_expired) {
         forecast_run_advance(s, run);
     } else if (run->stage <= STAGE_RUNNING) {
+        const int64_t due_ms = run->round.due_ms;
         forecast_run_end(s, run, has_expired ? END_BLOCKED : END_SUCCEEDED);
         forecast_give_turns(s, job);
         start_next_round(s, source);
         if (counts_from_end(job) && job->open == 0 && !job->is_counted)
             await_after(s, job, s->now_ms);
+        if (!has_expired)
+            forecast_tell_waiters(s, job, due_ms);
     } else {
         tell_result(s, run);
     }
@@ -290,6 +303,7 @@ static void clean_up(struct forecast_simulation *s)
             forecast_run_close(s, run);
         heap_remove(&s->events, &job->due.node);
         forecast_forget_arrivals(job);
+        forecast_forget_waiting(job);
         for (uint32_t i = 0; i < job->lock_count; i++)
             job->locks[i]->holder = NULL;
     }
@@ -308,7 +322,7 @@ enum status forecast_simulate(struct forecast_group *group, const struct forecas
                                     .span = span,
                                     .now_ms = m->asker->now_ms,
                                     .events_left = (int64_t)span->events_per_job * group->count};
-    enum status status = STATUS_OK;
+    enum status status = forecast_load_past(&s);
     heap_init(&s.events);
     heap_init(&s.ties);
     for (uint32_t i = 0; i < group->count && !status; i++)
@@ -317,6 +331,7 @@ enum status forecast_simulate(struct forecast_group *group, const struct forecas
         forecast_give_turns(&s, &group->jobs[i]);
         await_first(&s, &group->jobs[i]);
     }
+    forecast_release_all(&s);
     for (struct forecast_event *event; !status && (event = next_event(&s)) != NULL;) {
         s.now_ms = event->node.key / EVENT_RANKS;
         if (event == &event->job->due)

@@ -102,6 +102,19 @@ void forecast_run_end(struct forecast_simulation *s, struct forecast_run *run, e
 void forecast_run_close(struct forecast_simulation *s, struct forecast_run *run); /* without a result */
 void forecast_run_free(struct forecast_run *run); /* with those that it has superseded; accepts NULL */
 
+/* --- parents.c --- */
+
+/* Reads the successes and due times so far, if any job of the group waits for its parents. */
+must_use enum status forecast_load_past(struct forecast_simulation *s);
+/* Adds a due time that waits in the state already. */
+void forecast_add_waiting(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round);
+/* The new due time gets its offer as soon as the parents have succeeded. */
+void forecast_await_parents(struct forecast_simulation *s, struct forecast_job *job,
+                            const struct forecast_round *round);
+void forecast_tell_waiters(struct forecast_simulation *s, struct forecast_job *parent, int64_t succeeded_ms);
+void forecast_release_all(struct forecast_simulation *s); /* each due time whose wait is over */
+void forecast_forget_waiting(struct forecast_job *job);
+
 /* --- notes.c --- */
 
 void forecast_note_offer(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
