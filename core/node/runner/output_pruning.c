@@ -31,6 +31,13 @@ static bool is_important(struct state_view *view, const struct stored_output *st
 {
     struct error ignored; /* the next write of the state reports it */
     bool is_kept = true;
+    return history_needs_output(view, &stored->run, &is_kept, &ignored) != STATUS_OK || is_kept;
+}
+
+static bool stays_beyond_age(struct state_view *view, const struct stored_output *stored)
+{
+    struct error ignored; /* as above */
+    bool is_kept = true;
     return history_keeps_output(view, &stored->run, &is_kept, &ignored) != STATUS_OK || is_kept;
 }
 
@@ -60,7 +67,7 @@ static bool has_expired(const struct output_pruning *pruning, const struct store
 {
     if (pruning->retention_ms == 0 || id_time_ms(&stored->run) >= pruning->now_ms - pruning->retention_ms)
         return false;
-    return !pruning->keeps_newest || !is_important(pruning->view, stored);
+    return !pruning->keeps_newest || !stays_beyond_age(pruning->view, stored);
 }
 
 /* `stored` NULL: the attempt stays. */

@@ -34,9 +34,9 @@ static enum status find_owner(struct state_view *view, const struct teams *teams
     static struct open_run open; /* large; only the loop comes here */
     struct job_row row;
     if (state_get_open(view, run, &open, err) == STATUS_OK)
-        return history_owner_find(view, teams, open.serial, ret, err);
+        return history_owner_find(view, teams, open.serial, false, ret, err);
     const enum status status = state_get_job(view, job, &row, err);
-    return status ? status : history_owner_find(view, teams, row.serial, ret, err);
+    return status ? status : history_owner_find(view, teams, row.serial, false, ret, err);
 }
 
 /* NULL: the job has no share. *ret_given: by its team; 0: the default. */

@@ -2,6 +2,7 @@
  * limited steps. walks.c has the other tables. */
 #include <string.h>
 
+#include "lib/base/time_order.h"
 #include "state/audit/apply_internal.h"
 #include "state/calls/apply_internal.h"
 #include "state/deadlines/apply_internal.h"
@@ -13,7 +14,9 @@
 #include "state/retention/apply_internal.h"
 #include "state/retention/excess.h"
 #include "state/retention/history.h"
+#include "state/retention/own.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/read.h"
 #include "state/sets/items.h"
 #include "state/trends/apply_internal.h"
 #include "state/unusual/apply_internal.h"
@@ -29,14 +32,56 @@ static struct bytes owner_field(const struct apply *a)
     return has_rule(a, RULE_HISTORY_SHARES) ? a->own.values[COMMAND_FIELD_OWNER - COMMAND_FIELD_OWN] : NO_BYTES;
 }
 
+/* --- the limits of one job --- */
+
+enum { JOBS_REMEMBERED = 256 };
+
+/* The own retention of the jobs that one entry has met. */
+struct known_jobs {
+    struct {
+        uint64_t serial;
+        int64_t retention_ms;
+    } items[JOBS_REMEMBERED];
+};
+
+/* *ret_ms 0: the job has none. `reads` counts the rows of the search. */
+static enum status find_own_retention(struct apply *a, struct known_jobs *known, uint64_t serial, uint32_t *reads,
+                                      int64_t *ret_ms)
+{
+    const size_t at = serial % JOBS_REMEMBERED;
+    if (known->items[at].serial != serial && has_rule(a, RULE_OWN_RETENTION)) {
+        struct own_retention own;
+        TRY(own_retention_find(&a->view, serial, &own, a->err));
+        *reads += own.reads - 1;
+        known->items[at].serial = serial;
+        known->items[at].retention_ms = own.ms;
+    }
+    *ret_ms = known->items[at].retention_ms;
+    return STATUS_OK;
+}
+
+/* With `executions_kept: 0`, the administrator wants nothing to outlive the age limit. */
+static struct sweep limits_of_job(const struct apply *a, const struct sweep *sweep, int64_t retention_ms)
+{
+    struct sweep limits = *sweep;
+    if (retention_ms == 0)
+        return limits;
+
+    limits.per_job = 0;
+    limits.before_ms = a->wall_ms - retention_ms;
+    if (sweep_kept_per_job(a) == 0)
+        limits.before_ms = later(limits.before_ms, sweep->before_ms);
+    return limits;
+}
+
 static enum status must_free_bytes(struct apply *a, const struct sweep *sweep, const struct teams *teams,
-                                   uint64_t serial, bool *ret)
+                                   uint64_t serial, bool has_own_retention, bool *ret)
 {
     struct history_owner owner;
     *ret = is_beyond_bytes(a, sweep);
     if (!*ret || owner_field(a).size == 0)
         return STATUS_OK;
-    const enum status status = history_owner_find(&a->view, teams, serial, &owner, a->err);
+    const enum status status = history_owner_find(&a->view, teams, serial, has_own_retention, &owner, a->err);
     *ret = !status && sweep_owner_is(owner_field(a), &owner.scope);
     return status;
 }
@@ -192,8 +237,39 @@ uint32_t sweep_kept_per_job(const struct apply *a)
     return count.size == 4 ? load_le32(count.data) : 0;
 }
 
-/* A parent round and its items stay together: while the parent is open, has the newest list, or a problem needs it or
- * one of the items. */
+/* Whether the round has the step's last list before its newest one. */
+static enum status has_previous_list(struct apply *a, const struct id *round, uint64_t step, bool *ret)
+{
+    enum { ROUNDS_READ_MAX = 8 };
+    struct job_tally tally;
+    TRY(load_tally(a, step, &tally));
+
+    struct round older = {.id = tally.newest_list};
+    for (int i = 0; i < ROUNDS_READ_MAX && id_compare(&older.id, round) > 0; i++) {
+        const struct id newer = older.id;
+        struct fan_out_row list;
+        TRY(state_previous_round(&a->view, step, &newer, &older, a->err));
+        TRY(apply_get_or_zeros(a, KEY(&fan_outs_table, &older.id, step), &list));
+        if (list.total > 0) {
+            *ret = id_compare(&older.id, round) == 0;
+            break;
+        }
+    }
+    return STATUS_OK;
+}
+
+/* So a monthly round does not take last month's items with it as soon as it begins. */
+static enum status has_any_previous_list(struct apply *a, const struct id *round, bool *ret)
+{
+    struct rows lists = apply_rows(a, KEY(&fan_outs_table, round));
+    enum status status = STATUS_OK;
+    while (!status && !*ret && rows_next_key(&lists))
+        status = or_absent(has_previous_list(a, round, key_number(&lists.key, 1), ret));
+    return rows_end(&lists, status);
+}
+
+/* A parent round and its items stay together: while the parent is open, has one of the two newest lists, or a problem
+ * needs it or one of the items. */
 static enum status is_kept_with_items(struct apply *a, const struct id *parent, bool may_stay, bool *ret)
 {
     struct round_row row;
@@ -203,6 +279,8 @@ static enum status is_kept_with_items(struct apply *a, const struct id *parent, 
         TRY(state_round_has_problem(&a->view, parent, ret, a->err));
     if (!*ret && may_stay)
         TRY(state_has_newest_list(&a->view, parent, ret, a->err));
+    if (!*ret && may_stay && has_rule(a, RULE_OWN_RETENTION))
+        TRY(has_any_previous_list(a, parent, ret));
     return STATUS_OK;
 }
 
@@ -336,8 +414,8 @@ static enum status must_leave(struct apply *a, const struct sweep *sweep, const 
     return STATUS_OK;
 }
 
-static enum status sweep_execution(struct apply *a, const struct sweep *sweep, const struct teams *teams,
-                                   struct rows *rows)
+static enum status sweep_execution(struct apply *a, const struct sweep *of_cluster, const struct teams *teams,
+                                   struct known_jobs *known, struct rows *rows)
 {
     const struct id id = key_id(&rows->key, 0);
     struct execution_row execution;
@@ -350,8 +428,14 @@ static enum status sweep_execution(struct apply *a, const struct sweep *sweep, c
         return status;
     struct job_marks *of_job = status == STATUS_OK ? &marks : NULL;
     const uint64_t size = ID_SIZE + rows->bytes.size;
+
+    int64_t retention_ms = 0;
+    if (of_job != NULL && (marks.flags & MARKS_HAS_MORE) != 0)
+        TRY(find_own_retention(a, known, execution.serial, &a->result->sweep_examined, &retention_ms));
+    const struct sweep limits = limits_of_job(a, of_cluster, retention_ms), *sweep = &limits;
+
     bool frees_bytes, leaves = false, has_older = false;
-    status = must_free_bytes(a, sweep, teams, execution.serial, &frees_bytes);
+    status = must_free_bytes(a, sweep, teams, execution.serial, retention_ms > 0, &frees_bytes);
     if (!status)
         status = must_leave(a, sweep, &id, &execution, of_job, frees_bytes, &leaves, &has_older);
     if (!status && leaves)
@@ -368,13 +452,14 @@ static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
     struct rows rows = rows_from(&a->view, KEY(&executions_table), KEY(&executions_table, &sweep->from), a->err);
     struct apply_result *result = a->result;
     struct teams teams = {.items = NULL};
+    struct known_jobs known = {0};
     enum status status = owner_field(a).size > 0 ? teams_load(&teams, &a->view, a->err) : STATUS_OK;
     while (!status && rows_next_key(&rows)) {
         if (result->sweep_examined >= SWEEP_EXAMINE_MAX || result->sweep_deleted == SWEEP_DELETE_MAX) {
             result->sweep_next = key_id(&rows.key, 0);
             break;
         }
-        status = sweep_execution(a, sweep, &teams, &rows);
+        status = sweep_execution(a, sweep, &teams, &known, &rows);
     }
     teams_deinit(&teams);
     if ((status == STATUS_NOT_FOUND || rows.status == STATUS_NOT_FOUND) && has_rule(a, RULE_TAGGED_ROWS) &&
@@ -390,10 +475,16 @@ static enum status walk_ranges(struct apply *a, const struct sweep *sweep, struc
 {
     struct rows rows = rows_from(&a->view, KEY(&ranges_table), at, a->err);
     struct dropped_range range;
+    struct known_jobs known = {0};
     enum status status = STATUS_OK;
     uint32_t examined = 0, deleted = 0;
     while (!status && rows_next(&rows, &range) && examined++ < SWEEP_EXAMINE_MAX && deleted < SWEEP_DELETE_MAX) {
         if (range.decided_ms >= sweep->before_ms)
+            continue;
+
+        int64_t retention_ms = 0;
+        status = find_own_retention(a, &known, key_number(&rows.key, 0), &examined, &retention_ms);
+        if (status || range.decided_ms >= limits_of_job(a, sweep, retention_ms).before_ms)
             continue;
         deleted++;
         status = apply_delete(a, &rows.key);

@@ -1,9 +1,11 @@
 #include "state/retention/excess.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "lib/base/map.h"
 #include "state/hosts/read.h"
+#include "state/retention/own.h"
 #include "state/rounds/inheritance.h"
 #include "state/tables.h"
 
@@ -43,8 +45,17 @@ bool sweep_owner_is(struct bytes field, const struct scope *scope)
            memcmp((const char *)field.data + size, scope->tags, scope->tags_size) == 0;
 }
 
+/* No team has this tag, because it lacks a value. */
+static void scope_of_single_job(const char *name, struct scope *ret)
+{
+    static const char tag[] = "retention";
+    *ret = (struct scope){.tags_size = sizeof tag};
+    (void)snprintf(ret->name_prefix, sizeof ret->name_prefix, "%s", name);
+    memcpy(ret->tags, tag, sizeof tag);
+}
+
 enum status history_owner_find(struct state_view *view, const struct teams *teams, uint64_t serial,
-                               struct history_owner *ret, struct error *err)
+                               bool has_own_retention, struct history_owner *ret, struct error *err)
 {
     struct job_label job;
     struct scope scope;
@@ -55,6 +66,8 @@ enum status history_owner_find(struct state_view *view, const struct teams *team
     ret->team = job.is_watched ? NULL : teams_find(teams, job.name, job.tags);
     if (ret->team != NULL) /* its jobs cannot divide it with tags */
         scope = ret->team->scope;
+    else if (has_own_retention)
+        scope_of_single_job(job.name, &scope);
     else
         inheritance_scope(teams, job.name, job.tags, &scope);
     strcpy(ret->scope.name_prefix, scope.name_prefix);
@@ -88,7 +101,10 @@ static struct owner *find_owner(struct excess_search *search, struct state_view 
 {
     struct history_owner found;
     struct error ignored; /* its runs are then not counted */
-    if (history_owner_find(view, teams, serial, &found, &ignored))
+    struct own_retention own;
+    if (own_retention_find(view, serial, &own, &ignored))
+        return NULL;
+    if (history_owner_find(view, teams, serial, own.ms > 0, &found, &ignored))
         return NULL;
     struct owner *owner = map_get(&search->owners, &found.scope, sizeof found.scope);
     if (owner != NULL || search->owners.count == OWNERS_MAX || (owner = calloc(1, sizeof *owner)) == NULL)

@@ -1,5 +1,6 @@
 /* Finds the owner whose ended runs leave first when the history is above its size: the one that exceeds its share most.
- * An owner is a team, the jobs with one tag `team`, or all other jobs. One thread at a time. */
+ * An owner is a team, a job outside of teams that has its own retention, the jobs with one tag `team`, or all other
+ * jobs. One thread at a time. */
 #ifndef CHRONOS_STATE_RETENTION_EXCESS_H
 #define CHRONOS_STATE_RETENTION_EXCESS_H
 
@@ -28,8 +29,8 @@ struct history_owner {
     struct scope scope;      /* without stray bytes, so it can be a key */
     const struct team *team; /* borrowed from `teams`; NULL: none */
 };
-/* Also for a deleted job. Conventions: state/state.h. */
+/* Also for a deleted job. `has_own_retention`: see own.h. Conventions: state/state.h. */
 must_use enum status history_owner_find(struct state_view *view, const struct teams *teams, uint64_t serial,
-                                        struct history_owner *ret, struct error *err);
+                                        bool has_own_retention, struct history_owner *ret, struct error *err);
 
 #endif

@@ -1,6 +1,7 @@
 #include "state/retention/history.h"
 
 #include "state/problems/problems.h"
+#include "state/retention/own.h"
 #include "state/state_internal.h"
 
 /* SUCCESS, FAILED, or SKIPPED for all that is neither. */
@@ -115,7 +116,7 @@ enum status history_next_backfill(struct state_view *view, uint64_t serial, int6
 
 /* --- output --- */
 
-enum status history_keeps_output(struct state_view *view, const struct id *execution, bool *ret, struct error *err)
+enum status history_needs_output(struct state_view *view, const struct id *execution, bool *ret, struct error *err)
 {
     struct execution_row row;
     struct job_marks marks;
@@ -137,4 +138,15 @@ enum status history_keeps_output(struct state_view *view, const struct id *execu
         status = history_find(view, &marks.newest, execution, row.status, true, &place, err);
     *ret = place.is_found && place.is_newest_of_kind;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status history_keeps_output(struct state_view *view, const struct id *execution, bool *ret, struct error *err)
+{
+    struct execution_row row;
+    struct own_retention own = {.ms = 0};
+    const enum status status = state_get_execution(view, execution, &row, err);
+    TRY(status ? or_absent(status) : own_retention_find(view, row.serial, &own, err));
+
+    *ret = own.ms > 0 && id_time_ms(execution) >= view->stamp_ms - own.ms;
+    return *ret ? STATUS_OK : history_needs_output(view, execution, ret, err);
 }

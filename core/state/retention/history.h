@@ -62,6 +62,9 @@ must_use enum status history_find(struct state_view *view, const struct id *newe
 
 /* Whether the output of the run must stay at any age: a problem names its round, it is the newest success or failure of
  * an existing job, or this state does not know yet how it ends. */
+must_use enum status history_needs_output(struct state_view *view, const struct id *execution, bool *ret,
+                                          struct error *err);
+/* Whether it stays beyond the age limit of the node: it is needed, or within its job's own retention. */
 must_use enum status history_keeps_output(struct state_view *view, const struct id *execution, bool *ret,
                                           struct error *err);
 
