@@ -18,6 +18,7 @@ ON_HOSTS = {"hosts": ["sample-*", "!sample-vault"], "all": True}
 BASES = {
     "plain": {},
     "step": {"command": "true", "timezone": "UTC"},
+    "waiting": {**DAILY, "depends_on": ["sample-parent"]},
     "hosts": DAILY,
     "autonomous": {**DAILY, "placement": ON_HOSTS},
     "sets": {**DAILY, "max_concurrent": 1000},  # only without `each` is that the default
@@ -32,7 +33,7 @@ BASES = {
     "reordered": {"schedule": "@manually", "command": {"cwd": "/", "command": "true"}},
 }
 HOMES = {"own_timezone": "step", "depends_on": "step", "depends_match": "step", "gather": "step", "placement": "hosts", "rollout": "hosts", "autonomous": "autonomous", "each": "sets",
-         "hook": "hook", "calls": "hook", "ping": "ping", "every_run_counts": "sets"}
+         "hook": "hook", "calls": "hook", "ping": "ping", "every_run_counts": "sets", "start_when": "waiting"}
 
 VALUES = {
     "/description": "yes: \"quoted\" # größer\nand a second line",
@@ -41,6 +42,7 @@ VALUES = {
     "/executor": "shell",
     "/config": {"command": "echo one\necho 'two: 2'\n", "env": {"VERSION": "1.10", "EMPTY": "", "SWITCH": "no"}},
     "/timeout": "2h",
+    "/retention": "400d",
     "/tags": {"team": "007"},
     "/placement": ON_HOSTS,
     "/deadline": "06:00",

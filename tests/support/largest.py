@@ -278,7 +278,7 @@ def changes_of_jobs(c, admin):
         c.get(f"jobs/{name}/versions")
         c.ask("DELETE", f"jobs/{name}?cancel=true")
     c.ask("POST", "jobs?dry_run=true", night_job("night"), status=(422,))
-    c.ask("PATCH", f"jobs/{plain_name(JOBS - 1)}?dry_run=true", {"depends_on": [f"join-{i}" for i in range(9)]})  # the search for a cycle
+    c.ask("PATCH", f"jobs/{plain_name(JOBS - 1)}?dry_run=true", {"depends_on": [f"join-{i}" for i in range(9)], "start_when": "either"})  # the search for a cycle
     c.ask("DELETE", f"jobs/{plain_name(100)}", status=(409,))
 
 

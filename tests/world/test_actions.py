@@ -29,14 +29,14 @@ class Removals(CtlCase):
         self.assertEqual(set(re.findall(r"^ +--add-(\S+)", self.out("job", "update", "--help"), re.M)), set(lists))
         for flag, (first, second) in lists.items():
             with self.subTest(flag):
-                self.node.create(name=flag, schedule=first if flag == "schedule" else "@daily", command="true", env_file="/srv/.env")
+                self.node.create(name=flag, schedule={"schedule": first, "depends-on": "@manually"}.get(flag, "@daily"), command="true", env_file="/srv/.env", timezone="Asia/Tokyo")
                 self.assertNotIn("removed", self.ctl("job", "update", flag, f"--add-{flag}", first, f"--add-{flag}", second)[1])
                 said = self.ctl("job", "update", flag, f"--{flag}", second)[1]
                 self.assertRegex(said, f'(?s): removed "?{first}"?\n.*--add-{flag} adds')
                 self.assertRegex(self.ctl("job", "update", flag, f"--add-{flag}", first, f"--remove-{flag}", second)[1], f': removed "?{second}"?\n')
 
     def test_items_of_maps_and_items_that_are_missing(self):
-        self.node.create(name="job", schedule="@daily", command="true", env={"A": 1, "B": 2}, tags={"x": "1", "y": "2"}, depends_on=["a", "b"],
+        self.node.create(name="job", schedule="@daily", command="true", env={"A": 1, "B": 2}, tags={"x": "1", "y": "2"}, depends_on=["a", "b"], start_when="either",
                          placement={"tags": {"disk": "ssd"}, "all": True})
         said = self.ctl("job", "update", "job", "--remove-env", "A", "--env", "C=3", "--remove-tag", "x", "--remove-lock", "none", "--add-depends-on", "a:any",
                         "--remove-placement-tag", "disk")[1]

@@ -177,6 +177,7 @@ ABSENT = Effect("20s", results, ["skipped"], plot="absent")
 ALONE = Effect(True, starts, [120], due=(120,), plot="outage")
 PARENT = Effect(["at-120"], lambda job: 120 in starts(job), True)
 EITHER = Effect("any", lambda job: 120 in starts(job), True, {"depends_on": ["at-120", "never"]})
+BOTH = Effect("both", starts, [120], {"depends_on": ["at-120"]}, has_control=False)
 SPREAD = Effect("100s", lambda job: (len(job.starts), len(set(job.starts)) > 1), (3, True))
 
 TABLE = {
@@ -240,6 +241,8 @@ TABLE = {
                                  call=Elsewhere("world/test_on_call.py", "def test_what_no_later_run_covers_is_sent_at_once")),
     "max_silence": row(Effect("90s", lambda job: "silent" in events(job), True, {"notify": ["named"]}, "false")),
     "depends_on": row(PARENT, autonomous="refused", call="call warned"),
+    "start_when": row(BOTH, autonomous=Told("refused", "both", BOTH.beside, "depends_on"), call=Told("warned", "both"), step=Told("refused", "both")),
+    "retention": row(Elsewhere("world/test_own_retention.py", "def test_runs_and_output_of_the_whole_pipeline_stay")),
     "depends_match": row(EITHER, autonomous=Told("warned", "any"), call="call warned"),
     "params": row(Effect({"p": "given"}, results, ["success"], command='test "$CHRONOS_PARAM_P" = given')),
     # `distinct` of a parameter: a success with another value covers a failure.
@@ -367,6 +370,8 @@ class Stage:
         if place == "step":
             document["depends_on"] = ["never" if by == "calls" else f"{name}-parent" if by else self.parent(due)]
         document = merged(merged(document, beside), fields)
+        if document.get("depends_on") and document["schedule"] != "@manually":
+            document.setdefault("start_when", "either")
         if document.get("depends_on") == [f"{name}-parent"]:
             self.node.create(name=f"{name}-parent", schedule="@manually", command="true", concurrency="allow", params=document.get("params"))
         if document.get("executor") == "http":

@@ -60,6 +60,23 @@ class Story:
                 job |= {"schedule": f"{job['schedule'][:-6]} {day} * *", "exclude": ["closed"], "only": []}
         return self
 
+    def await_parents(self, seed):
+        """Makes three jobs wait for other jobs or their steps. They have no locks, because the end of a wait is one commit later than a step's start."""
+        numbers = random.Random(f"both {seed}")
+        waiting = numbers.sample([name for name in self.jobs if name.startswith("job")], 3)
+        parents = []
+        for name, job in self.jobs.items():
+            above = [one["job"] if isinstance(one, dict) else one for one in job.get("depends_on", ())]
+            is_handler = any(isinstance(one, dict) and one["on"] == "failed" for one in job.get("depends_on", ()))
+            if name not in waiting and set(above) <= set(parents) and not is_handler:
+                parents.append(name)
+        for name in waiting:
+            job = self.jobs.pop(name)  # so that its parents have their schedules first
+            job.pop("locks", None)
+            self.jobs[name] = job | {"depends_on": numbers.sample(parents, numbers.choice((1, 1, 2))), "start_when": "both"}
+            parents.append(name)
+        return self
+
     def separate_deferred_jobs(self):
         """A calendar defers @after to the moment at which it opens, so two such jobs with one calendar would ask for a lock together."""
         rivals = [job for job in self.jobs.values() if job.get("schedule", "").startswith("@after") and "locks" in job]
@@ -161,6 +178,11 @@ class Law(TestCase):
         story.jobs["step-1"] = {"depends_on": ["job-0", "step-0"], "depends_match": "any"}
         story.jobs["step-2"] = {"depends_on": ["step-1"]}
         self.check(story)
+
+    def test_the_same_starts_after_waits_for_parents(self):
+        for seed in (*SEEDS, *(() if "CHRONOS_TEST_SEED" in os.environ else (5,))):  # 5 replaces a blocked due time
+            with self.subTest(seed=seed):
+                self.check(Story(seed).await_parents(seed))
 
     def test_the_same_starts_of_moved_due_times(self):
         runs = []

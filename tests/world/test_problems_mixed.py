@@ -327,7 +327,7 @@ class Mixed(TestCase):
 
     def test_a_problem_of_single_times_does_not_hide_a_step_that_lacks_a_later_time(self):
         self.node.create(name="first", schedule=EACH_MINUTE, command="false", every_run_counts=True)
-        self.node.create(name="step", depends_on=["first"], command="true")
+        self.node.create(name="step", depends_on=["first"], command="true", every_run_counts=False)
         self.until(125)
         self.node.patch("/api/v1/jobs/first", {"command": "true"})
         self.node.post("/api/v1/pauses", {"jobs": ["step"]})

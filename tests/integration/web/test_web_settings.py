@@ -306,7 +306,7 @@ class Settings(PageCase):
 jobs:
   - {{name: last, depends_on: [first], command: "true"}}
   - {{name: first, schedule: "@daily", exclude: [holidays], command: "{MARKUP}", env: {{VERSION: 1.10}}}}
-  - {{name: old, schedule: "@hourly", command: exit 1, timeout: 5m, depends_on: [first]}}
+  - {{name: old, schedule: "@hourly", command: exit 1, timeout: 5m, depends_on: [first], start_when: either}}
   - {{name: same, schedule: "@daily", command: "true"}}
   - {{name: wrong, schedule: 61 * * * *, command: "true"}}
 """)

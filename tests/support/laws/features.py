@@ -103,6 +103,7 @@ def draw_parents(random, keys):
 
 @feature("depends_on", 0.7, draw=draw_parents)
 @feature("depends_match", 0.2, "any", "any", "all")
+@feature("start_when", 0)
 @feature("notify", 0.5, ["pager"])
 @feature("tags", 0.8, {"team": "ops"})
 @feature("ping", 0.08, {"grace": "9m"})

@@ -224,6 +224,8 @@ class World(Stage):
         has_moves = fields.get("schedule") in ("0 * * * *", ONCE) and any(map(fields.get, ("exclude", "only")))
         has_moves = has_moves and not fields.get("every_run_counts")  # the end of a calendar merges times, so the job would be refused
         fields["on_excluded"] = has_moves and (None, "next", "previous")[ord(job.key[0]) % 3]
+        has_choice = fields["depends_on"] and fields.get("schedule", "@manually") != "@manually" and "ping" not in fields
+        fields["start_when"] = has_choice and "either"  # work_law/both.py has "both"
         if fields.get("schedule") in MOVED:
             fields |= {"on_excluded": MOVED[fields["schedule"]][0], "exclude": [*fields["exclude"], NEIGHBOURS]}
         job.fields = fields = {name: value for name, value in fields.items() if value or (name, value) == ("strict", False)}
@@ -234,6 +236,7 @@ class World(Stage):
             document["placement"] = {"node": self.cluster.nodes[-1].name}
         if job.parents:
             document["depends_on"] = [{"job": self.jobs[key].name, "on": on} for key, on in job.parents.items()]
+            document.setdefault("every_run_counts", False)  # or it would depend on the order of the edits
         else:
             document.setdefault("schedule", "@manually")
         if "env" in fields:

@@ -101,7 +101,7 @@ class Story(contextlib.ExitStack):
         self.api("PUT", "/notifiers/chat", self.inbox.notifier("chat", on=self.reported, **quiet.draw_threshold(self)))
         for job in self.jobs.values():
             self.journal.plan(job.key, "none", False)
-            start = {"depends_on": [job.parent.key]} if job.parent else {"schedule": "@manually"}
+            start = {"depends_on": [job.parent.key], "every_run_counts": False} if job.parent else {"schedule": "@manually"}
             job.name, job.id = job.key, self.api("POST", "/jobs", {"name": job.key, "command": self.journal.command(job.key), **start, **job.fields})["id"]
         self.asked_until = self.now
 
