@@ -49,6 +49,29 @@ class Order(LateCase):
         self.assert_starts(dump=0, copy=3, report=5)
         self.assertEqual(self.problems(), [])
 
+    def test_a_parent_does_not_wait_for_the_job_that_waits_for_it(self):
+        self.daily("load", "2:00", 120)
+        self.daily("bill", "6:00", 60, depends_on=["load"], start_when="both")
+        self.outage(BACK + 24 * HOUR)
+        self.node.clock.step(4 * MINUTE)
+        self.assertEqual([self.results(job) for job in ("load", "bill")], [["success"], ["success"]])
+
+    def test_a_job_that_has_waited_for_its_parent_keeps_its_place(self):
+        self.daily("load", "1:00", 120)
+        self.daily("bill", "2:00", 180, depends_on=["load"], start_when="both")
+        self.daily("upload", "3:00", 60)
+        self.outage()
+        self.node.clock.step(7 * MINUTE)
+        self.assert_starts(load=0, bill=2, upload=5)
+
+    def test_nothing_waits_for_a_job_whose_parent_has_failed(self):
+        self.daily("load", "1:00", 0, command="sleep 120; false", retry_policy={"max_attempts": 1})
+        self.daily("bill", "2:00", 60, depends_on=["load"], start_when="both")
+        self.daily("backup", "3:00", 60)
+        self.outage()
+        self.node.clock.step(4 * MINUTE)
+        self.assert_starts(load=0, bill=[], backup=2)
+
     def test_a_free_lock_is_not_named_as_the_reason(self):
         self.daily("dump", "1:00", 180)
         self.daily("copy", "2:00", 60, locks=["db"])

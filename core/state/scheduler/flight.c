@@ -87,6 +87,7 @@ static void run_clear_in_flight(struct scheduler *s, const struct id *execution)
     if (run == NULL)
         return;
     run->in_flight = false;
+    s->late.is_stale |= run->late_position != 0 && run->phase == PHASE_APPROVAL; /* see awaits_other_work */
     if (!run_is_under_way(run))
         locks_free(s, run); /* apply refused the assignment */
     run_classify(s, run);

@@ -283,9 +283,16 @@ static int64_t lag_of(const struct scheduler *s, const struct late_run *late)
     return is_blocked && late->turn_ms != 0 ? late->turn_ms - late->due_ms : LATE_NOT_STARTED;
 }
 
+/* Whether the run waits for its parents or for a person. Later commands must not wait for it, because one of them may
+ * be that parent. While a verdict is in flight, the run may be about to start, so it keeps its place. */
+static bool awaits_other_work(const struct run *run)
+{
+    return run->phase == PHASE_APPROVAL && !run->in_flight;
+}
+
 static void add_lag(struct scheduler *s, const struct late_run *late, uint32_t open_nodes)
 {
-    if (!takes_part(s, late->run))
+    if (!takes_part(s, late->run) || awaits_other_work(late->run))
         return;
 
     int64_t *lags_ms = lags_of(s, late->run);
