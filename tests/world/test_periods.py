@@ -209,6 +209,25 @@ class Periods(PeriodCase):
         self.assert_periods(["weekdays"], "01-04 01-05", "01-05 01-08", "01-09 01-10")
         self.assert_periods(["handler"], "01-08 01-09", "01-10 01-11")
 
+    def test_a_trigger_covers_the_period_of_the_waiting_runs_that_it_replaces(self):
+        names = {"one": {}, "all": {"missed_run_policy": "execute_all"}, "counts": {"every_run_counts": True}}
+        self.job("load", schedule="0 7 1 * *")
+        for name, fields in names.items():
+            self.job(name, schedule="0 7 1 * *", depends_on=["load"], start_when="both", rest="true", **fields)
+        self.job("step", depends_on=["one"], rest="true")
+        self.go_to("01-01")
+        self.broken.touch()
+        self.go_to("02-01", "03-01")
+        for day in "03-03", "03-05":
+            self.go_to(day)
+            for name in names:
+                self.node.trigger(name)
+            self.node.clock.step(5)
+        self.broken.unlink()
+        self.go_to("04-01")
+        self.assert_periods(["one", "all", "step"], "12-01 01-01", "01-01 03-01", "03-01 03-05", "03-01 04-01")
+        self.assert_periods(["counts"], "12-01 01-01", "03-01 03-03", "03-01 03-05", "01-01 02-01", "02-01 03-01", "03-01 04-01")
+
     def test_a_job_without_a_schedule_has_no_previous_time(self):
         self.node.create(name="manual", schedule="@manually", command='echo "$CHRONOS_ORIGINAL_DATE [$CHRONOS_PREVIOUS_DATE]"')
         for _ in range(2):

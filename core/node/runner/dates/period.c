@@ -15,9 +15,11 @@
 #include "node/runner/runner_internal.h"
 #include "state/jobs/business_days.h"
 #include "state/jobs/selection.h"
+#include "state/problems/counting.h"
 #include "state/problems/problems.h"
 #include "state/retention/deleted_times.h"
 #include "state/retention/history.h"
+#include "state/rounds/awaited.h"
 #include "state/rounds/read.h"
 #include "state/rounds/values.h"
 #include "state/rounds/zone.h"
@@ -37,6 +39,7 @@ struct finder {
     struct job_spec source;      /* the job whose schedule has caused the run */
     struct schedule *schedule;   /* of `source`; NULL until schedule_of is called */
     uint64_t values;             /* the values_key of the run's set; 0: the source has no sets */
+    int64_t trigger_ms;          /* of a trigger that stands in for waiting due times; 0: the run is for none */
     struct error *err;
 };
 
@@ -79,8 +82,9 @@ struct past_run {
     struct id previous, round;
     enum run_trigger trigger;
     int64_t due_ms, moved_from_ms;
+    int64_t waited_until_ms; /* for its parents, until a trigger did its work; INT64_MAX: it still waits; 0: neither */
     uint64_t values;
-    bool has_work;   /* it is not skipped or replaced */
+    bool has_work;   /* it is not skipped or replaced, or a trigger has done its work */
     bool is_blocked; /* it is skipped because of a parent */
 };
 
@@ -124,6 +128,8 @@ static enum status read_run(struct finder *f, const struct id *id, int64_t until
                                  .moved_from_ms = open.extras.moved_from_ms,
                                  .values = values_key(open.extras.params),
                                  .has_work = open.cancel != REASON_REPLACED};
+        if (run_awaits_parents(&open) && open.trigger != TRIGGER_BACKFILL)
+            ret->waited_until_ms = INT64_MAX;
         return STATUS_OK;
     }
     TRY(status);
@@ -139,6 +145,10 @@ static enum status read_run(struct finder *f, const struct id *id, int64_t until
     ret->values = values_key(ended.params);
     ret->has_work = ended_run_has_work(&ended);
     ret->is_blocked = ended.status == RUN_SKIPPED && member_is(ended.json, "reason", reason_name(REASON_PARENT));
+    if (ended.status == RUN_SKIPPED && member_is(ended.json, "error", REPLACED_BY_TRIGGER)) {
+        ret->has_work = true;
+        ret->waited_until_ms = ended.completed_ms;
+    }
     return STATUS_OK;
 }
 
@@ -185,7 +195,8 @@ static enum status take_run(struct finder *f, const struct past_run *run, struct
 
     bool is_due_time = false;
     TRY(is_for_due_time(f, run, &is_due_time));
-    if (is_due_time && run->has_work)
+    const bool is_left_to_trigger = f->trigger_ms != 0 && run->waited_until_ms >= f->trigger_ms;
+    if (is_due_time && run->has_work && !is_left_to_trigger)
         search->earlier = (struct due_time){run->due_ms, original_ms};
     else if (is_due_time)
         search->first_skipped_ms = earlier(search->first_skipped_ms, run->due_ms);
@@ -451,6 +462,63 @@ static enum status find_times(struct finder *f, uint64_t serial, struct due_time
     return STATUS_OK;
 }
 
+/* --- a trigger in place of a waiting due time --- */
+
+/* If the run at at_ms is a trigger, finds the newest due time that was waiting for its parents then. */
+static enum status find_waiting_time(struct finder *f, int64_t at_ms, struct due_time *ret)
+{
+    struct job_marks marks;
+    TRY(state_get_marks(&f->view, f->source.serial, &marks, f->err));
+
+    bool is_trigger = false;
+    struct id at = marks.newest;
+    for (int count = 0; !id_is_zero(&at) && count < RUNS_READ_MAX; count++) {
+        struct past_run run;
+        const enum status status = read_run(f, &at, at_ms, &run);
+        if (status != STATUS_OK)
+            return or_absent(status);
+        at = run.previous;
+        if (run.due_ms > at_ms)
+            continue;
+
+        if (run.due_ms == at_ms) {
+            bool is_due_time = false;
+            TRY(is_for_due_time(f, &run, &is_due_time));
+            if (is_due_time)
+                break;
+            is_trigger = true;
+        } else if (is_trigger && run.waited_until_ms >= at_ms) {
+            *ret = (struct due_time){run.due_ms, run.moved_from_ms != 0 ? run.moved_from_ms : run.due_ms};
+            break;
+        } else if (run.has_work && (run.trigger == TRIGGER_SCHEDULE || run.trigger == TRIGGER_CATCHUP)) {
+            break; /* No earlier time waits for longer than this one has. */
+        }
+    }
+    return STATUS_OK;
+}
+
+/* The success of a trigger replaces the due times that wait for their parents (state/scheduler/parents/waits.c), so it
+ * must cover their period. For such a trigger, this sets `own` to the newest of them. */
+static enum status follow_waiting_time(struct finder *f, struct due_time *own)
+{
+    if (f->source.rules.awaited_count == 0 || f->source.rules.every_run_counts)
+        return STATUS_OK;
+
+    struct due_time waiting = {.due_ms = 0};
+    TRY(find_waiting_time(f, own->due_ms, &waiting));
+    if (waiting.due_ms == 0)
+        return STATUS_OK;
+
+    bool counts_each_time = false;
+    TRY(job_has_counting_below(&f->view, f->source.serial, &counts_each_time, f->err));
+    if (counts_each_time)
+        return STATUS_OK;
+
+    f->trigger_ms = own->due_ms;
+    *own = waiting;
+    return STATUS_OK;
+}
+
 /* --- the run --- */
 
 /* Sets the source and the values. A trial covers the period that its saved job would. */
@@ -500,8 +568,10 @@ static enum status find_period(struct finder *f, const struct open_run *run, int
     const bool is_copy = id_is_zero(&run->execution);
     struct due_time own = {is_copy ? now_ms : run->scheduled_ms, run->extras.moved_from_ms};
     struct due_time previous = {.due_ms = 0};
-    if (spec_has_schedule(&f->source) && id_is_zero(&run->extras.call_id))
+    if (spec_has_schedule(&f->source) && id_is_zero(&run->extras.call_id)) {
+        TRY(follow_waiting_time(f, &own));
         TRY(find_times(f, spec_is_step(&spec) ? spec.serial : f->source.serial, &own, &previous));
+    }
 
     if (!is_copy)
         ret->original = in_zone(f, zone, own.original_ms != 0 ? own.original_ms : own.due_ms);

@@ -143,8 +143,7 @@ static enum status follow_trigger(struct review *r, struct due_time *time)
 
     if (own.is_as_asked) {
         time->verdict.wait = PARENT_WAIT_SUPERSEDED;
-        (void)snprintf(time->verdict.why, sizeof time->verdict.why,
-                       "another run of the job has succeeded while this one was waiting for its parents");
+        (void)snprintf(time->verdict.why, sizeof time->verdict.why, REPLACED_BY_TRIGGER);
         time->is_news = true;
     } else if (time->verdict.wait == PARENT_WAIT_OVER && has_open_trigger(r->job, time->due_ms)) {
         time->is_news = false;
