@@ -458,7 +458,30 @@ static bool attach(struct work *w, struct calls *calls)
     return (status == 200 && !calls->output.is_over) || work_fails(w, &calls->output, "the container cannot start");
 }
 
-static bool start(struct work *w)
+/* Waits for a start whose request a proxy has cut. False: the engine does not confirm it. */
+static bool await_start(struct work *w, const char *earlier_start)
+{
+    const int64_t until_ns = run_now_ns(w->thread) + (int64_t)WAIT_MS * NS_PER_MS;
+    char path[PATH_SIZE];
+
+    path_of(w, "/json", path);
+    while (run_now_ns(w->thread) < until_ns && run_wish(w->thread) != RUN_FORCE) {
+        cJSON *container = NULL;
+        const enum lookup found = work_look_up(w, path, NULL, &container);
+        const cJSON *state = engine_member(container, "State");
+        const bool has_started = words_have("running exited ", engine_text(state, "Status")) &&
+                                 strcmp(engine_text(state, "StartedAt"), earlier_start) != 0;
+        cJSON_Delete(container);
+        if (has_started || found == LOOKUP_MISSING) {
+            return has_started;
+        }
+        run_wait(w->thread, -1, 0, run_now_ns(w->thread) + (int64_t)CUT_AFTER_MS / 2 * NS_PER_MS);
+    }
+    return false;
+}
+
+/* `earlier_start` is the container's StartedAt before this run, or "" for a new container. */
+static bool start(struct work *w, const char *earlier_start)
 {
     struct engine_call call = {.easy = NULL};
     char path[PATH_SIZE];
@@ -467,10 +490,12 @@ static bool start(struct work *w)
     bool is_good = work_begin(w, &call, "POST", path, NULL) && work_finish_call(w, &call, false);
     if (is_good && call.status == 304) {
         is_good = run_ends(w->end, CHRONOS_OUTCOME_FAILED, "the container is already running, so it was not started");
-    } else if (is_good &&
-               (call.status == 0 || call.status == 504)) { /* a wait could give the exit code of an earlier start */
-        is_good =
-            run_ends(w->end, CHRONOS_OUTCOME_LOST, "%s did not say whether the container started", w->engine.socket);
+    } else if (is_good && (call.status == 0 || call.status == 504)) {
+        const bool is_cut = engine_is_over_tcp(&w->engine) && engine_was_accepted(&call);
+        if (!is_cut || !await_start(w, earlier_start)) { /* a wait could give the exit code of an earlier start */
+            is_good = run_ends(w->end, CHRONOS_OUTCOME_LOST, "%s did not say whether the container started",
+                               w->engine.socket);
+        }
     } else if (is_good && call.status >= 300) {
         is_good = work_fails(w, &call, "the container cannot start");
     }
@@ -626,12 +651,13 @@ static void check_output(struct work *w, const struct calls *calls)
     }
 }
 
-static void start_and_follow(struct work *w)
+static void start_and_follow(struct work *w, const char *earlier_start)
 {
     struct calls calls = {.work = w, .told = RUN_GO_ON, .stops = {.since_ns = work_wall_ns()}};
 
+    calls.resume_at_ns = calls.stops.since_ns;
     stops_follow(w, &calls.stops);
-    if (attach(w, &calls) && start(w) && begin_wait(w, &calls)) {
+    if (attach(w, &calls) && start(w, earlier_start) && begin_wait(w, &calls)) {
         if (follow(w, &calls)) {
             check_output(w, &calls);
             conclude(w, &calls);
@@ -662,7 +688,7 @@ static void remove_container(struct work *w)
 static void run_new(struct work *w)
 {
     if (prepare(w) && put_outputs_file(w)) {
-        start_and_follow(w);
+        start_and_follow(w, "");
     }
     if (w->id[0] != '\0') {
         remove_container(w);
@@ -686,7 +712,7 @@ static void run_existing(struct work *w)
 
     (void)snprintf(w->id, sizeof(w->id), "%.*s", ID_SIZE - 1, target.id);
     w->has_terminal = target.has_terminal;
-    start_and_follow(w);
+    start_and_follow(w, target.started_at);
 }
 
 static void perform(struct work *w)
