@@ -35,7 +35,7 @@ def write_project(url, schedule, tick="first", user="root"):
     """The guide's file stays as it is, and a second file adds to it."""
     own = labels("job-run.report", schedule=schedule, container="report", no_overlap="true")
     own |= labels("job-run.prune", schedule=schedule, image="postgres:17", command="work pruned", volume='["shop_backup:/backup"]', network="none",
-                  no_overlap="true")
+                  no_overlap="true", pull="false")
     ticks = labels("job-exec.tick", schedule="@every 5s", command=f"sh -c 'echo $$CHRONOS_SCHEDULED_TIME {tick} $$ROLE >> /backup/ticks'")
     services = {
         "db": {**IDLE, "labels": labels("job-exec.dump", schedule=schedule, no_overlap="true")},
@@ -242,10 +242,10 @@ class Shop(Project):
 POLITE = ["sh", "-c", "trap 'exit 0' TERM; echo ready; sleep 9999 & wait"]
 OWN_LABELS = {
     **labels("job-run.keys", schedule=RARE, image="tool:1", entrypoint="sh -c", hostname="backup", working_dir="/tmp", env_file="/etc/job.env",
-             environment="B=label", volumes_from="db:ro", network="backend",
+             environment="B=label", volumes_from="db:ro", network="backend", pull="false",
              command="'echo $$HOSTNAME $$PWD $$A $$B; busybox ls -d /backup; busybox ip -o -4 address show eth0'"),
-    **labels("job-run.short", schedule=RARE, image="postgres:17", command="echo", volume="backup:/backup", network="none"),
-    **labels("job-run.new", schedule=RARE, image="postgres:17", command=f'sh -c "{POLITE[2]}"', network="none"),
+    **labels("job-run.short", schedule=RARE, image="postgres:17", command="echo", volume="backup:/backup", network="none", pull="false"),
+    **labels("job-run.new", schedule=RARE, image="postgres:17", command=f'sh -c "{POLITE[2]}"', network="none", pull="false"),
     **labels("job-run.existing", schedule=RARE, container="slow"),
     **labels("job-local.where", schedule=RARE, command="sh -c 'echo $$PWD $$A'", env_file="/etc/job.env")}
 DB_LABELS = {
@@ -336,4 +336,4 @@ class Swap(Project):
 if __name__ == "__main__":
     if os.environ.get("IN_MACHINE"):
         unittest.main()
-    sys.exit(engine.run_in_machine(__file__, memory="3G") if uml.is_available() else 0)
+    sys.exit(engine.run_in_machines(__file__, [["Shop"], ["Swap"]], memory="3G") if uml.is_available() else 0)

@@ -77,9 +77,14 @@ listen engine
     await_socket(serve("haproxy", "-db", "-f", WORK / "haproxy.cfg"), socket.AF_INET, ("127.0.0.1", 2375))
 
 
-def run_in_machine(file, memory="1G", **environment):
+def run_in_machine(file, memory="1G", cases=(), **environment):
     programs = subprocess.run(["sh", Path(__file__).with_name("install.sh")], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
-    code, said = uml.run(["unshare", "--net", "--mount", sys.executable, "-B", Path(file).resolve(), "-v", *sys.argv[1:]], memory=memory, deadline_s=900, environment={
+    code, said = uml.run(["unshare", "--net", "--mount", sys.executable, "-B", Path(file).resolve(), "-v", *cases, *sys.argv[1:]], memory=memory, deadline_s=900, environment={
         **environment, "IN_MACHINE": "1", "CHRONOS_BUILD": str(BUILD), "CHRONOS_TEST_DEADLINE": "120", "PATH": f"{programs}/usr/sbin:{programs}/usr/bin:{os.environ['PATH']}"})
     print(said)
     return code
+
+
+def run_in_machines(file, groups, **more):
+    """Gives each group of classes a machine and a deadline of its own, unless the command line chooses cases."""
+    return max(run_in_machine(file, cases=cases, **more) for cases in ([[]] if sys.argv[1:] else groups))

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import unittest
 
-from engine import DOCKER, WORK, await_socket, call, run_in_machine, serve, start_docker, start_proxy
+from engine import DOCKER, WORK, await_socket, call, run_in_machines, serve, start_docker, start_proxy
 from guide_blocks import GUIDE
 from support.cases import container
 from support import uml
@@ -141,7 +141,7 @@ class BehindProxy(container.EngineSteps, TestCase):
         self.define("new", {"image": IMAGE, "args": ["sh", "-c", script], "environment": {"CODE": "0"}, "network": "none"})
         self.define("start", {"start": "stopped"})
         self.define("direct", {"exec": "bare", "args": ["sleep", "13"]})
-        runs = [self.node.ended(run) for run in [self.node.trigger(name)["id"] for name in ("exec", "new", "start", "direct")]]
+        runs = [self.perform(name) for name in ("exec", "new", "start", "direct")]  # together, they would slow the engine beyond that timeout
         self.assertEqual([(run["status"], run["exit_code"], run["output"], run.get("output_lost")) for run in runs[:3]],
                          [("success", 0, "before\nafter\n", None)] * 2 + [("failed", 3, "before\nafter\n", None)], runs)
         self.assertEqual((runs[3]["status"], runs[3].get("output_lost")), ("success", True), runs[3])
@@ -184,4 +184,4 @@ class BehindProxy(container.EngineSteps, TestCase):
 if __name__ == "__main__":
     if os.environ.get("IN_MACHINE"):
         unittest.main()
-    sys.exit(run_in_machine(__file__) if uml.is_available() else 0)
+    sys.exit(run_in_machines(__file__, [["PrivateImages", "WithDocker"], ["BehindProxy"]]) if uml.is_available() else 0)
