@@ -153,19 +153,20 @@ class BehindProxy(container.EngineSteps, TestCase):
         def begin(name, script):
             self.define(name, {"exec": "app", "args": ["sh", "-c", script]}, node)
             run = node.trigger(name)["id"]
-            wait_for(lambda: sleepers() or node.execution(run)["status"] not in ("pending", "running"), "the command to start")
-            self.assertEqual(node.execution(run)["status"], "running", node.execution(run))
+            self.await_output(run, b"ready", node)  # asking for the sleepers would slow the engine beyond that timeout
             return run
 
         self.make_container("app")
         node = self.enterContext(Node(self.config))
-        for name, script, output in (("polite", "trap 'sleep 6; echo bye; exit 0' TERM; sleep 777 & wait", "bye\n"), ("stubborn", "trap '' TERM; sleep 777", "")):
+        for name, script, output in (("polite", "trap 'sleep 6; echo bye; exit 0' TERM; sleep 777 & echo ready; wait", "ready\nbye\n"),
+                                     ("stubborn", "trap '' TERM; echo ready; sleep 777", "ready\n")):
             run = begin(name, script)
             node.post(f"/api/v1/executions/{run}/cancel")
             self.assertEqual((node.ended(run)["status"], node.ended(run).get("output") or ""), ("cancelled", output), node.ended(run))
             wait_for(lambda: sleepers() == 0, "the command to end")
 
-        begin("orphan", "sleep 777")
+        begin("orphan", "echo ready; sleep 777")
+        wait_for(sleepers, "the command to start")
         node.kill9()
         wait_for(lambda: sleepers() == 0, "the command of the crashed node to end")
 
