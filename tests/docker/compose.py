@@ -36,7 +36,8 @@ def write_project(url, schedule, tick="first", user="root"):
     own = labels("job-run.report", schedule=schedule, container="report", no_overlap="true")
     own |= labels("job-run.prune", schedule=schedule, image="postgres:17", command="work pruned", volume='["shop_backup:/backup"]', network="none",
                   no_overlap="true", pull="false")
-    ticks = labels("job-exec.tick", schedule="@every 5s", command=f"sh -c 'echo $$CHRONOS_SCHEDULED_TIME {tick} $$ROLE >> /backup/ticks'")
+    ticks = labels("job-exec.tick", schedule="@every 5s", command=f"sh -c 'echo $$CHRONOS_SCHEDULED_TIME {tick} $$ROLE >> /backup/ticks'",
+                   no_overlap="true")  # on a busy machine, runs would pile up and slow the engine further
     services = {
         "db": {**IDLE, "labels": labels("job-exec.dump", schedule=schedule, no_overlap="true")},
         "web": {**IDLE, "image": "postgres:17", "volumes": ["backup:/backup"], "labels": {"ofelia.enabled": "true", **ticks}},
