@@ -121,6 +121,7 @@ static void forget_own_cluster(struct join *join)
     struct member_file *file = &join->file;
     file->has_old_data = data_dir_age(join->config->cluster.data_dir) != DATA_DIR_NONE;
     file->sign_in_version = 0;
+    file->inherits_sign_in = true;
     buffer_clear(&file->sign_in);
     buffer_clear(&file->previous_sign_in);
     buffer_clear(&file->sign_in_changes);

@@ -46,6 +46,7 @@ static bool decode(const cJSON *json, struct member_file *file)
     file->sign_in_version = json_get_int(json, "sign_in_version", 0);
     buffer_append_string(&file->sign_in, json_get_text(json, "sign_in"));
     file->has_own_sign_in = json_has_true(json, "has_own_sign_in");
+    file->inherits_sign_in = json_has_true(json, "inherits_sign_in");
     buffer_init(&file->previous_sign_in, SIGN_IN_SIZE_MAX);
     buffer_init(&file->sign_in_changes, SIGN_IN_SIZE_MAX);
     buffer_append_string(&file->previous_sign_in, json_get_text(json, "previous_sign_in"));
@@ -112,6 +113,7 @@ enum status member_file_write(const char *data_dir, const struct member_file *fi
     json_member_int(&w, "sign_in_version", file->sign_in_version);
     json_member_string(&w, "sign_in", file->sign_in.size > 0 ? file->sign_in.data : "");
     json_member_bool(&w, "has_own_sign_in", file->has_own_sign_in);
+    json_member_bool(&w, "inherits_sign_in", file->inherits_sign_in);
     json_member_string(&w, "previous_sign_in", file->previous_sign_in.size > 0 ? file->previous_sign_in.data : "");
     json_member_string(&w, "sign_in_changes", file->sign_in_changes.size > 0 ? file->sign_in_changes.data : "");
     roster_write_json(&file->roster, &w);

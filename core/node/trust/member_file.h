@@ -28,7 +28,7 @@ struct member_file {
     struct buffer sign_in; /* of config_write_sign_in, from the node on which it changed last */
     int64_t sign_in_version;
     struct buffer previous_sign_in, sign_in_changes; /* JSON of sign_in_entries.h; empty: unknown, none */
-    bool has_own_sign_in;                            /* see sign_in.c */
+    bool has_own_sign_in, inherits_sign_in;          /* see sign_in.c */
     /* Digests of this node's own sign-in settings and secrets.key_file, to notice a change. */
     uint8_t own_sign_in[ROSTER_DIGEST_SIZE], own_keys[ROSTER_DIGEST_SIZE];
 };

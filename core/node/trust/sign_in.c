@@ -1,8 +1,10 @@
 /* Shares auth.users, auth.oidc and auth.proxy among nodes with pinned keys, outside the log.
  *
  * A node publishes what its file has changed against its previous file (sign_in_entries.h). Each node lays all those
- * changes over its base: its own file, if that had such settings at its join or upgrade, and otherwise `file.sign_in`,
- * the whole settings that were published last. Nodes of 0.5.0 know only the latter. */
+ * changes over its base. The base is `file.sign_in`, the whole settings that were published last; nodes of 0.5.0 know
+ * only those. If the node's own file had such settings at its join or upgrade (`has_own_sign_in`), they lie between the
+ * base and the changes. Such a node has no base if it joined before version 0.10.0 (no `inherits_sign_in`), because an
+ * upgrade must not admit people whom the node has refused so far. */
 #include "exec/agent_protocol/keys.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
@@ -150,10 +152,12 @@ static enum status merge(const struct trust *trust, struct config **ret, struct 
     auto_json cJSON *entries = NULL;
     auto_json cJSON *changes = NULL;
     TRY(sign_in_entries_of(trust->own, &own, err));
+
+    const bool has_base = trust->file.inherits_sign_in || !trust->file.has_own_sign_in;
+    const struct bytes base = has_base ? buffer_bytes(&trust->file.sign_in) : (struct bytes){NULL, 0};
+    TRY(sign_in_entries_read(base, &entries, err));
     if (trust->file.has_own_sign_in)
-        TRY(sign_in_entries_of(trust->own, &entries, err));
-    else
-        TRY(sign_in_entries_read(buffer_bytes(&trust->file.sign_in), &entries, err));
+        TRY(sign_in_entries_add(entries, own, err));
 
     TRY(parse_object(buffer_bytes(&trust->file.sign_in_changes), &changes, err));
     TRY(sign_in_entries_change(entries, changes, err));

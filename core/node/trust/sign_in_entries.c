@@ -105,6 +105,11 @@ enum status sign_in_entries_of(const struct config *config, cJSON **ret, struct 
     return sign_in_entries_read(buffer_bytes(&text), ret, err);
 }
 
+enum status sign_in_entries_add(cJSON *entries, const cJSON *other, struct error *err)
+{
+    return put_each(entries, "", other, err);
+}
+
 static bool has_any(const cJSON *entries, const char *prefix)
 {
     const cJSON *entry;

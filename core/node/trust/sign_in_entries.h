@@ -19,6 +19,8 @@
 /* `text`: of config_write_sign_in or sign_in_entries_share; may be empty. */
 must_use enum status sign_in_entries_read(struct bytes text, cJSON **ret, struct error *err);
 must_use enum status sign_in_entries_of(const struct config *config, cJSON **ret, struct error *err);
+/* Copies the entries of `other`, which replace those with the same name. */
+must_use enum status sign_in_entries_add(cJSON *entries, const cJSON *other, struct error *err);
 void sign_in_entries_write(const cJSON *entries, struct buffer *out); /* for config_read_sign_in */
 /* Appends the entries for other nodes; nothing if nobody may sign in. */
 must_use enum status sign_in_entries_share(const cJSON *entries, struct buffer *out, struct error *err);

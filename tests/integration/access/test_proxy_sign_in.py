@@ -162,6 +162,22 @@ class Cluster(JoinCase):
         self.assertEqual(sign_in_as_proxy(first, "ana", "web")["status"], 503)
         self.assertTrue(first.accepts(token))
 
+    def test_a_new_node_with_its_own_provider_gets_the_proxy(self):
+        provider = '  oidc: {issuer: "http://127.0.0.1:1", client_id: none, roles: {none: viewer}}\n'
+        first = self.machine(TRUSTS, auth=SETTINGS).start()
+        second, = self.grow(first, count=1, auth=provider)
+        token = sign_in_as_proxy(first, "ana", "web")["token"]
+        wait_for(lambda: second.accepts(token), "the session on the new node")
+
+        hang_up(second)  # a node ends the sessions that its settings do not accept
+        self.assertEqual(second.stop(), 0)
+        self.settle(first, second.start())
+        self.assertEqual(second.get(SESSION, headers=bearer(token)).json["grant"], WEB)
+        self.assertEqual(second.get(SESSION, headers=bearer("unknown")).json["sign_in"], ["token", "oidc", "proxy"])
+
+        reload(first, "web: {", "www: {")
+        wait_for(lambda: not second.accepts(token), "the removal on the new node")
+
     def test_it_waits_for_level_10(self):
         node = self.machine(TRUSTS, auth=SETTINGS)
         node.environment["CHRONOS_TEST_FEATURE_LEVEL"] = "9"
