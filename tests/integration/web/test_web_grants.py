@@ -45,6 +45,24 @@ class Grants(PageCase):
         page.press("Sign out")
         page.sees("Sign in to Chronos")
 
+    def test_a_link_to_the_job_of_another_grant(self):
+        self.node.create(name="job-of-data", schedule="@manually", command="true", tags={"team": "data"})
+        page = self.sign_in_as("ana", "staff,web")
+        page.sees("proxy:ana, editor")
+        page.open(f"http://{self.node.address()}/#/jobs/job-of-data")
+        page.sees("You work as editor of team=web. .* switch in the menu")
+        page.choose("Work as", "viewer of all jobs")
+        page.sees("No run yet")
+
+    def test_a_sign_in_never_shows_that_it_has_ended(self):
+        watch = """new MutationObserver(() => document.body?.textContent.includes("sign-in has ended") && sessionStorage.setItem("ended", "shown"))
+                   .observe(document, {childList: true, subtree: true})"""
+        script = self.browser.devtools("Page.addScriptToEvaluateOnNewDocument", source=watch)
+        self.addCleanup(self.browser.devtools, "Page.removeScriptToEvaluateOnNewDocument", **script)
+        page = self.sign_in_as("ana", "staff")
+        page.sees("proxy:ana, viewer")
+        self.assertIsNone(page.script("return sessionStorage.getItem('ended')"))
+
     def test_a_refusal_says_why(self):
         page = self.sign_in_as("eve", MARKUP)
         page.sees("no role for proxy:eve or for the groups .<img src=x")

@@ -319,6 +319,14 @@ export const NextTimes = ({times, timezone, moved = [], now}) =>
     }),
   );
 
+/** The node sends status 404 also for what is outside of the caller's scope. */
+function whyMissing() {
+  const {grant, grants = [], tags, name_prefix: prefix} = server.caller ?? {};
+  if (!prefix && Object.keys(tags || {}).length === 0) return "It was deleted, or has another name. ";
+  if (grants.length > 1) return `You work as ${grant}. If it belongs to another of your teams, switch in the menu below the logo. Otherwise it was deleted, or has another name. `;
+  return "It belongs to another team, was deleted, or has another name. ";
+}
+
 /** What a view shows before its first answer, and where there is none. */
 export function Waiting({what, error, list = "jobs"}) {
   const [late, setLate] = useState(false);
@@ -326,7 +334,7 @@ export function Waiting({what, error, list = "jobs"}) {
     const timer = setTimeout(() => setLate(true), 300);
     return () => clearTimeout(timer);
   }, []);
-  if (error?.status === 404) return h(Title, {lead: h(Fragment, null, "It was deleted, or has another name. ", h("a", {href: `#/${list}`}, "See the list"))}, `There is no ${what}`);
+  if (error?.status === 404) return h(Title, {lead: h(Fragment, null, whyMissing(), h("a", {href: `#/${list}`}, "See the list"))}, `There is no ${what}`);
   if (error)
     return h("p", {className: "problem", role: "alert"},
       `Could not load ${what}: ${error.status ? error.message : "no answer from the server"}. It is tried again every 30 s.`,

@@ -79,7 +79,7 @@ export function SignIn() {
   const hasProxy = ways.includes("proxy");
   return h("main", {className: "signin"},
     h("h1", null, "Sign in to Chronos"),
-    signedIn() && h("p", null, "Your sign-in has ended. Its token has expired or was revoked."),
+    server.signIn && signedIn() && h("p", null, "Your sign-in has ended. Its token has expired or was revoked."),
     hasProvider && h(Button, {primary: true, onClick: () => goTo("oidc")}, "Sign in with your organisation"),
     hasProxy && h(Button, {primary: !hasProvider, onClick: () => goTo("proxy")}, "Sign in with your directory account"),
     h("form", {onSubmit: submit},
