@@ -15,7 +15,7 @@ from guide_blocks import COMPOSE, JOBS, UP, make_chronos_image, shell
 
 
 def log_until_a_run(container):
-    return shell(f"docker logs --follow {container} 2>&1 | sed '/ job=/q'")
+    return shell(f"docker logs --follow {container} 2>&1 | sed -E '/ (output|run ended) job=/q'")
 
 
 def make_images():
