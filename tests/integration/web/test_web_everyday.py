@@ -87,6 +87,7 @@ class Everyday(PageCase):
             page.sees("can be a user or a program")
             page.press("No, as crontab -l prints them", "label")
             page.sees("(?s)report-now runs report now.*Next .*61 is out of range.*prune asks.*its machine starts.*3 lines do not convert.*Create 2 jobs")
+            self.assertNotIn("ignore_advice", page.text())
             wait_for(lambda: page.script("return !document.querySelector('form button[type=submit]').disabled"), "the button")
             page.script("const button = document.querySelector('form button[type=submit]'); button.click(); button.click()")
             page.sees("(?s)The job report-now does this work.*2 jobs are created")
@@ -97,6 +98,12 @@ class Everyday(PageCase):
             page.press_moving("Create 1 job")
             page.sees("1 job is created")
             self.assertEqual(sorted(job["schedule"] for job in jobs().values()), ["0 8 1-7 * */7", "5 4 * * *", "5 5 * * *"])
+
+            page.write("Crontab", "LOGS=$HOME/logs\nCRON_TZ=Asia/Tokyo\n5 6 * * * rotate all")
+            page.sees("(?s)does not expand .* LOGS.*At 06:05 every day, Tokyo time.*Create 1 job")
+            page.press_moving("Create 1 job")
+            page.sees("1 job is created")
+            self.assertEqual(jobs()["rotate-all"]["config"]["env"]["LOGS"], "$HOME/logs")
 
     def test_a_waiting_run_and_a_deadline_at_risk(self):
         with Node() as node:

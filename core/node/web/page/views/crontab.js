@@ -1,14 +1,14 @@
 // A whole crontab as jobs. The node converts its lines, and a plan checks the jobs before one click stores them.
 import {Fragment, h, useRef, useState} from "../h.js";
 import {together} from "../api.js";
-import {asSentence, capital, count, exactly, workOf, zone} from "../words.js";
+import {asSentence, capital, count, exactly, workOf, zone, zoneName} from "../words.js";
 import {convert, PASTE} from "../parts/crontab.js";
 import {forgetDraft, useDraft} from "../parts/draft.js";
 import {Choice, errorAt, Field} from "../parts/form.js";
 import {Action, explain, Mark, Title, useRested} from "../parts/parts.js";
 import {askPlan, Remarks} from "../parts/plan.js";
 import {useQuestion} from "../parts/question.js";
-import {ZONES} from "../parts/refusals.js";
+import {ignoring, ZONES} from "../parts/refusals.js";
 
 const COLUMNS = [
   [false, "No, as crontab -l prints them"],
@@ -20,13 +20,35 @@ const isNew = (line) => line.job && !line.reason && !line.exists_as;
 /** It never replaces a job, so a repeated request stores nothing twice. */
 const planOf = (lines) => JSON.stringify({jobs: lines.map((line) => line.job), on_conflict: "fail"});
 
+/** The variable's own line has the warning. The lines below it ran with this value under cron, so their jobs keep it. */
+const isOfVariable = (error) => error.cause === "env_not_expanded";
+
+async function askPlanOf(lines, signal) {
+  if (lines.length === 0) return {refused: [], changes: []};
+
+  const plan = await askPlan("plans", planOf(lines), signal);
+  const kept = plan.refused.filter(({problem}) => problem.errors?.some(isOfVariable));
+  for (const {index, problem} of kept)
+    lines[index].job = ignoring(lines[index].job, problem.errors.filter(isOfVariable));
+  return kept.length > 0 ? askPlan("plans", planOf(lines), signal) : plan;
+}
+
+/** A crontab has neither the field `config` nor `ignore_advice`. */
+const reasonOf = (problem) => explain(problem).replaceAll(/^config\.|; or set ignore_advice: \[\w+\]/g, "");
+
+/** Names the zone of the schedule if the page shows the next times in another zone. */
+function scheduleOf({description, job}) {
+  const own = zoneName(job.timezone);
+  return capital(own === zoneName() ? description : `${description}, ${own}`);
+}
+
 /** The lines, each with what the plan says about its job. */
 async function askLines(question, signal) {
   const {request} = JSON.parse(question);
   const converted = await convert(request, signal);
   const fresh = converted.lines.filter(isNew);
-  const plan = fresh.length > 0 ? await askPlan("plans", planOf(fresh), signal) : {refused: [], changes: []};
-  for (const {index, problem} of plan.refused) fresh[index].reason = explain(problem).replace(/^config\./, "");
+  const plan = await askPlanOf(fresh, signal);
+  for (const {index, problem} of plan.refused) fresh[index].reason = reasonOf(problem);
   for (const {index, warnings = []} of plan.changes) fresh[index].warnings.push(...warnings);
   return {...converted, texts: request.text.split(/\r\n?|\n/)};
 }
@@ -58,7 +80,7 @@ function Line({line, text, now}) {
         h(
           "p",
           null,
-          `${capital(line.description)}. Next ${line.next.map((time) => exactly(Date.parse(time), now)).join(", then ")}.`,
+          `${scheduleOf(line)}. Next ${line.next.map((time) => exactly(Date.parse(time), now)).join(", then ")}.`,
         ),
       ),
     !stored && h(Remarks, {entry: {warnings: [...new Set(warnings)]}}),
