@@ -241,6 +241,11 @@ void filter_append_terms(const char *command, struct buffer *out)
 
 /* --- other schedulers --- */
 
+bool container_is_fork(const struct container *container)
+{
+    return strstr(json_get_text(container->json, "Image"), "netresearch/") != NULL;
+}
+
 enum label_reader container_reader(const struct container *container)
 {
     const char *command = json_get_text(container->json, "Command");
@@ -253,6 +258,5 @@ enum label_reader container_reader(const struct container *container)
 
     /* ofelia reads labels only with one of these options, but its fork always does. */
     const bool has_option = strstr(command, " --docker") != NULL || strstr(command, " -d") != NULL;
-    const bool is_fork = strstr(json_get_text(container->json, "Image"), "netresearch/") != NULL;
-    return has_option || is_fork ? READER_OFELIA : READER_NONE;
+    return has_option || container_is_fork(container) ? READER_OFELIA : READER_NONE;
 }

@@ -49,6 +49,9 @@ bool filter_has_key(const char *filter, const char *key);
 /* Appends the terms in a command line as a filter, each after a comma. */
 void filter_append_terms(const char *command, struct buffer *out);
 
+/* Returns whether the container has the image of Netresearch's fork of ofelia. */
+bool container_is_fork(const struct container *container);
+
 enum label_reader { READER_NONE, READER_OFELIA, READER_CHRONOS };
 /* Returns the scheduler that runs in this container and reads labels. */
 enum label_reader container_reader(const struct container *container);

@@ -127,15 +127,9 @@ static void advise_recipe(const struct preview *p, const cJSON *file, const stru
 
 /* --- the schedulers --- */
 
-/* Adds the jobs that Chronos would have in the place of `scheduler`, or without one if that is NULL. */
-static void add_scheduler(const struct preview *p, const struct container *scheduler)
+/* Returns the file of a node with this filter in the container `own`, which may be NULL. */
+static cJSON *collect_in(const struct preview *p, const cJSON *own, const char *filter)
 {
-    const cJSON *own = scheduler != NULL ? scheduler->json : NULL;
-    auto_buffer struct buffer terms = {.limit = LABELS_FILE_BYTES_MAX};
-    filter_append_terms(p->filter, &terms);
-    filter_append_terms(json_get_text(own, "Command"), &terms);
-    const char *filter = terms.size > 0 ? terms.data + 1 : "";
-
     /* Each other ofelia has a turn of its own. */
     auto_json cJSON *containers = cJSON_CreateArray();
     cJSON *json;
@@ -144,13 +138,39 @@ static void add_scheduler(const struct preview *p, const struct container *sched
             (void)cJSON_AddItemReferenceToArray(containers, json);
 
     const char *zone = p->zone[0] != '\0' ? p->zone : json_get_text(own, PREVIEW_ZONE_FIELD);
-    auto_json cJSON *file = labels_collect(&(struct collect_input){.containers = containers,
-                                                                   .images = p->images,
-                                                                   .filter = filter,
-                                                                   .zone = zone[0] != '\0' ? zone : "UTC",
-                                                                   .mounted_id = json_get_text(own, "Id")});
+    return labels_collect(&(struct collect_input){.containers = containers,
+                                                  .images = p->images,
+                                                  .filter = filter,
+                                                  .zone = zone[0] != '\0' ? zone : "UTC",
+                                                  .mounted_id = json_get_text(own, "Id")});
+}
+
+static const char *filter_of(const struct buffer *terms)
+{
+    return terms->size > 0 ? terms->data + 1 : "";
+}
+
+/* Adds the jobs that Chronos would have in the place of `scheduler`, or without one if that is NULL. */
+static void add_scheduler(const struct preview *p, const struct container *scheduler)
+{
+    const cJSON *own = scheduler != NULL ? scheduler->json : NULL;
+    auto_buffer struct buffer terms = {.limit = LABELS_FILE_BYTES_MAX};
+    filter_append_terms(p->filter, &terms);
+    filter_append_terms(json_get_text(own, "Command"), &terms);
+    auto_json cJSON *file = collect_in(p, own, filter_of(&terms));
     merge(p, file);
-    advise_recipe(p, file, scheduler, filter);
+
+    const bool may_hide_jobs = scheduler != NULL && p->filter[0] != '\0';
+    if (!may_hide_jobs || json_get(file, "sources")->child == NULL) {
+        advise_recipe(p, file, scheduler, filter_of(&terms));
+        return;
+    }
+
+    /* The swap ends all jobs of this ofelia, so the recipe must also cover the jobs that the caller's filter hides. */
+    buffer_clear(&terms);
+    filter_append_terms(json_get_text(own, "Command"), &terms);
+    auto_json cJSON *whole = collect_in(p, own, filter_of(&terms));
+    advise_recipe(p, whole, scheduler, filter_of(&terms));
 }
 
 static void advise_ini(const struct preview *p, const struct container *scheduler)
@@ -184,6 +204,8 @@ cJSON *labels_preview(const cJSON *containers, const cJSON *images, const char *
             continue;
         }
         add_scheduler(&p, &one);
+        if (container_is_fork(&one) && strstr(json_get_text(json, "Command"), " --config") != NULL)
+            advise_ini(&p, &one); /* Only the fork reads both labels and a file. */
         has_scheduler = true;
     }
 

@@ -286,6 +286,29 @@ static void the_preview_names_the_recipe(void **unused)
     assert_advice(&engine, for_shop);
 }
 
+static void a_filter_hides_no_project_from_the_recipe(void **unused)
+{
+    (void)unused;
+    ENGINE(engine);
+    add(&engine, "cron", "ofelia daemon --docker", of_service(cJSON_CreateObject(), "shop", "cron", HASH), enabled());
+    add(&engine, "db", "sh", of_service(add_job(enabled(), "job-exec.a", "id"), "shop", "db", HASH), NULL);
+    add(&engine, "web", "sh", of_service(add_job(enabled(), "job-exec.a", "id"), "blog", "web", HASH), NULL);
+    auto_json cJSON *preview =
+        labels_preview(engine.containers, engine.images, "label=com.docker.compose.project=shop", "");
+    assert_result(preview, "shop.db.a,|");
+    assert_string_equal(json_get(preview, "advice")->child->valuestring,
+                        "ofelia in cron serves shop, blog; use one scheduler for all projects: `--jobs docker:`");
+}
+
+static void the_preview_names_the_ini_file_of_the_fork(void **unused)
+{
+    (void)unused;
+    ENGINE(engine);
+    cJSON *fork = add(&engine, "cron", "ofelia daemon --config /etc/ofelia.ini", cJSON_CreateObject(), NULL);
+    cJSON_AddStringToObject(fork, "Image", "ghcr.io/netresearch/ofelia");
+    assert_advice(&engine, "ofelia in cron reads an ini file; convert that with `chronosctl migrate ofelia FILE`");
+}
+
 static void an_escaped_nul_cuts_no_command(void **unused)
 {
     (void)unused;
@@ -402,6 +425,8 @@ int main(void)
         cmocka_unit_test(only_the_own_container_reads_files_and_takes_volumes),
         cmocka_unit_test(a_project_has_one_problem_for_five_fields),
         cmocka_unit_test(the_preview_names_the_recipe),
+        cmocka_unit_test(a_filter_hides_no_project_from_the_recipe),
+        cmocka_unit_test(the_preview_names_the_ini_file_of_the_fork),
         cmocka_unit_test(an_escaped_nul_cuts_no_command),
         cmocka_unit_test(random_labels_keep_the_laws),
     };
