@@ -99,7 +99,7 @@ class Views(Scopes):
             self.assertNotIn("-of-y", json.dumps(self.post("x", path + "?dry_run=true")))
 
     def test_a_backfill_does_not_show_them(self):
-        self.make("x-step", "y-first", schedule="@daily", params={"own": "1"})
+        self.make("x-step", "y-first", schedule="@daily", start_when="either", params={"own": "1"})
         self.post("root", "pauses", {})
         days = {"from": "2020-01-01T00:00:00Z", "to": "2020-01-09T00:00:00Z"}
         begun = self.post("root", "jobs/x-step/backfill", {**days, "params": {"customer": "second-of-y", "own": "2"}})
