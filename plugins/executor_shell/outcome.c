@@ -269,14 +269,23 @@ struct chronos_result outcome_of_refusal(const struct run *run, const struct gua
     return result;
 }
 
-void outcome_warn_of_long_variable(const struct run *run, struct chronos_result *result, char message[MESSAGE_SIZE])
+void outcome_warn_of_long_input(const struct run *run, struct chronos_result *result, char message[MESSAGE_SIZE])
 {
-    if (run->job.long_variable[0] == '\0' || result->outcome != CHRONOS_OUTCOME_SUCCESS || result->cause != NULL) {
+    if (result->outcome != CHRONOS_OUTCOME_SUCCESS || result->cause != NULL) {
         return;
     }
-    (void)snprintf(message, MESSAGE_SIZE,
-                   "env/%s has 80 %% or more of the 128 KiB that Linux allows a variable; move it to input_files",
-                   run->job.long_variable);
+
+    if (run->job.long_variable[0] != '\0') {
+        (void)snprintf(message, MESSAGE_SIZE,
+                       "env/%s has 80 %% or more of the 128 KiB that Linux allows a variable; move it to input_files",
+                       run->job.long_variable);
+    } else if (run->job.has_long_input) {
+        (void)snprintf(
+            message, MESSAGE_SIZE,
+            "the input of the program has 80 %% of its limit of 8 MiB or more; give its options shorter values");
+    } else {
+        return;
+    }
     result->message = message;
     result->cause = CHRONOS_CAUSE_WARNING;
 }

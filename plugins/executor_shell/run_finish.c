@@ -85,7 +85,7 @@ void run_finish_exited(struct supervisor *s, struct run *run)
     if (run->outputs_fd >= 0) {
         add_outputs(run, &result, message);
     }
-    outcome_warn_of_long_variable(run, &result, message);
+    outcome_warn_of_long_input(run, &result, message);
     run_finish(s, run, &result);
 }
 

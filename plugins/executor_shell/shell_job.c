@@ -690,6 +690,22 @@ static void name_program(struct shell_job *job, const struct view *view)
     job->program[size] = '\0';
 }
 
+/* Whether the run is that of a program executor, and its input has 80 % of the core's PROGRAM_INPUT_MAX or more. */
+static bool has_long_program_input(const struct view *view, const struct chronos_run *run)
+{
+    enum { PROGRAM_INPUT_MAX = 8 << 20 };
+    if (view->input == NULL || view->input->value.size < (uint64_t)PROGRAM_INPUT_MAX / 5 * 4) {
+        return false;
+    }
+
+    for (uint32_t i = 0; i < run->n_params; i++) {
+        if (param_is(&run->params[i], "$program")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Only a value that the run has got can grow. */
 static void find_long_variable(struct shell_job *job, const struct chronos_run *run)
 {
@@ -723,6 +739,7 @@ int32_t shell_job_init(struct shell_job *job, const struct shell_node *node, con
     made.kill_signal = signal_number(view.kill_signal);
     name_program(&made, &view);
     find_long_variable(&made, run);
+    made.has_long_input = has_long_program_input(&view, run);
     made.is_separate = view.streams != NULL && strcmp(param_text(view.streams), "separate") == 0;
     made.to_syslog = view.syslog != NULL && strcmp(param_text(view.syslog), "true") == 0;
     (void)snprintf(made.name, sizeof(made.name), "%s", run->job_name);

@@ -28,6 +28,7 @@ struct shell_job {
     size_t stdin_size;
     struct run_outputs outputs;
     char long_variable[65]; /* of `env`: it has got a value that is near the limit; "": none has */
+    bool has_long_input;    /* it is the program of an executor, and its input is near the limit */
     bool is_separate;       /* option `streams` is "separate" */
     bool to_syslog;
     bool is_as_cron;             /* it runs outside the sandbox */

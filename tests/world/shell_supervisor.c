@@ -208,7 +208,7 @@ static void complete(struct command *command)
         else if (result.outcome == CHRONOS_OUTCOME_SUCCESS)
             result = outcome_plain(CHRONOS_OUTCOME_FAILED, CHRONOS_RETRY_BY_OUTCOME, problem);
     }
-    outcome_warn_of_long_variable(run, &result, message);
+    outcome_warn_of_long_input(run, &result, message);
     input_files_end(&command->inputs);
     command_files_end();
     run_output_end(&run->output, run->pid, true);

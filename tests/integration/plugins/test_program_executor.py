@@ -199,6 +199,18 @@ class Rules(ProgramCase):
         self.assertIn("env: CHRONOS_TIMEZONE=UTC", variables)
         self.assertNotIn("quince", "".join(variables))
 
+    def test_an_input_near_its_limit_gives_a_warning(self):
+        """PROGRAM_INPUT_MAX, which the shell executor repeats."""
+        self.write("show", "#!/bin/sh\n", 0o755)
+        self.start()
+
+        def run(copies, status):  # 128 copies are 8 MiB of JSON
+            return self.show(f"j{copies}", status, config={"word": "${param:p}" * copies}, params={"p": {"default": '"' * 32768}})[0]
+
+        self.assertFalse(run(100, "success").get("warning"))
+        self.assertIn("80 % of its limit of 8 MiB", run(103, "success")["warning"])
+        self.assertIn("limited to 8 MiB", run(128, "failed")["error"])
+
     def test_a_job_gets_no_shell_and_no_environment(self):
         self.start()
         job = {"name": "j", "schedule": "@manually"}
