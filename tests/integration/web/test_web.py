@@ -85,6 +85,22 @@ class Page(PageCase):
             page.press("Run this plan")
             page.sees("No problems")
 
+    def test_a_skip_names_its_item(self):
+        with Node() as node:
+            node.create(name="list", schedule="@manually", command='echo list=shop13 >>"$CHRONOS_OUTPUTS"', outputs=["list"], every_run_counts=True)
+            node.create(name="bill", depends_on=["list"], params=["who"], each="${output:list.list}", command="exit 1")
+            page = self.show(node)
+            for words in "1 problem needs attention", "2 due times are not done":
+                node.trigger("list")
+                page.sees(words)
+            [problem] = node.get("/api/v1/problems").json["problems"]
+            page.press(f"Skip the item: {problem['subject']}")
+            page.sees(r"(?s)Skip bill \(due [^)]*who=shop13\)\?.*only the newest due time")
+            page.write("Comment for the audit log", "billed by hand")
+            page.press("Skip it")
+            page.sees("The item is skipped")
+            self.assertEqual([one["count"] for one in node.get("/api/v1/problems").json["problems"]], [1])
+
     def test_overview(self):
         with Node() as node:
             page = self.show(node)

@@ -89,17 +89,18 @@ export function Dismiss({problem, onClose}) {
   );
 }
 
-/** Leaves the item with this round out. */
-export function SkipItem({round, name, onClose}) {
+/** Leaves the item with this round out. `hasOlder`: its problem has earlier due times, which stay. */
+export function SkipItem({round, name, hasOlder = false, onClose}) {
   const [comment, setComment] = useState("");
   const send = async () => {
     await call("POST", `rounds/${round}/skip`, {comment});
     say("The item is skipped, and the round goes on without it.");
   };
   return h(Ask, {title: `Skip ${name}?`, action: "Skip it", isReady: comment.trim() !== "", onConfirm: send, onClose},
-    h("p", null, "Its problems close, and its later steps do not run. The steps that gather see it as skipped, and run once the other items are done. A retry of this item takes it back."),
+    h("p", null, "Its problems in this round close, and its later steps do not run. The steps that gather see it as skipped, and run once the other items are done. A retry of this item takes it back."),
+    hasOlder && h("p", null, "This skips only the newest due time. The problem stays open for the earlier due times."),
     h(Field, {label: "Comment for the audit log", value: comment, required: true, maxLength: 400, onChange: (event) => setComment(event.target.value)}),
   );
 }
 
-export const Skip = ({problem, onClose}) => h(SkipItem, {round: problem.round, name: "this item", onClose});
+export const Skip = ({problem, onClose}) => h(SkipItem, {round: problem.round, name: told(problem.subject), hasOlder: problem.kind === "times" && problem.count > 1, onClose});
