@@ -1,5 +1,6 @@
 /* Cancel and resume of a round, and the skip of an item. The thread pool prepares the command, and later writes the
  * answer. */
+#include "lib/base/cleanup.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
 #include "node/api/request/output_rights.h"
@@ -14,6 +15,7 @@
 #include "state/sets/items.h"
 
 enum { CANCELS, RESUMES, SKIPS };
+enum { AUDITED_ITEM_SIZE = 1000 };
 
 struct round_change {
     struct change change;
@@ -23,7 +25,9 @@ struct round_change {
     bool is_prepared;
     struct resume_body body;
     struct field_errors errors;
-    struct job_brief first; /* name "": the job is deleted */
+    struct job_brief first;       /* name "": the job is deleted */
+    char item[AUDITED_ITEM_SIZE]; /* its values; "": the round is no item of a present list */
+    int64_t scheduled_ms;
     struct buffer command, answer;
     struct plan_words words;
 };
@@ -246,6 +250,19 @@ static enum status write_answer(void *data, struct state_view *view, struct buff
     return status == STATUS_OK ? round_write(&r, &w) : status;
 }
 
+/* Notes the values and the due time of an item for the audit log, which outlives the item's round. */
+static enum status note_item(struct round_change *change, const struct round_reader *r)
+{
+    struct item_row item;
+    const enum status status = state_find_item(r->view, &r->round, &item, r->err);
+    if (status != STATUS_OK)
+        return or_absent(status);
+
+    values_describe(item.values, false, change->item, sizeof change->item);
+    change->scheduled_ms = r->round.row.scheduled_ms;
+    return STATUS_OK;
+}
+
 static enum status prepare(void *data, struct state_view *view, struct buffer *unused, struct error *err)
 {
     struct round_change *change = data;
@@ -261,15 +278,32 @@ static enum status prepare(void *data, struct state_view *view, struct buffer *u
         change->first.id = spec.id;
         memcpy(change->first.name, spec.name, sizeof spec.name);
     }
+    TRY(note_item(change, &r));
     return prepare_command(change, &r);
 }
 
 /* --- on the loop --- */
 
+/* Returns the fields of the audit entry: those of the request, and for an item its values and due time. NULL: there are
+ * none. The caller frees the result. A field for which memory is lacking is left out. */
+static cJSON *audit_fields(const struct round_change *change)
+{
+    const bool has_request = change->json != NULL && change->change.type->variant != CANCELS;
+    if (change->item[0] == '\0')
+        return has_request ? cJSON_Duplicate(change->json, true) : NULL;
+
+    char due[TIME_TEXT_SIZE];
+    time_format(change->scheduled_ms, due);
+    cJSON *fields = has_request ? cJSON_Duplicate(change->json, true) : cJSON_CreateObject();
+    (void)cJSON_AddStringToObject(fields, "item", change->item);
+    (void)cJSON_AddStringToObject(fields, "scheduled_time", due);
+    return fields;
+}
+
 static void describe(struct round_change *change)
 {
-    const struct audit_side asked = {change->json, change->json};
-    const bool has_members = change->json != NULL && change->change.type->variant != CANCELS;
+    auto_json cJSON *fields = audit_fields(change);
+    const struct audit_side asked = {fields, fields};
     char id[ID_TEXT_SIZE];
     struct audit_target target = {.type = "round", .id = id};
     id_format(EXECUTION_ID_PREFIX, &change->round, id);
@@ -277,7 +311,7 @@ static void describe(struct round_change *change)
         target.job = &change->first.id;
         target.name = change->first.name;
     }
-    change_audit(&change->change, &target, NULL, has_members ? &asked : NULL);
+    change_audit(&change->change, &target, NULL, fields != NULL ? &asked : NULL);
 }
 
 static enum status build_change(struct change *base, struct state_view *view, struct error *err)
