@@ -190,8 +190,26 @@ class Skips(ListsCase):
         self.assertEqual((self.end()[0], self.did(), self.problems()), ("success", ["report"], []))
         self.assertEqual(self.gathered(), [("a", "success", "na"), ("b", "skipped", None), ("c", "success", "nc")])
         self.assertEqual((self.counts("extract"), self.alerts()), ({"success": 2, "skipped": 1}, [("failed", "extract"), ("recovered", "extract")]))
-        self.assertEqual(self.api("GET", "/audit?limit=1")["entries"][0]["action"], "round.skip")
+        [entry] = self.api("GET", "/audit?limit=1")["entries"]
+        self.assertEqual((entry["action"], entry["after"]),
+                         ("round.skip", {"comment": "reviewed", "item": "who=b", "scheduled_time": problem["scheduled_time"]}))
         self.check_store()
+
+    def test_values_choose_the_rounds_in_which_the_item_has_failed(self):
+        self.pipeline(source={"every_run_counts": True})
+        rounds = []
+        for who in "bbbc":
+            self.play(f"bad-extract-{who}")
+            rounds.append(self.api("GET", f"/rounds/{self.round}"))
+
+        def skipped_in(*words):
+            said = self.ctl_says("round", "retry", "list", "-p", "who=b", "--skip", "--comment", "gone", *words)
+            self.node.clock.step(5)
+            return [index for index, one in enumerate(rounds) if f"{one['id']} (due {one['scheduled_time']}) skipped" in said]
+
+        self.assertEqual(skipped_in(), [2])
+        self.assertEqual(skipped_in("--all"), [0, 1])
+        self.assertEqual(self.subjects(), [("extract", "c")])
 
     def test_a_total_lacks_the_earlier_steps_of_the_item(self):
         self.lists("a\nb\nc")

@@ -92,7 +92,8 @@ struct candidates {
     struct invocation *invocation;
     const char *text, *verb;
     char job[REFERENCE_SIZE];
-    cJSON *rounds; /* an array, the preferred round first */
+    cJSON *rounds;    /* an array, the preferred round first */
+    bool is_for_item; /* only the problems of the item that --param names count */
 };
 
 /* The parameters of a round whose first job is outside the token's scope are unknown, so they count as different. */
@@ -188,14 +189,73 @@ static bool has_step(const cJSON *graph, const char *job)
     return false;
 }
 
+/* Whether the problem has each value of --param. */
+static bool is_of_named_item(const struct candidates *c, const cJSON *problem)
+{
+    const char *param;
+    for (size_t cursor = 0; (param = arguments_next(&c->invocation->arguments, "param", &cursor)) != NULL;) {
+        char name[REFERENCE_SIZE];
+        const size_t size = strcspn(param, "=");
+        (void)snprintf(name, sizeof name, "%.*s", (int)size, param);
+        if (param[size] != '=' || !json_has_string(json_get(problem, "params"), name, param + size + 1))
+            return false;
+    }
+    return true;
+}
+
+/* Whether the problem has this due time. Times of the API sort as text. */
+static bool has_due_time(const cJSON *problem, const char *due)
+{
+    const cJSON *range;
+    cJSON_ArrayForEach(range, json_get(problem, "due_times"))
+        if (strcmp(json_get_text(range, "from"), due) <= 0 && strcmp(due, json_get_text(range, "to")) <= 0)
+            return true;
+    return false;
+}
+
+/* Adds the other rounds of an item's problem. With `every_run_counts`, an item that has failed for several due times
+ * has one problem, which names only the newest round. */
+static int add_older_rounds(struct candidates *c, const cJSON *problem, const cJSON *newest, cJSON *seen)
+{
+    const char *first_job = json_get_string(newest, "job_name");
+    const bool has_several = json_has_string(problem, "kind", "times") && json_get_int(problem, "count", 0) > 1;
+    if (!has_several || first_job == NULL)
+        return EXIT_CODE_OK;
+
+    auto_json cJSON *answer = NULL;
+    int code = list_rounds(c->invocation, first_job, "failed,running", 0, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const cJSON *round;
+    cJSON_ArrayForEach(round, json_get(answer, "rounds")) {
+        const bool is_new = json_get(seen, json_get_text(round, "id")) == NULL;
+        if (!is_new || !have_same_params(round, newest))
+            continue;
+        if (!has_due_time(problem, json_get_text(round, "scheduled_time")))
+            continue;
+
+        if (cJSON_AddTrueToObject(seen, json_get_text(round, "id")) == NULL)
+            return complain_no_memory();
+        code = add_candidate(c, round);
+        if (code != EXIT_CODE_OK)
+            return code;
+    }
+    return EXIT_CODE_OK;
+}
+
 /* Adds the rounds of these problems that have a step of the job. `seen`: a set of ids. */
 static int add_problem_rounds(struct candidates *c, const cJSON *problems, const cJSON *pipeline, cJSON *seen)
 {
     const cJSON *problem;
     cJSON_ArrayForEach(problem, problems) {
-        if (!problem_has_run(problem, RUN_CHOICE_NEWEST) || json_get(seen, round_of_problem(problem)) != NULL)
+        if (!problem_has_run(problem, RUN_CHOICE_NEWEST) || (c->is_for_item && !is_of_named_item(c, problem)))
             continue;
         if (pipeline != NULL && !has_step(pipeline, json_get_text(problem, "job_id")))
+            continue;
+
+        const bool takes_older = c->is_for_item && takes_all(c);
+        if (!takes_older && json_get(seen, round_of_problem(problem)) != NULL)
             continue;
 
         auto_json cJSON *round = NULL;
@@ -208,6 +268,8 @@ static int add_problem_rounds(struct candidates *c, const cJSON *problems, const
             return complain_no_memory();
         if (is_new && has_step(round, c->job))
             code = add_candidate(c, round);
+        if (code == EXIT_CODE_OK && takes_older && has_step(round, c->job))
+            code = add_older_rounds(c, problem, round, seen);
         if (code != EXIT_CODE_OK)
             return code;
     }
@@ -287,7 +349,15 @@ static void sort_oldest_first(cJSON *rounds)
 
 static int find_for_retry(struct candidates *c)
 {
+    /* The newest round with a problem may be one in which the named item has succeeded. */
+    c->is_for_item = arguments_has(&c->invocation->arguments, "param");
     int code = find_problem_rounds(c);
+    const bool item_has_no_problem = c->is_for_item && c->rounds->child == NULL;
+    if (code == EXIT_CODE_OK && item_has_no_problem) {
+        c->is_for_item = false;
+        code = find_problem_rounds(c);
+    }
+
     if (code == EXIT_CODE_OK && c->rounds->child == NULL)
         code = find_latest_rounds(c);
     if (code == EXIT_CODE_OK)
@@ -352,10 +422,10 @@ static int choose_rounds(struct candidates *c, int (*find)(struct candidates *c)
 
 int rounds_choose_for_retry(struct invocation *invocation, const char *text, cJSON **ret)
 {
-    return choose_rounds(&(struct candidates){invocation, text, "retry", "", NULL}, find_for_retry, ret);
+    return choose_rounds(&(struct candidates){invocation, text, "retry", "", NULL, false}, find_for_retry, ret);
 }
 
 int rounds_choose_for_cancel(struct invocation *invocation, const char *text, cJSON **ret)
 {
-    return choose_rounds(&(struct candidates){invocation, text, "cancel", "", NULL}, find_for_cancel, ret);
+    return choose_rounds(&(struct candidates){invocation, text, "cancel", "", NULL, false}, find_for_cancel, ret);
 }

@@ -237,8 +237,8 @@ static int skip_one(struct invocation *invocation, const char *id, bool is_last)
     const cJSON *item = json_get(answer, "item");
     const bool waits = is_last && arguments_switch(&invocation->arguments, "wait", false);
     if (invocation->format == FORMAT_TABLE)
-        buffer_appendf(&invocation->out, "item %s of round %s skipped\n", json_get_text(item, "name"),
-                       json_get_text(item, "parent"));
+        buffer_appendf(&invocation->out, "item %s of round %s (due %s) skipped\n", json_get_text(item, "name"),
+                       json_get_text(item, "parent"), json_get_text(answer, "scheduled_time"));
     else if (!waits)
         code = round_show(invocation, answer, false);
     return waits ? round_follow(invocation, json_get_text(item, "parent")) : code;
