@@ -57,8 +57,8 @@ static bool has_wrong_separator(const char *text)
 /* Whether the option has plain values, and no script or content. */
 static bool has_plain_values(const char *pointer)
 {
-    static const char *const options[] = {"/config/env", "/config/headers", "/config/auth", "/config/url",
-                                          "/config/password"};
+    static const char *const options[] = {"/config/env", "/config/headers",  "/config/auth",
+                                          "/config/url", "/config/password", "/config/oauth"};
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         if (strncmp(pointer, options[i], strlen(options[i])) == 0)
             return true;

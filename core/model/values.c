@@ -284,7 +284,7 @@ void job_group_end(const struct job_group_start *start, bool is_kept, struct jso
     out->out->size = start->size; /* The rest of the document overwrites the group. */
 }
 
-enum { CONTAINER_OPTIONS_LEVEL = 10 };
+enum { CONTAINER_OPTIONS_LEVEL = 10, WEBHOOK_OAUTH_LEVEL = 10 };
 
 /* The container executor of an earlier level would refuse each run with one of these options. */
 static void check_container_level(const struct fields *document)
@@ -305,6 +305,15 @@ static void check_container_level(const struct fields *document)
     }
 }
 
+/* The executor `http` of an earlier level would refuse each run with `oauth`. */
+static void check_webhook_level(const struct fields *document)
+{
+    const bool is_webhook =
+        json_has_string(document->object, "executor", "http") || json_get(document->object, "webhook") != NULL;
+    if (is_webhook && json_get_given(json_get(document->object, "config"), "oauth") != NULL)
+        field_errors_add(document->errors, "/config/oauth", NEEDS_LEVEL, (unsigned)WEBHOOK_OAUTH_LEVEL);
+}
+
 void job_values_check_level(const struct fields *document, uint32_t feature_level)
 {
     if (feature_level >= FEATURE_LEVEL)
@@ -312,6 +321,8 @@ void job_values_check_level(const struct fields *document, uint32_t feature_leve
 
     if (feature_level < CONTAINER_OPTIONS_LEVEL)
         check_container_level(document);
+    if (feature_level < WEBHOOK_OAUTH_LEVEL)
+        check_webhook_level(document);
     for (const struct job_field *field = job_fields; field < job_fields + job_field_count; field++)
         if (field->level > feature_level && field->parent == NULL && field_get(document, field->name) != NULL)
             field_refuse(document, field->name, NEEDS_LEVEL, field->level);

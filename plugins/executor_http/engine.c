@@ -19,6 +19,7 @@
 #include "outcome.h"
 #include "queue.h"
 #include "stale_connection.h"
+#include "token_requests.h"
 
 enum {
     POLL_MS = 60000,
@@ -40,6 +41,7 @@ struct engine {
     struct single_uses single_uses;
     struct lookups lookups;
     struct handles handles;
+    struct token_requests tokens;
 
     pthread_mutex_t lock;          /* protects the members below and the list members of transfers */
     struct transfer *first, *last; /* every transfer, oldest first */
@@ -105,12 +107,26 @@ static void leave_line(struct transfer *t)
     }
 }
 
+static void release(struct engine *e, struct transfer *t)
+{
+    stream_unwatch(&t->stream);
+    if (t->is_handle_clean) {
+        handles_give(&e->handles, t->easy);
+    } else {
+        curl_easy_cleanup(t->easy);
+    }
+    transfer_free(t);
+}
+
 /* Every run completes here. */
-static void complete(struct engine *e, struct transfer *t, struct chronos_result *result)
+static void complete_run(struct engine *e, struct transfer *t, struct chronos_result *result)
 {
     const struct chronos_host *host = e->settings.host;
-    char message[PROGRESS_MESSAGE_SIZE];
+    char message[PROGRESS_MESSAGE_SIZE], masked[MESSAGE_SIZE];
 
+    if (t->job.bearer != NULL) {
+        bearer_mask_result(t->job.bearer, result, masked);
+    }
     if (t->job.progress != NULL) {
         progress_report(t->job.progress, result, message);
     }
@@ -121,13 +137,39 @@ static void complete(struct engine *e, struct transfer *t, struct chronos_result
     leave_line(t);
     queue_remove(&e->queue, t);
     (void)host->ops->complete(host, t->token, result); /* NOTFOUND: the host has given up the run in the meantime */
-    stream_unwatch(&t->stream);
-    if (t->is_handle_clean) {
-        handles_give(&e->handles, t->easy);
-    } else {
-        curl_easy_cleanup(t->easy);
+    release(e, t);
+}
+
+static void enqueue(struct engine *e, struct transfer *t);
+
+/* The attempts that have waited for the token return to the queue, or fail with `failure`. */
+static void complete_token_request(struct engine *e, struct transfer *t, const struct chronos_result *failure)
+{
+    struct token_request *request = t->token_request;
+    struct chronos_result result;
+    char message[MESSAGE_SIZE];
+
+    leave_line(t);
+    queue_remove(&e->queue, t);
+    for (struct transfer *attempt; (attempt = token_request_take_waiting(request)) != NULL;) {
+        if (request->token != NULL) {
+            enqueue(e, attempt);
+        } else {
+            token_request_explain(request, failure, attempt, &result, message);
+            complete_run(e, attempt, &result);
+        }
     }
-    transfer_free(t);
+    token_requests_remove(&e->tokens, request);
+    release(e, t);
+}
+
+static void complete(struct engine *e, struct transfer *t, struct chronos_result *result)
+{
+    if (t->token_request != NULL) {
+        complete_token_request(e, t, result);
+    } else {
+        complete_run(e, t, result);
+    }
 }
 
 static void complete_with(struct engine *e, struct transfer *t, int32_t outcome, const char *message)
@@ -354,6 +396,19 @@ static void send_hop(struct engine *e, struct transfer *t)
     }
 }
 
+static void await_token(struct engine *e, struct transfer *t)
+{
+    struct transfer *request = NULL;
+
+    queue_remove(&e->queue, t);
+    if (!token_requests_join(&e->tokens, t, &request)) {
+        complete_with(e, t, CHRONOS_OUTCOME_FAILED, "no memory for a request");
+    } else if (request != NULL) {
+        request->failed_probes = e->breaker.failed_probes;
+        enqueue(e, request);
+    }
+}
+
 static void begin(struct engine *e, struct transfer *t)
 {
     char name[BREAKER_NAME_SIZE];
@@ -361,7 +416,11 @@ static void begin(struct engine *e, struct transfer *t)
     if (!admit(e, t)) { /* the host may have failed while this request waited */
         return;
     }
-    if (!t->is_claimed && !claim(e, t)) {
+    if (t->job.bearer != NULL && !bearer_choose(t, &e->tokens.cache)) {
+        await_token(e, t);
+        return;
+    }
+    if (!t->is_claimed && t->token_request == NULL && !claim(e, t)) {
         return;
     }
     for (enum breaker_scope scope = 0; scope < SCOPE_COUNT && e->breaker.count > 0; scope++) {
@@ -413,6 +472,9 @@ static void serve_queue(struct engine *e)
         outcome_of_wait(t, &result, message);
         complete(e, t, &result);
     }
+    while ((t = token_requests_take_overdue(&e->tokens, now, &result, message)) != NULL) {
+        complete(e, t, &result);
+    }
     while ((t = queue_take(&e->queue)) != NULL) {
         if (t->deadline_ns != 0) {
             t->waited_ms += (now - t->queued_ns) / 1000000;
@@ -424,7 +486,8 @@ static void serve_queue(struct engine *e)
 static int poll_ms(const struct engine *e)
 {
     const struct chronos_host *host = e->settings.host;
-    const int64_t next_ns = e->review_ns < e->queue.next_end_ns ? e->review_ns : e->queue.next_end_ns;
+    const int64_t end_ns = e->tokens.next_end_ns < e->queue.next_end_ns ? e->tokens.next_end_ns : e->queue.next_end_ns;
+    const int64_t next_ns = e->review_ns < end_ns ? e->review_ns : end_ns;
     const int most_ms = e->probes.first != NULL ? PROBE_ACCEPTED_MS : POLL_MS;
     int64_t left_ms = (next_ns - host->ops->now(host, CHRONOS_CLOCK_MONOTONIC)) / 1000000;
 
@@ -442,13 +505,15 @@ static void abandon(struct engine *e, struct transfer *t, int32_t outcome, const
             e, t,
             t->cancel_reason == CHRONOS_CANCEL_TIMEOUT ? outcome_for_breaker(t, CURLE_OPERATION_TIMEDOUT) : no_results);
     }
-    if (!has_begun || t->cancel_reason != CHRONOS_CANCEL_TIMEOUT) {
+    const bool awaits_token = t->job.bearer != NULL && t->job.bearer->is_waiting;
+    if (!(has_begun || awaits_token) || t->cancel_reason != CHRONOS_CANCEL_TIMEOUT) {
         complete_with(e, t, outcome, message);
         return;
     }
 
     char phase[MESSAGE_SIZE];
-    (void)snprintf(phase, sizeof(phase), "cancelled; phase at the timeout: %s", transfer_phase(t));
+    (void)snprintf(phase, sizeof(phase), "cancelled; phase at the timeout: %s",
+                   awaits_token ? "OAuth token" : transfer_phase(t));
     outcome_add_proxy_advice(t, phase);
     struct chronos_result result = {.struct_size = sizeof(result),
                                     .outcome = outcome,
@@ -519,10 +584,16 @@ static void hop_ended(struct engine *e, CURL *easy, CURLcode code)
         send_hop(e, t);
         return;
     }
+    if (t->token_request != NULL && t->token_request->request.is_too_large) {
+        code = CURLE_OK; /* the status decides */
+    }
     (void)curl_easy_getinfo(easy, CURLINFO_HTTP_VERSION, &version);
     queue_note_end(t, version, transfer_now_ns(t));
     note_end(e, t, outcome_for_breaker(t, code));
-    if (!transfer_finish(t, code, &result, message)) {
+    if (t->token_request != NULL) {
+        token_request_finish(&e->tokens, t->token_request, code, &result, message);
+        complete(e, t, &result);
+    } else if (!transfer_finish(t, code, &result, message)) {
         complete(e, t, &result);
     } else if (queue_is_for(t)) {
         begin(e, t); /* it keeps its connection slot */
@@ -577,6 +648,9 @@ static void *thread_main(void *arg)
     while (e->first != NULL) {
         abandon(e, e->first, CHRONOS_OUTCOME_LOST, "the HTTP executor was stopped");
     }
+    while (e->tokens.first != NULL) {
+        abandon(e, e->tokens.first->transfer, CHRONOS_OUTCOME_LOST, "the HTTP executor was stopped");
+    }
     return NULL;
 }
 
@@ -611,14 +685,11 @@ int32_t engine_start(struct engine *e, const struct chronos_run *run, struct htt
     return CHRONOS_OK;
 }
 
-int32_t engine_review(struct engine *e, const struct chronos_run *run, struct chronos_error *err)
+static int32_t review_origin(struct engine *e, const char *origin, struct chronos_error *err)
 {
-    char origin[ORIGIN_SIZE], denied[ADDRESS_TEXT_SIZE] = "";
+    char denied[ADDRESS_TEXT_SIZE] = "";
     int32_t status = CHRONOS_OK;
 
-    if (!http_job_origin(run, origin)) {
-        return CHRONOS_OK; /* its run says what is wrong */
-    }
     if (!networks_deny_origin(&e->settings.networks, origin, denied)) {
         status = lookups_ask(&e->lookups, origin, denied);
     }
@@ -630,6 +701,17 @@ int32_t engine_review(struct engine *e, const struct chronos_run *run, struct ch
         return CHRONOS_OK;
     }
     return plugin_error(err, CHRONOS_INVALID, 0, "this node denies webhooks to %s%s", denied, networks_advice(denied));
+}
+
+int32_t engine_review(struct engine *e, const struct chronos_run *run, struct chronos_error *err)
+{
+    char origin[ORIGIN_SIZE], token_origin[ORIGIN_SIZE];
+
+    if (!http_job_origins(run, origin, token_origin)) {
+        return CHRONOS_OK; /* its run says what is wrong */
+    }
+    const int32_t status = review_origin(e, origin, err);
+    return status != CHRONOS_OK || token_origin[0] == '\0' ? status : review_origin(e, token_origin, err);
 }
 
 void engine_resume_claims(struct engine *e)
@@ -744,6 +826,7 @@ void engine_free(struct engine *e)
     }
     lookups_deinit(&e->lookups);
     handles_deinit(&e->handles);
+    oauth_cache_deinit(&e->tokens.cache);
     (void)curl_multi_cleanup(e->multi);
     (void)close(e->settings.watch_fd);
     breaker_deinit(&e->breaker);

@@ -19,8 +19,8 @@ void engine_free(struct engine *engine);       /* [setup] */
 /* [executor] Takes ownership of the content of `job` and zeroes it. OK: one complete() follows. */
 int32_t engine_start(struct engine *engine, const struct chronos_run *run, struct http_job *job,
                      struct chronos_error *err);
-/* Whether this node denies the address of the job's host. INVALID with a message: it does. BUSY: ask again later. One
- * thread at a time. */
+/* Whether this node denies the address of the job's host, or of its token server. INVALID with a message: it does.
+ * BUSY: ask again later. One thread at a time. */
 int32_t engine_review(struct engine *engine, const struct chronos_run *run, struct chronos_error *err);
 void engine_resume_claims(struct engine *engine); /* [executor] See granted() of CHRONOS_CLAIM. */
 void engine_cancel(struct engine *engine, uint64_t token, int32_t reason); /* [executor] */

@@ -97,6 +97,7 @@ void header_drop(struct curl_slist **list, const char *name)
             struct curl_slist *gone = *at;
             *at = gone->next;
             gone->next = NULL;
+            explicit_bzero(gone->data, strlen(gone->data)); /* it may have a token */
             curl_slist_free_all(gone);
             return;
         }

@@ -118,7 +118,6 @@ static bool add_credentials(struct http_job *job, const struct job_view *view)
     return true;
 }
 
-#define AGENT "Chronos/" CHRONOS_VERSION
 #define NO_CONTENT_TYPE "Content-Type:" /* libcurl would send an empty POST with the type of a form */
 
 /* For another origin, after a redirect. */
@@ -126,7 +125,7 @@ static bool make_foreign_headers(struct http_job *job, const struct job_view *vi
 {
     struct curl_slist **list = &job->foreign_headers;
 
-    return add_own_headers(list, view->run) && header_add(list, "User-Agent", AGENT) &&
+    return add_own_headers(list, view->run) && header_add(list, "User-Agent", USER_AGENT) &&
            (job->body != NULL ? add_filled_in(list, "Content-Type", content_type(view), view->run)
                               : curl_slist_append(*list, NO_CONTENT_TYPE) != NULL);
 }
@@ -135,7 +134,7 @@ static bool make_headers(struct http_job *job, const struct job_view *view)
 {
     bool ok = (!view->follow_redirects || make_foreign_headers(job, view)) &&
               add_own_headers(&job->headers, view->run) &&
-              (view->has_user_agent || header_add(&job->headers, "User-Agent", AGENT));
+              (view->has_user_agent || header_add(&job->headers, "User-Agent", USER_AGENT));
 
     if (ok && job->body == NULL) {
         ok = curl_slist_append(job->headers, NO_CONTENT_TYPE) != NULL;
@@ -300,6 +299,12 @@ static int32_t fill(struct http_job *job, const struct job_view *view, struct ch
         !run_outputs_init(&job->outputs, view->run) || !accepted_warnings_copy(&job->accepted_warnings, view->run)) {
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
     }
+    if (view->has_oauth) {
+        job->bearer = bearer_new(view->run);
+        if (job->bearer == NULL) {
+            return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "no memory for a request");
+        }
+    }
     set_limits(job, view);
     job->method = view->method;
     job->success = view->success;
@@ -325,7 +330,7 @@ int32_t http_job_init(struct http_job *job, const struct chronos_run *run, struc
     return CHRONOS_OK;
 }
 
-bool http_job_origin(const struct chronos_run *run, char ret[ORIGIN_SIZE])
+bool http_job_origins(const struct chronos_run *run, char ret[ORIGIN_SIZE], char ret_of_token[ORIGIN_SIZE])
 {
     struct chronos_error ignored = {.struct_size = sizeof(ignored)};
     struct job_view view;
@@ -336,6 +341,10 @@ bool http_job_origin(const struct chronos_run *run, char ret[ORIGIN_SIZE])
               url_origin(url, ret, ORIGIN_SIZE, &ignored) == CHRONOS_OK;
 
     free(url);
+    ret_of_token[0] = '\0';
+    if (ok && view.has_oauth) {
+        ok = url_origin(run_param_text(run, "oauth.token_url"), ret_of_token, ORIGIN_SIZE, &ignored) == CHRONOS_OK;
+    }
     return ok;
 }
 
@@ -357,6 +366,7 @@ void http_job_deinit(struct http_job *job)
     free(job->username);
     text_free_secret(job->password);
     text_free_secret(job->token);
+    bearer_free(job->bearer);
     text_free_secret(job->signing_secrets);
     free(job->message_id);
     assertions_deinit(&job->assertions);

@@ -10,11 +10,14 @@
 #include "../progress.h"
 #include "../run_outputs.h"
 #include "assertions.h"
+#include "bearer.h"
 #include "form.h"
 #include "status_set.h"
 #include "url.h"
 
 enum { SECRETS_MAX = 2, CONNECT_TIMEOUT_MS = 30000 /* default of `connect_timeout` */ };
+
+#define USER_AGENT "Chronos/" CHRONOS_VERSION
 
 enum http_method { METHOD_GET, METHOD_POST, METHOD_PUT, METHOD_PATCH, METHOD_DELETE, METHOD_HEAD, METHOD_COUNT };
 
@@ -40,6 +43,7 @@ struct http_job {
     char *ca_file, *client_cert, *client_key;
     const char *secrets[SECRETS_MAX]; /* borrowed from this struct; never show them */
     char *token;                      /* bearer token or API key */
+    struct bearer *bearer;            /* NULL: the job has no `oauth` */
     char *signing_secrets;            /* see signature.h; NULL: requests are not signed */
     char *message_id;                 /* webhook-id of signed requests */
     struct assertions assertions;
@@ -52,8 +56,9 @@ struct http_job {
 int32_t http_job_check(const struct chronos_run *run, struct chronos_error *err);
 /* Prepares one attempt with its own memory; free it with http_job_deinit. */
 int32_t http_job_init(struct http_job *job, const struct chronos_run *run, struct chronos_error *err);
-/* The origin of the job's URL ("https://host:443"). False: the job cannot run, or out of memory. */
-bool http_job_origin(const struct chronos_run *run, char ret[ORIGIN_SIZE]);
+/* The origins of the job's URL ("https://host:443") and of its oauth.token_url, which is "" if it has none. False: the
+ * job cannot run, or out of memory. */
+bool http_job_origins(const struct chronos_run *run, char ret[ORIGIN_SIZE], char ret_of_token[ORIGIN_SIZE]);
 void http_job_deinit(struct http_job *job); /* accepts a zeroed one */
 
 /* Moves on to the first body from the current one that is still to be sent. False: there is none. */

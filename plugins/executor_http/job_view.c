@@ -138,6 +138,8 @@ static int32_t read_param(struct job_view *view, const struct chronos_param *par
         view->follow_redirects = strcmp(param_text(param), "true") == 0;
     } else if (param_is(param, "tls.skip_verify")) {
         view->skip_verify = strcmp(param_text(param), "true") == 0;
+    } else if (strncmp(param->name, "oauth.", strlen("oauth.")) == 0) {
+        view->has_oauth = true;
     }
     return CHRONOS_OK;
 }
@@ -162,8 +164,46 @@ static int32_t check_basic(const struct job_view *view, struct chronos_error *er
     return status != CHRONOS_OK ? status : check_credential("auth.password", view->password, err);
 }
 
+static int32_t check_token_url(const struct job_view *view, const char *url, struct chronos_error *err)
+{
+    if (view->saving && strstr(url, "{{") != NULL) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "oauth.token_url: takes no placeholders");
+    }
+    if (is_unresolved(view, url)) {
+        return CHRONOS_OK;
+    }
+
+    const char *server = url + strlen("https://");
+    if (memchr(server, '@', strcspn(server, "/?#")) != NULL) {
+        return plugin_error(err, CHRONOS_INVALID, 0,
+                            "oauth.token_url: has a user or password; remove them, and set oauth.client_auth to basic");
+    }
+
+    char origin[ORIGIN_SIZE];
+    if (url_origin(url, origin, sizeof(origin), err) == CHRONOS_INVALID) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "oauth.token_url: is not a valid https:// URL");
+    }
+    return CHRONOS_OK;
+}
+
+static int32_t check_oauth(const struct job_view *view, struct chronos_error *err)
+{
+    if (view->auth != AUTH_NONE) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "auth: is not possible with oauth; put an API key into headers");
+    }
+    if (view->has_authorization) {
+        return plugin_error(err, CHRONOS_INVALID, 0, "headers: Authorization is made from oauth; give one of them");
+    }
+
+    const int32_t status = oauth_check(view->run, OAUTH_FOR_WEBHOOK, view->saving, err);
+    return status != CHRONOS_OK ? status : check_token_url(view, run_param_text(view->run, "oauth.token_url"), err);
+}
+
 static int32_t check_auth(const struct job_view *view, struct chronos_error *err)
 {
+    if (view->has_oauth) {
+        return check_oauth(view, err);
+    }
     if (view->auth != AUTH_NONE && view->auth != AUTH_API_KEY && view->has_authorization) {
         return plugin_error(err, CHRONOS_INVALID, 0, "headers: Authorization is made from auth; give one of them");
     }

@@ -22,7 +22,7 @@ struct job_view {
     enum auth_type auth;
     struct status_set success;
     bool success_given, follow_redirects, skip_verify;
-    bool has_user_agent, has_authorization, has_signature, has_assertion;
+    bool has_user_agent, has_authorization, has_signature, has_assertion, has_oauth;
     int64_t timeout_ms; /* 0: not set */
     int64_t connect_timeout_ms;
 };

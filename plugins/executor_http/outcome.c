@@ -53,6 +53,11 @@ static bool is_final_error(CURLcode code)
     }
 }
 
+bool outcome_is_unreachable(CURLcode code)
+{
+    return code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_SSL_CONNECT_ERROR;
+}
+
 struct breaker_results outcome_for_breaker(const struct transfer *t, CURLcode code)
 {
     long status = 0;
@@ -84,17 +89,32 @@ static const char *format_limit(int64_t ms, char out[LIMIT_SIZE])
     return out;
 }
 
+const char *outcome_name_timeout(const struct transfer *t, char out[TIMEOUT_TEXT_SIZE])
+{
+    char limit[LIMIT_SIZE];
+
+    (void)snprintf(out, TIMEOUT_TEXT_SIZE, "%s (%s)", format_limit(t->job.limit_ms, limit),
+                   t->job.timeout_ms > 0 ? "config.timeout" : "timeout of the job");
+    return out;
+}
+
 /* For CURLE_OPERATION_TIMEDOUT: names the limit for connecting or for the whole attempt, or says that the system has
  * given up. */
 static void describe_timeout(const struct transfer *t, char *message)
 {
     const char *verb = request_method_name(t->method);
     int64_t now_ns = transfer_now_ns(t) + EARLY_MS * 1000000;
-    char limit[LIMIT_SIZE];
+    char limit[TIMEOUT_TEXT_SIZE];
 
-    if (t->job.timeout_ms > 0 && now_ns >= t->deadline_ns) {
-        int size = snprintf(message, MESSAGE_SIZE, "%s %s: no complete answer within %s (config.timeout)", verb,
-                            t->origin, format_limit(t->job.timeout_ms, limit));
+    if (t->token_request != NULL) {
+        (void)snprintf(message, MESSAGE_SIZE, "%s %s: no complete answer within %ds", verb, t->origin, OAUTH_REQUEST_S);
+    } else if (transfer_has_timer(t) && now_ns >= t->deadline_ns) {
+        int size = snprintf(message, MESSAGE_SIZE, "%s %s: no complete answer within %s", verb, t->origin,
+                            outcome_name_timeout(t, limit));
+        if (t->job.bearer != NULL && t->job.bearer->waited_ms >= WAIT_SHOWN_MS) {
+            size += snprintf(message + size, MESSAGE_SIZE - (size_t)size,
+                             "; it waited %lld ms of it for an OAuth token", (long long)t->job.bearer->waited_ms);
+        }
         if (t->waited_ms >= WAIT_SHOWN_MS) {
             (void)snprintf(message + size, MESSAGE_SIZE - (size_t)size,
                            "; it waited %lld ms of it for a free connection", (long long)t->waited_ms);
@@ -127,7 +147,13 @@ static const char *error_advice(const struct transfer *t, CURLcode code, const s
         if (t->job.ca_file == NULL && system_authorities_file() == NULL) {
             return "; this system has no CA file: install ca-certificates, or set tls.ca_file";
         }
+        if (t->job.ca_file != NULL && t->token_request != NULL) {
+            return "; tls.ca_file must also have the CA of the token server";
+        }
         return t->job.ca_file == NULL ? "; for a private CA, set tls.ca_file" : "";
+    }
+    if (t->token_request != NULL) {
+        return "";
     }
     if (t->is_notification && (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST)) {
         return "; check url";
@@ -385,9 +411,9 @@ void outcome_of_pause(const struct transfer *t, enum breaker_scope scope, int64_
                    "%s %s: the request was not sent, because the last ones %sto this host failed, and so did the "
                    "probe that it waited for; the next probe may begin in %s (executors.http.breaker)",
                    request_method_name(t->method), t->origin,
-                   scope == SCOPE_HOST        ? ""
-                   : t->call_group[0] == '\0' ? "of this job "
-                                              : "of this group ",
+                   scope == SCOPE_HOST || t->token_request != NULL ? ""
+                   : t->call_group[0] == '\0'                      ? "of this job "
+                                                                   : "of this group ",
                    format_limit((wait_ms + 999) / 1000 * 1000, limit));
 }
 

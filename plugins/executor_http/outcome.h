@@ -20,6 +20,12 @@ struct breaker_results outcome_for_breaker(const struct transfer *transfer, CURL
 /* For a request that got no free connection in time. */
 void outcome_of_wait(const struct transfer *transfer, struct chronos_result *result, char message[MESSAGE_SIZE]);
 
+/* Returns true for an error after which a check says that the job cannot start, although a run would be retried. */
+bool outcome_is_unreachable(CURLcode code);
+enum { TIMEOUT_TEXT_SIZE = 64 };
+/* Returns `out`, with a text such as "30s (config.timeout)". */
+const char *outcome_name_timeout(const struct transfer *transfer, char out[TIMEOUT_TEXT_SIZE]);
+
 /* Adds a doubt about a success, or that a redirect has turned the POST into a GET. A success gets it as a warning. */
 void outcome_add_warning(const struct transfer *transfer, struct chronos_result *result, char message[MESSAGE_SIZE]);
 /* Names executors.http.proxy if the hop got no connection, and the environment has a proxy. */

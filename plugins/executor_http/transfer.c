@@ -12,6 +12,7 @@
 #include "signature.h"
 #include "stale_connection.h"
 #include "doubts.h"
+#include "token_requests.h"
 
 enum {
     STATUS_BAD_REQUEST = 400,
@@ -79,6 +80,9 @@ void transfer_free(struct transfer *t)
 {
     http_job_deinit(&t->job);
     free(t->url);
+    if (t->answer != NULL) {
+        explicit_bzero(t->answer, t->answer_size); /* it may have a token */
+    }
     free(t->answer);
     free(t);
 }
@@ -101,6 +105,12 @@ static long status_of(const struct transfer *t)
 static bool will_redirect(const struct transfer *t, long status)
 {
     return t->job.follow_redirects && t->has_location && is_redirect_status(status) && t->redirects < REDIRECTS_MAX;
+}
+
+static bool is_last_response(const struct transfer *t, long status)
+{
+    const bool will_renew = t->job.bearer != NULL && bearer_will_renew(t, status);
+    return !will_renew && !will_redirect(t, status);
 }
 
 /* Keeps the beginning of the content for assertions and for outputs. */
@@ -142,9 +152,12 @@ static size_t on_body(char *data, size_t one, size_t size, void *arg)
         t->cut = true;
         return 0;
     }
-    if (!will_redirect(t, status_of(t))) {
-        /* TOOBIG: the host only counts these bytes. */
-        (void)host->ops->output(host, t->token, CHRONOS_STREAM_STDOUT, data, size);
+    if (is_last_response(t, status_of(t))) {
+        if (t->job.bearer != NULL) {
+            token_mask_write(&t->job.bearer->mask, data, size);
+        } else { /* TOOBIG: the host only counts these bytes. */
+            (void)host->ops->output(host, t->token, CHRONOS_STREAM_STDOUT, data, size);
+        }
         keep_answer(t, data, size);
         if (!t->has_body && t->doubt == NULL) {
             t->doubt = doubt_of_body(data, size, t->doubt_room);
@@ -225,6 +238,8 @@ static size_t on_header(char *data, size_t one, size_t size, void *arg)
         t->has_location = true;
     } else if (t->doubt == NULL && take_header(data, size, "Age", value, sizeof(value))) {
         t->doubt = doubt_of_age(value);
+    } else if (t->job.bearer != NULL) {
+        bearer_read_header(t->job.bearer, data, size);
     }
     return size;
 }
@@ -475,7 +490,13 @@ static bool set_request(struct transfer *t)
     bool own_origin = strcmp(t->origin, t->job.origin) == 0;
     bool ok = !own_origin || t->job.signing_secrets == NULL || sign(t);
 
+    if (ok && own_origin && t->job.bearer != NULL) {
+        ok = bearer_set_header(t);
+    }
     SET(CURLOPT_URL, t->url == NULL ? t->job.url : t->url);
+    if (ok && t->token_request != NULL) { /* replaces the URL, the body and the reader of the response */
+        ok = oauth_request_prepare(&t->token_request->request, t->token_request->client, t->easy);
+    }
     SET(CURLOPT_HTTPHEADER, own_origin ? t->job.headers : t->job.foreign_headers);
     if (t->job.username != NULL && own_origin) {
         SET(CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
@@ -491,7 +512,7 @@ static bool set_limits(struct transfer *t)
     bool ok = true;
 
     left_ms = left_ms < 1 ? 1 : left_ms;
-    if (t->job.timeout_ms > 0) {
+    if (transfer_has_timer(t)) {
         SET(CURLOPT_TIMEOUT_MS, (long)left_ms);
     }
     SET(CURLOPT_CONNECTTIMEOUT_MS, (long)t->job.connect_timeout_ms);
@@ -663,8 +684,7 @@ bool transfer_finish(struct transfer *t, CURLcode code, struct chronos_result *r
                                       .message = message};
     if (code != CURLE_OK && !t->cut) {
         outcome_of_error(t, code, result, message);
-        const bool is_unreachable = code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_SSL_CONNECT_ERROR;
-        if (t->is_check && is_unreachable) {
+        if (t->is_check && outcome_is_unreachable(code)) {
             result->retry = CHRONOS_RETRY_NO;
         }
         return false;
@@ -674,10 +694,16 @@ bool transfer_finish(struct transfer *t, CURLcode code, struct chronos_result *r
         result->message = NULL;
         return false;
     }
+    if (t->job.bearer != NULL && bearer_note_status(t, status)) {
+        return true;
+    }
     if (!will_redirect(t, status)) {
         outcome_of_status(t, status, result, message);
         outcome_of_content(t, status, result, message);
         outcome_add_warning(t, result, message);
+        if (t->job.bearer != NULL) {
+            bearer_amend_result(t, result, message);
+        }
         result->flags = t->cut ? CHRONOS_RESULT_OUTPUT_LOST : 0;
         show_caveat(t, result);
         return t->job.progress != NULL && finish_part(t, result, message);
@@ -690,11 +716,22 @@ bool transfer_finish(struct transfer *t, CURLcode code, struct chronos_result *r
     return true;
 }
 
+static int64_t token_wait_ms(const struct transfer *t)
+{
+    return t->job.bearer != NULL ? t->job.bearer->waited_ms : 0;
+}
+
 void transfer_start_timeout(struct transfer *t)
 {
     if (t->deadline_ns == 0) {
-        t->deadline_ns = t->job.limit_ms > 0 ? transfer_now_ns(t) + t->job.limit_ms * 1000000 : INT64_MAX;
+        const int64_t left_ms = t->job.limit_ms - token_wait_ms(t);
+        t->deadline_ns = t->job.limit_ms > 0 ? transfer_now_ns(t) + left_ms * 1000000 : INT64_MAX;
     }
+}
+
+bool transfer_has_timer(const struct transfer *t)
+{
+    return t->job.timeout_ms > 0 || (t->job.limit_ms > 0 && token_wait_ms(t) > 0);
 }
 
 void transfer_wait(struct transfer *t)

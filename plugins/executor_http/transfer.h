@@ -51,7 +51,8 @@ struct transfer {
 
     const struct transfer_settings *settings;
     struct http_job job;
-    CURL *easy; /* NULL: no hop has begun */
+    struct token_request *token_request; /* NULL: it is an attempt. Otherwise it has no run, and is in no list */
+    CURL *easy;                          /* NULL: no hop has begun */
     uint64_t output_limit, received;
     /* Monotonic, for all hops together; 0: the timeout has not begun; INT64_MAX: no limit. */
     int64_t deadline_ns;
@@ -69,7 +70,7 @@ struct transfer {
     enum queue_limit held_by;
 
     /* For the circuit breaker. */
-    struct line *line;      /* the engine's list of delayed requests, of probes or of claims; NULL: none */
+    struct line *line;      /* the list of delayed requests, of probes, of claims or of a token request; NULL: none */
     uint64_t failed_probes; /* breaker.failed_probes when the request arrived */
 
     /* The current hop. */
@@ -120,6 +121,8 @@ bool transfer_repeat(struct transfer *transfer, CURLcode code);
 bool transfer_finish(struct transfer *transfer, CURLcode code, struct chronos_result *result,
                      char message[MESSAGE_SIZE]);
 void transfer_start_timeout(struct transfer *transfer); /* unless it runs already */
+/* Returns true if the plugin ends a hop at `deadline_ns`, because that comes before the host's timeout. */
+bool transfer_has_timer(const struct transfer *transfer);
 /* Sets how long the next hop may wait for a free connection. The first hop has no limit, because the timeout begins
  * when it is sent. A redirect or a check gets half of the remaining time, so that the other half is left for the
  * response. */

@@ -12,7 +12,6 @@
 #include "../system_authorities.h"
 #include "login.h"
 #include "recipients.h"
-#include "oauth.h"
 #include "workers.h"
 
 enum {
@@ -182,7 +181,7 @@ static bool set_connection(struct transfer *t)
 }
 
 /* `token`: for XOAUTH2, or NULL. */
-static bool set_mail(struct transfer *t, const char *token)
+static bool set_mail(struct transfer *t, const struct oauth_token *token)
 {
     bool ok = true;
 
@@ -194,7 +193,7 @@ static bool set_mail(struct transfer *t, const char *token)
 #endif
     if (token != NULL) {
         SET(CURLOPT_USERNAME, t->job.user);
-        SET(CURLOPT_XOAUTH2_BEARER, token);
+        SET(CURLOPT_XOAUTH2_BEARER, (const char *)token->text);
         SET(CURLOPT_LOGIN_OPTIONS, "AUTH=XOAUTH2");
     } else if (t->job.user != NULL) {
         SET(CURLOPT_USERNAME, t->job.user);
@@ -271,16 +270,11 @@ static bool has_smtp(void)
 
 static bool uses_oauth(const struct transfer *t)
 {
-    return t->job.oauth[OAUTH_TOKEN_URL] != NULL;
-}
-
-static int64_t now_s(const struct sender *s)
-{
-    return s->host->ops->now(s->host, CHRONOS_CLOCK_WALL) / 1000000000;
+    return t->job.oauth != NULL;
 }
 
 /* Prepares `easy` to send the mail, or to ask for the token that it lacks. */
-static void connect_anew(struct transfer *t, const char *token)
+static void connect_anew(struct transfer *t, const struct oauth_token *token)
 {
     curl_easy_cleanup(t->easy);
     oauth_request_deinit(&t->token_request);
@@ -290,7 +284,8 @@ static void connect_anew(struct transfer *t, const char *token)
     const bool lacks_token = uses_oauth(t) && token == NULL;
     bool ok = t->easy != NULL && set_connection(t);
     if (ok && lacks_token) {
-        ok = oauth_request_init(&t->token_request, &t->sender->tokens, &t->job, t->easy);
+        ok = oauth_request_init(&t->token_request, &t->sender->tokens, t->job.oauth);
+        ok = ok && oauth_request_prepare(&t->token_request, t->job.oauth, t->easy);
     } else if (ok) {
         ok = set_mail(t, token);
     }
@@ -307,7 +302,8 @@ static void begin(struct sender *s, struct transfer *t)
                  "libcurl-minimal libcurl), and restart the node");
         return;
     }
-    const char *token = uses_oauth(t) ? oauth_cached_token(&s->tokens, &t->job, now_s(s)) : NULL;
+    const struct oauth_token *token =
+        uses_oauth(t) ? oauth_cached_token(&s->tokens, t->job.oauth, oauth_now_ms(s->host)) : NULL;
     t->has_cached_token = token != NULL;
     connect_anew(t, token);
 }
@@ -421,21 +417,17 @@ static void end_token_request(struct transfer *t, CURLcode code)
         return;
     }
 
-    const char *advice = "";
-    const char *token = oauth_take_response(&t->token_request, &t->sender->tokens, &t->job, now_s(t->sender), &advice);
+    long status = 0;
+    char refusal[OAUTH_REFUSAL_SIZE];
+    (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    const struct oauth_token *token = oauth_take_response(&t->token_request, status, &t->sender->tokens, t->job.oauth,
+                                                          oauth_now_ms(t->sender->host), refusal);
     if (token != NULL) {
         connect_anew(t, token);
         return;
     }
 
-    long status = 0;
-    (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-    char detail[sizeof(" (AADSTS2147483647)")] = "";
-    const int number = oauth_error_number(&t->token_request);
-    if (number > 0) {
-        (void)snprintf(detail, sizeof(detail), " (AADSTS%d)", number);
-    }
-    (void)snprintf(message, sizeof(message), "the token server answered %ld%s with %s", status, detail, advice);
+    (void)snprintf(message, sizeof(message), "the token server %s", refusal);
     complete(t, CHRONOS_OUTCOME_FAILED, message);
 }
 

@@ -20,7 +20,7 @@ enum { ADDRESS_MAX = 254 };
 struct view {
     const char *host, *port, *tls, *user, *password, *from, *ca_file; /* NULL: not set */
     const char *subject, *body;                                       /* of a job */
-    const char *oauth[OAUTH_SETTING_COUNT];
+    bool has_oauth;
     struct server_name server; /* from `host` and `port` */
     uint32_t to_count;
 };
@@ -88,20 +88,9 @@ static int32_t read_param(struct view *view, const struct chronos_param *param, 
         const char *name;
         const char **slot;
     } slots[] = {
-        {"host", &view->host},
-        {"port", &view->port},
-        {"tls", &view->tls},
-        {"user", &view->user},
-        {"from", &view->from},
-        {"password", &view->password},
-        {"ca_file", &view->ca_file},
-        {"subject", &view->subject},
-        {"body", &view->body},
-        {"oauth.token_url", &view->oauth[OAUTH_TOKEN_URL]},
-        {"oauth.client_id", &view->oauth[OAUTH_CLIENT_ID]},
-        {"oauth.client_secret", &view->oauth[OAUTH_CLIENT_SECRET]},
-        {"oauth.refresh_token", &view->oauth[OAUTH_REFRESH_TOKEN]},
-        {"oauth.scope", &view->oauth[OAUTH_SCOPE]},
+        {"host", &view->host},       {"port", &view->port},       {"tls", &view->tls},
+        {"user", &view->user},       {"from", &view->from},       {"password", &view->password},
+        {"ca_file", &view->ca_file}, {"subject", &view->subject}, {"body", &view->body},
     };
 
     if (param_check_text(param, err) != CHRONOS_OK) {
@@ -112,6 +101,7 @@ static int32_t read_param(struct view *view, const struct chronos_param *param, 
             *slots[i].slot = param_text(param);
         }
     }
+    view->has_oauth |= strncmp(param->name, "oauth.", strlen("oauth.")) == 0;
     if (param_is(param, "to")) {
         view->to_count++;
         if (saving && has_value_reference(param_text(param))) {
@@ -122,29 +112,9 @@ static int32_t read_param(struct view *view, const struct chronos_param *param, 
     return param_is(param, "from") ? check_address("from", param_text(param), saving, err) : CHRONOS_OK;
 }
 
-static bool has_oauth(const struct view *view)
+/* For a job with `oauth`. NULL: there is none. */
+static const char *find_oauth_mistake(const struct view *view)
 {
-    bool has_any = false;
-    for (int i = 0; i < OAUTH_SETTING_COUNT; i++) {
-        has_any |= view->oauth[i] != NULL;
-    }
-    return has_any;
-}
-
-/* NULL: there is none. */
-static const char *find_oauth_mistake(const struct view *view, bool saving)
-{
-    const char *url = view->oauth[OAUTH_TOKEN_URL] != NULL ? view->oauth[OAUTH_TOKEN_URL] : "";
-    const bool is_reference = saving && text_has_secret(url);
-    if (!is_reference && strncmp(url, "https://", strlen("https://")) != 0) {
-        return "oauth.token_url: write a URL that begins with https://";
-    }
-    if (view->oauth[OAUTH_CLIENT_ID] == NULL) {
-        return "oauth.client_id: is missing";
-    }
-    if (view->oauth[OAUTH_CLIENT_SECRET] == NULL && view->oauth[OAUTH_REFRESH_TOKEN] == NULL) {
-        return "oauth.client_secret: is missing; give it, oauth.refresh_token, or both";
-    }
     if (view->user == NULL) {
         return "user: is missing; it is the mailbox that logs in with oauth";
     }
@@ -185,11 +155,11 @@ static int32_t check_whole(const struct view *view, bool saving, struct chronos_
     if (view->from == NULL || view->to_count == 0) {
         return plugin_error(err, CHRONOS_INVALID, 0, "%s: is missing", view->from == NULL ? "from" : "to");
     }
-    const char *mistake = has_oauth(view) ? find_oauth_mistake(view, saving) : NULL;
+    const char *mistake = view->has_oauth ? find_oauth_mistake(view) : NULL;
     if (mistake != NULL) {
         return plugin_error(err, CHRONOS_INVALID, 0, "%s", mistake);
     }
-    if (!has_oauth(view) && (view->user == NULL) != (view->password == NULL)) {
+    if (!view->has_oauth && (view->user == NULL) != (view->password == NULL)) {
         return plugin_error(err, CHRONOS_INVALID, 0, "%s: is missing; a server needs both user and password",
                             view->user == NULL ? "user" : "password");
     }
@@ -213,6 +183,9 @@ static int32_t read_view(struct view *view, const struct chronos_run *run, bool 
     }
     if (status == CHRONOS_OK) {
         status = read_server(view, saving, err);
+    }
+    if (status == CHRONOS_OK && view->has_oauth) {
+        status = oauth_check(run, OAUTH_FOR_MAIL, saving, err);
     }
     return status == CHRONOS_OK ? check_whole(view, saving, err) : status;
 }
@@ -382,10 +355,8 @@ int32_t smtp_job_init(struct smtp_job *job, const struct chronos_run *run, const
         (void)snprintf(made.team, sizeof(made.team), "%s", run->team);
     }
     set_server(&made, &view, helo_name);
-    bool is_copied = true;
-    for (int i = 0; i < OAUTH_SETTING_COUNT; i++) {
-        is_copied &= text_copy(&made.oauth[i], view.oauth[i]);
-    }
+    made.oauth = view.has_oauth ? oauth_client_new(run, OAUTH_FOR_MAIL) : NULL;
+    const bool is_copied = made.oauth != NULL || !view.has_oauth;
     if (!is_copied || !text_copy(&made.from, view.from) || !text_copy(&made.user, view.user) ||
         !text_copy(&made.password, view.password) || !text_copy(&made.ca_file, view.ca_file) ||
         !copy_recipients(&made, run) || !choose_recipients(&made, run) || !write_mail(&made, &view, run, now_s)) {
@@ -401,9 +372,7 @@ void smtp_job_deinit(struct smtp_job *job)
     free(job->from);
     free(job->user);
     text_free_secret(job->password);
-    for (int i = 0; i < OAUTH_SETTING_COUNT; i++) {
-        text_free_secret(job->oauth[i]);
-    }
+    oauth_client_unref(job->oauth);
     free(job->ca_file);
     free(job->mail);
     curl_slist_free_all(job->to);

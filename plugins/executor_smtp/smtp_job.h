@@ -7,11 +7,11 @@
 #include <chronos/plugin.h>
 #include <curl/curl.h>
 
+#include "../oauth.h"
 #include "../progress.h"
 #include "helo.h"
 
 enum { SERVER_SIZE = 280, TEAM_SIZE = 256 };
-enum { OAUTH_TOKEN_URL, OAUTH_CLIENT_ID, OAUTH_CLIENT_SECRET, OAUTH_REFRESH_TOKEN, OAUTH_SCOPE, OAUTH_SETTING_COUNT };
 
 struct smtp_job {
     char server[SERVER_SIZE];               /* "mail.example.com:587" */
@@ -20,7 +20,7 @@ struct smtp_job {
     bool is_notification;
     char team[TEAM_SIZE];                   /* "": none */
     char *from, *user, *password, *ca_file; /* the last three may be NULL */
-    char *oauth[OAUTH_SETTING_COUNT];       /* NULL: not set */
+    struct oauth_client *oauth;             /* NULL: not set */
     struct curl_slist *to;                  /* "<address>" */
     struct progress progress;               /* a part for each address of `to` */
     struct curl_slist *recipients;          /* those of `to` whose part is open */

@@ -1,9 +1,9 @@
 # No plugin, but a library for chronosctl, which is also installed without the plugins and their libraries.
-set(sources run_outputs.c progress.c template.c
+set(sources oauth.c run_outputs.c progress.c template.c
   executor_shell/shell_job.c executor_shell/run_as.c executor_shell/command_text.c executor_shell/common/capabilities.c
   executor_shell/common/jobs_user.c
   executor_http/http_job.c executor_http/job_view.c executor_http/assertions.c executor_http/headers.c executor_http/form.c
-  executor_http/short_forms.c executor_http/url.c executor_http/status_set.c executor_http/signature.c
+  executor_http/short_forms.c executor_http/url.c executor_http/status_set.c executor_http/signature.c executor_http/bearer.c executor_http/token_mask.c
   executor_smtp/smtp_job.c executor_smtp/mail.c executor_smtp/helo.c executor_smtp/server_name.c
   executor_sql/sql_texts.c executor_sql/sql_url.c
   executor_mqtt/mqtt_job.c

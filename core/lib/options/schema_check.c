@@ -15,6 +15,7 @@
 enum { MESSAGE_SIZE = 320, SHOWN_SIZE = 65, KEYS_SHOWN_MAX = 12, HINT_MAX = 200 };
 
 struct checker {
+    const struct plugin_schema *schema; /* NULL: the value is checked alone */
     plugin_problem_report report;
     void *arg;
     struct schema_pointer *at;
@@ -201,6 +202,13 @@ static void check_size_value(struct checker *c, const struct schema_option *opti
     }
 }
 
+/* Other programs have OAuth among the types of authentication, as in auth: {type: oauth2}. */
+static bool means_oauth(const struct checker *c, const char *choice)
+{
+    const bool names_it = strcasestr(choice, "oauth") != NULL || strcasecmp(choice, "client_credentials") == 0;
+    return names_it && c->schema != NULL && plugin_schema_has_job_group(c->schema, "oauth");
+}
+
 static void check_enum(struct checker *c, const struct schema_option *option, const cJSON *value)
 {
     for (const char *const *choice = option->choices; *choice; choice++)
@@ -208,7 +216,10 @@ static void check_enum(struct checker *c, const struct schema_option *option, co
             return;
     char shown[SHOWN_SIZE];
     const char *near = nearest_word(value->valuestring, option->choices);
-    if (near)
+    if (means_oauth(c, value->valuestring))
+        problem(c, "\"%s\" is not one of %.128s; for OAuth 2, remove it and set the option \"oauth\"",
+                show(shown, value->valuestring), option->limits);
+    else if (near)
         problem(c, "\"%s\" is not one of %.128s; did you mean \"%.64s\"?", show(shown, value->valuestring),
                 option->limits, near);
     else
@@ -327,10 +338,10 @@ static void check_map(struct checker *c, const struct schema_option *option, con
     }
 }
 
-size_t schema_check_value(const struct schema_option *option, const cJSON *value, struct schema_pointer *at,
-                          plugin_problem_report report, void *arg)
+/* Returns the number of its own problems. */
+static size_t check_value(struct checker c, const struct schema_option *option, const cJSON *value)
 {
-    struct checker c = {.report = report, .arg = arg, .at = at};
+    c.count = 0;
     if (option->flags & CHRONOS_OPTION_LIST)
         check_list(&c, option, value);
     else if (option->flags & CHRONOS_OPTION_MAP)
@@ -338,6 +349,12 @@ size_t schema_check_value(const struct schema_option *option, const cJSON *value
     else
         check_one(&c, option, value);
     return c.count;
+}
+
+size_t schema_check_value(const struct schema_option *option, const cJSON *value, struct schema_pointer *at,
+                          plugin_problem_report report, void *arg)
+{
+    return check_value((struct checker){.report = report, .arg = arg, .at = at}, option, value);
 }
 
 /* -- the whole config ---------------------------------------------------------------------------------------------- */
@@ -511,7 +528,7 @@ static void check_object(struct checker *c, const struct plugin_schema *schema, 
         if (meaning == MEANS_NOTHING) {
             unknown_key(c, schema, scope, level, key);
         } else if (meaning == MEANS_OPTION) {
-            c->count += schema_check_value(option, member, c->at, c->report, c->arg);
+            c->count += check_value(*c, option, member);
         } else if (!cJSON_IsObject(member)) {
             problem(c, "must be an object, not %s", json_type_name(member));
         } else {
@@ -543,7 +560,7 @@ size_t plugin_schema_check(const struct plugin_schema *schema, enum plugin_scope
                            plugin_problem_report report, void *arg)
 {
     struct schema_pointer at = schema_pointer_root();
-    struct checker c = {.report = report, .arg = arg, .at = &at};
+    struct checker c = {.schema = schema, .report = report, .arg = arg, .at = &at};
     struct level level = {.size = 0};
     if (config && !cJSON_IsObject(config)) {
         problem(&c, "must be an object, not %s", json_type_name(config));

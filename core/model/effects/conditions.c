@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/base/json_get.h"
 #include "lib/base/secret_reference.h"
@@ -198,6 +199,15 @@ static bool may_be_secret(const cJSON *declaration)
     return json_get(declaration, "choices") == NULL && strcmp(type, "boolean") != 0 && strcmp(type, "date") != 0;
 }
 
+/* Whether an output has the name of OAuth's token, or takes that field from the response of a webhook. */
+static bool takes_access_token(const cJSON *output)
+{
+    const char *text = cJSON_IsString(output) ? output->valuestring : "";
+    const char *slash = strrchr(text, '/');
+    const bool has_name = output->string != NULL && strcasecmp(output->string, "access_token") == 0;
+    return has_name || strcasecmp(slash != NULL ? slash + 1 : text, "access_token") == 0;
+}
+
 /* `field` has a list of names, or declarations by name. */
 static void warn_of_secret_names(const cJSON *input, const char *field, struct warnings *warnings)
 {
@@ -205,13 +215,19 @@ static void warn_of_secret_names(const cJSON *input, const char *field, struct w
     cJSON_ArrayForEach(item, json_get(input, field)) {
         const char *name = item->string != NULL ? item->string : cJSON_GetStringValue(item);
         char pointer[ERROR_FIELD_SIZE] = "";
-        if (name == NULL || !secret_name(name, strlen(name)) || !may_be_secret(item))
+        if (name == NULL)
+            continue;
+        const bool is_token = strcmp(field, "outputs") == 0 && takes_access_token(item);
+        if (!is_token && !(secret_name(name, strlen(name)) && may_be_secret(item)))
             continue;
         pointer_append(pointer, sizeof pointer, field);
         pointer_append(pointer, sizeof pointer, name);
         warnings_add(warnings, "value_not_masked", pointer,
                      "the name suggests a secret, but the value is not masked, and everybody who can read the run "
-                     "sees it; put a secret into a secret variable, and use ${var:NAME}");
+                     "sees it; %s",
+                     is_token
+                         ? "to call an API with this token, set oauth in that webhook, which then gets the token itself"
+                         : "put a secret into a secret variable, and use ${var:NAME}");
     }
 }
 

@@ -386,7 +386,7 @@ static const char *find_variable_in_body(const struct review *review)
 
 bool finds_webhook_not_expanded(const struct review *review, struct mistake *out)
 {
-    static const char *const options[] = {"url", "headers", "auth", "body"};
+    static const char *const options[] = {"url", "headers", "auth", "oauth", "body"};
     if (review->job->is_blind)
         return false;
 
@@ -398,7 +398,7 @@ bool finds_webhook_not_expanded(const struct review *review, struct mistake *out
             continue;
 
         const char *run_value = mistake_find_run_value(text);
-        if (run_value != NULL && strcmp(options[i], "auth") != 0)
+        if (run_value != NULL && strstr(options[i], "auth") == NULL)
             out->general_fix = mistake_placeholder_for(run_value);
         (void)snprintf(out->field, sizeof out->field, "/config/%s", options[i]);
         buffer_appendf(&out->subject, "$NAME or $(...) in %s", options[i]);

@@ -162,7 +162,7 @@ class Servers(CtlCase):
             self.assertNotRegex(printed + self.out("notifier", "get", "mail") + self.node.log(), r"access-\d|refresh-\d|a\+secret")
             self.out("notifier", "delete", "mail")
             return printed
-        for is_revoked, lifetime, issued in ((False, 3600, 1), (False, 3600, 1), (True, 1, 2), (False, 3600, 3)):
+        for is_revoked, lifetime, issued in ((False, 3600, 1), (False, 3600, 1), (True, 0, 2), (False, 3600, 3)):
             provider.lifetime, provider.valid = lifetime, set() if is_revoked else provider.valid
             send(refresh_token="refresh-0")
             self.assertEqual(provider.issued, issued)

@@ -21,18 +21,26 @@ def person(name, **more):
 
 
 class KeycloakServer:
-    """`issuer` is that of the realm "staff", which the test creates."""
+    """`issuer` is that of the realm "staff", which the test creates. With the files `certificate`.crt and .key, it also listens at `https_url`."""
+
+    def __init__(self, certificate=None):
+        self.certificate = certificate
 
     def __enter__(self):
         home = Path(subprocess.run(["sh", IDENTITY / "keycloak.sh"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip())
         self.work, port = tempfile.TemporaryDirectory(), free_port("127.0.0.1")
         self.url = f"http://127.0.0.1:{port}"
         self.issuer = f"{self.url}/realms/staff"
+        https = []
+        if self.certificate:
+            https_port = free_port("127.0.0.1")
+            self.https_url = f"https://127.0.0.1:{https_port}"
+            https = [f"--https-port={https_port}", f"--https-certificate-file={self.certificate}.crt", f"--https-certificate-key-file={self.certificate}.key"]
         log = Path(self.work.name) / "log"
         with log.open("w") as out:
             self.process = subprocess.Popen(
                 [home / "bin" / "kc.sh", "start", "--optimized", "--http-enabled=true", "--http-host=127.0.0.1", f"--http-port={port}",
-                 "--hostname-strict=false", "--cache=local", f"--db-url=jdbc:h2:file:{self.work.name}/db;NON_KEYWORDS=VALUE"],
+                 "--hostname-strict=false", "--cache=local", f"--db-url=jdbc:h2:file:{self.work.name}/db;NON_KEYWORDS=VALUE", *https],
                 env={**os.environ, "KC_BOOTSTRAP_ADMIN_USERNAME": "admin", "KC_BOOTSTRAP_ADMIN_PASSWORD": "any",
                      "JAVA_OPTS_APPEND": "-XX:TieredStopAtLevel=1"}, stdout=out, stderr=out, start_new_session=True)
         try:

@@ -29,13 +29,15 @@ static void test_descriptor(void **state)
         if (strcmp(o->name, "timeout") == 0) {
             assert_null(o->def); /* by default only the job's own timeout applies */
         }
-        bool is_new = strcmp(o->name, "connect_timeout") == 0 || strcmp(o->name, "form") == 0 ||
-                      strcmp(o->name, "routing_key") == 0 || strcmp(o->name, "signing_secret") == 0 ||
-                      strncmp(o->name, "assert.", 7) == 0; /* 0.1.0 knows all other options */
+        bool is_new =
+            strcmp(o->name, "connect_timeout") == 0 || strcmp(o->name, "form") == 0 ||
+            strcmp(o->name, "routing_key") == 0 || strcmp(o->name, "signing_secret") == 0 ||
+            strncmp(o->name, "assert.", 7) == 0; /* a patch keeps these; credentials must not follow a new URL */
         assert_int_equal(is_new, (o->flags & CHRONOS_OPTION_LEVEL_2) != 0);
         bool secret = strcmp(o->name, "auth.password") == 0 || strcmp(o->name, "auth.token") == 0 ||
                       strcmp(o->name, "auth.key") == 0 || strcmp(o->name, "routing_key") == 0 ||
-                      strcmp(o->name, "signing_secret") == 0 || strcmp(o->name, "proxy") == 0;
+                      strcmp(o->name, "signing_secret") == 0 || strcmp(o->name, "proxy") == 0 ||
+                      strcmp(o->name, "oauth.client_secret") == 0;
         assert_int_equal(secret, (o->flags & CHRONOS_OPTION_SECRET) != 0);
     }
 }
