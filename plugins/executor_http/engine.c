@@ -39,6 +39,7 @@ struct engine {
     struct line claims;  /* requests that have a connection slot, and wait for their claim */
     struct line streams; /* see stream.h */
     struct single_uses single_uses;
+    int64_t system_cas_until_ns;
     struct lookups lookups;
     struct handles handles;
     struct token_requests tokens;
@@ -776,6 +777,7 @@ int32_t engine_new(const struct chronos_host *host, const struct engine_options 
                                              .no_proxy = options->no_proxy == NULL ? "" : options->no_proxy,
                                              .streams = &e->streams,
                                              .single_uses = &e->single_uses,
+                                             .system_cas_until_ns = &e->system_cas_until_ns,
                                              .networks = options->networks,
                                              .defer = host->ops->get_extension(host, CHRONOS_DEFER),
                                              .claims = host->ops->get_extension(host, CHRONOS_CLAIM)};

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "../curl_multi.h"
@@ -16,10 +17,12 @@
 
 enum {
     STATUS_BAD_REQUEST = 400,
-    SHARED_REPEATS = 2,   /* later repeats open a connection, whose first request a working server accepts */
-    KEEPALIVE_S = 60,     /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
-    DRAIN_BYTES = 8 << 20 /* read beyond the output limit, so that the connection can be reused */
+    LARGE_CA_FILE_BYTES = 8192, /* a smaller file is quick to read, and must not displace a large one from the cache */
+    SHARED_REPEATS = 2,         /* later repeats open a connection, whose first request a working server accepts */
+    KEEPALIVE_S = 60,           /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
+    DRAIN_BYTES = 8 << 20       /* read beyond the output limit, so that the connection can be reused */
 };
+#define NS_PER_S INT64_C(1000000000)
 #define RETRY_AFTER_MAX_MS (INT64_C(24) * 3600 * 1000)
 
 /* ---- Life ---- */
@@ -437,7 +440,27 @@ static bool set_system_cas(struct transfer *t)
     }
 #endif
     curl_keep_authorities_briefly(t->easy);
+    if (is_https(t->origin)) {
+        *t->settings->system_cas_until_ns = t->begun_ns + AUTHORITIES_KEPT_S * NS_PER_S;
+    }
     return ok;
+}
+
+/* Returns true if libcurl may cache the job's ca_file, and use the cache. The cache has room for one file, which the
+ * system's CAs get first. It knows a file only by its path, so the file must be older than each entry can be. */
+static bool may_cache_ca_file(const struct transfer *t)
+{
+    struct stat file;
+    if (t->begun_ns < *t->settings->system_cas_until_ns) {
+        return false;
+    }
+    if (stat(t->job.ca_file, &file) != 0) {
+        return false;
+    }
+
+    const struct chronos_host *host = t->settings->host;
+    const int64_t age_s = host->ops->now(host, CHRONOS_CLOCK_WALL) / NS_PER_S - file.st_ctime;
+    return file.st_size >= LARGE_CA_FILE_BYTES && age_s > AUTHORITIES_KEPT_S + 1;
 }
 
 static bool set_tls(struct transfer *t, bool own_origin)
@@ -457,8 +480,11 @@ static bool set_tls(struct transfer *t, bool own_origin)
         SET(CURLOPT_CAINFO, t->job.ca_file);
         SET(CURLOPT_CAPATH, NULL);
 #if LIBCURL_VERSION_NUM >= 0x075700
-        SET(CURLOPT_CA_CACHE_TIMEOUT, 0L); /* the next run sees a changed file */
+        SET(CURLOPT_CA_CACHE_TIMEOUT, 0L);
 #endif
+        if (may_cache_ca_file(t)) {
+            curl_keep_authorities_briefly(t->easy);
+        }
     }
     if (t->job.client_cert != NULL && own_origin) {
         SET(CURLOPT_SSLCERT, t->job.client_cert);

@@ -36,6 +36,7 @@ struct transfer_settings {
     struct line *streams;      /* see stream.h */
     int watch_fd;              /* see stale_connection.h */
     struct single_uses *single_uses;
+    int64_t *system_cas_until_ns; /* monotonic: libcurl's cache may have the system's CAs until then */
     struct networks networks;
     const struct chronos_defer *defer;       /* NULL: the host does not have it */
     const struct chronos_claim_host *claims; /* likewise */

@@ -1,6 +1,6 @@
 """Compares midnight on one node, a burst of commands on three, a step of a chain, requests, and `chronosctl status`, with another build.
 
-    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [burst] [chain] [https] [read] [connect] [create] [status] [--rounds 5] [--jobs 100000] [--steps 100]
+    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [burst] [chain] [https] [https_bundle] [read] [connect] [create] [status] [--rounds 5] [--jobs 100000] [--steps 100]
 
 Prints one line of JSON for each figure. README.md explains the figures."""
 import argparse
@@ -27,6 +27,7 @@ WRK_S = 3
 READ_JOBS = 1000
 HTTPS_BURST = 5000  # below the limit from which connections are reused
 HTTPS_DEADLINE_S = 300
+CA_FILE_AGE_S = 5  # the node caches no file that has just changed
 BURST_COMMANDS, BURST_DEADLINE_S = 1000, 120
 FAILING_SHARE, FAILURES_DEADLINE_S, STATUS_CALLS = 50, 300, 21  # one of so many jobs fails
 
@@ -71,14 +72,22 @@ def chain(options: argparse.Namespace, program: Path) -> Figures:
     return {"ms": step_ms, "loop_ms": loop_ms, "sync_ms": sync_ms, "of_loop": step_ms / loop_ms, "syncs": (step_ms - loop_ms) / sync_ms}
 
 
-def https(options: argparse.Namespace, program: Path) -> Figures:
+def https(options: argparse.Namespace, program: Path, more_cas: str = "") -> Figures:
     secure = Secure(options.work)
+    ca_file = options.work / "ca.pem"
+    ca_file.write_text(more_cas + secure.certificate.read_text())
+    time.sleep(CA_FILE_AGE_S)
     with Nginx(options.work, secure) as nginx, Chronos(options.work, options.backend, program=program) as node:
         begin = time.monotonic()
-        fill_up(node, "hook", WEBHOOKS_OF_JOB, webhook={"url": f"https://127.0.0.1:{nginx.ports[1]}/hook", "tls": {"ca_file": str(secure.certificate)}})
+        fill_up(node, "hook", WEBHOOKS_OF_JOB, webhook={"url": f"https://127.0.0.1:{nginx.ports[1]}/hook", "tls": {"ca_file": str(ca_file)}})
         while (count := node.metrics().get(SUCCEEDED, 0)) < HTTPS_BURST and time.monotonic() < begin + HTTPS_DEADLINE_S:
             time.sleep(0.05)
         return {"ms": 1000 * (time.monotonic() - begin) / count}
+
+
+def https_bundle(options: argparse.Namespace, program: Path) -> Figures:
+    """As `https`, with the system's CAs in the ca_file."""
+    return https(options, program, Path("/etc/ssl/certs/ca-certificates.crt").read_text())
 
 
 def requests(node: Chronos, script: str, *arguments: str) -> Figures:
@@ -138,7 +147,8 @@ def status(options: argparse.Namespace, program: Path) -> Figures:
 
 
 FIGURES: dict[str, Callable[[argparse.Namespace, Path], Figures]] = {
-    "midnight": midnight, "burst": burst, "chain": chain, "https": https, "read": read, "connect": connect, "create": create_job, "status": status}
+    "midnight": midnight, "burst": burst, "chain": chain, "https": https, "https_bundle": https_bundle,
+    "read": read, "connect": connect, "create": create_job, "status": status}
 
 
 def compare(options: argparse.Namespace, name: str) -> dict[str, object]:

@@ -156,6 +156,7 @@ static void test_tls_connections_are_shared_by_equal_settings_alone(void **state
     assert_int_equal(http_server_requests(w->world.other), 2);
 }
 
+/* The copy has the content many times, so that it is large enough for the cache. */
 static void copy_file(const char *from, const char *to)
 {
     char data[8192];
@@ -163,7 +164,9 @@ static void copy_file(const char *from, const char *to)
 
     assert_true(in != NULL && out != NULL);
     size_t size = fread(data, 1, sizeof(data), in);
-    assert_int_equal(fwrite(data, 1, size, out), size);
+    for (size_t written = 0; written < 2 * sizeof(data); written += size) {
+        assert_int_equal(fwrite(data, 1, size, out), size);
+    }
     assert_int_equal(fclose(in) | fclose(out), 0);
 }
 
