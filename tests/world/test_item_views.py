@@ -72,7 +72,7 @@ class Items(RetryCase):
                            ("cannot have a schedule", step("new", "other", **LITERAL, schedule="@daily")),
                            ("depends_match: any", step("new", "other", "customers", **LITERAL, depends_match="any")),
                            ("in placement", step("new", "other", **LITERAL, placement="all")),
-                           ("so it cannot have a schedule", step("new", "load", schedule="@daily")),
+                           ("so it cannot have a schedule", step("new", "load", schedule="@daily", start_when="either")),
                            ("its parent other does not", step("new", "other", "load")),
                            ("its parent customers does not", step("new", "customers", "load")),
                            ("lacks the parameter", step("new", "load", gather=True, env={"C": "${param:customer}"})),
