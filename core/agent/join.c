@@ -18,6 +18,7 @@
 #include "agent/takeover/command.h"
 #include "agent/text.h"
 #include "agent/user.h"
+#include "lib/base/jobs/file_pattern.h"
 #include "lib/base/json_get.h"
 
 #define LOCAL_SOCKET "/run/chronos/agents.sock"
@@ -54,7 +55,7 @@ static enum status allow_executor(struct join *join, const char *name, struct er
     cJSON *plugins = cJSON_Parse(join->settings.plugins);
     bool is_listed = cJSON_HasObjectItem(plugins, name) || allowed_has(&join->settings.executors, name);
     cJSON_Delete(plugins);
-    if (!is_listed && access(path, F_OK) != 0)
+    if (!is_listed && strcmp(name, FILES_EXECUTOR) != 0 && access(path, F_OK) != 0)
         return error_set(err, STATUS_INVALID, "this host has no executor %s: %s is missing", name, path);
     return allowed_add(&join->settings.executors, name, err);
 }

@@ -11,6 +11,8 @@
 #define OPPOSITE_OF_ENABLED                                                                                            \
     "enabled", "write \"enabled\" with the opposite value: \"enabled\": false stops the schedule"
 
+#define ON_FILE                                                                                                        \
+    "each", "list the directory with \"files\", and give a step \"each\" and \"only_new\"; see docs/guides/new-files.md"
 #define FOR_EACH                                                                                                       \
     "each", "to run once for each item of an earlier job's output, write \"params\": [\"customer\"] and "              \
             "\"each\": \"${output:JOB.NAME}\"; \"each\" also takes a list"
@@ -47,6 +49,8 @@ static const struct {
     {"smtp", "executor", MAIL_JOB},
     {"mail", MAIL_OR_ALERT},
     {"email", MAIL_OR_ALERT},
+    {"watch", ON_FILE},
+    {"on_file", ON_FILE},
     {"for_each", FOR_EACH},
     {"foreach", FOR_EACH},
     {"with_items", FOR_EACH},

@@ -19,6 +19,7 @@
 #include "model/command_text.h"
 #include "model/config_warnings.h"
 #include "model/counting.h"
+#include "model/each/only_new.h"
 #include "model/each/sets.h"
 #include "model/effects/conditions.h"
 #include "model/effects/unused.h"
@@ -840,6 +841,9 @@ static void parse(struct parsing *p)
     if (counts_from_end)
         schedule_check_after(&p->fields, &p->job->spec);
     p->no_memory |= !steps_read(&p->fields, p->input, p->defaults, p->job);
+    only_new_read(&p->fields, &target);
+    p->no_memory |= !files_job_complete(&p->fields, p->input, p->config, p->job);
+    fields_index(&p->fields); /* It may have gained "outputs". */
     p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->job, &target);
     hook_read(&p->fields, p->job, &target);
     expect_read(&p->fields, &target);

@@ -314,6 +314,10 @@ const struct job_field job_fields[] = {
      .label = "Sets of values",
      .help = "[Sets of values](../guides/parameters.md#sets-of-values) for the parameters: at most 1,000. At each due time, the job runs once for "
              "each set. On a step, it can also be `${output:JOB.NAME}`, and the steps after it run for each item too."},
+    {.name = "only_new", TRUE_OR_GROUP("{\"settle\": \"1m\"}"), .level = 10,
+     FLAG(PIPELINE, "only-new", NULL, "run only for the items that are new in the list of --each; =false turns it off"),
+     .label = "Only new items",
+     .help = "The step starts each item of its list [once](../guides/new-files.md), however many lists have it."},
     {.name = "gather", BOOLEAN, .level = 9, AT(rules.gathers), .standard = "false",
      FLAG(PIPELINE, "gather", NULL, "run once, after all items of the steps before this one; =false turns it off"),
      .label = "Gather all items",
@@ -425,6 +429,11 @@ const struct job_field job_fields[] = {
      FLAG(WHERE, "ping", "GRACE", "the job runs elsewhere and reports by HTTP, at most this late"),
      .label = "Grace period",
      .help = "How late a ping may be. After that, the run fails with the reason `no_ping`."},
+
+    {.parent = "/only_new", .name = "settle", DURATION(0, 30 * DAYS), AT(rules.settle_ms), .standard = "0s",
+     FLAG(PIPELINE, "settle", "DURATION", "start a new item only after it was listed unchanged for so long"),
+     .label = "Wait until unchanged for",
+     .help = "An item starts when it has been listed unchanged for this time."},
 
     {.parent = "/approval", .name = "role", CHOICE(WORDS("operator", "editor", "administrator")), .standard = "operator",
      FLAG(PIPELINE, "approval-role", "ROLE", "weakest role that may approve: operator (default), editor or administrator"),

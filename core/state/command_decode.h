@@ -46,7 +46,7 @@ struct restore take_restore(struct reader *r);
 /* Everything after the header: with command_is_idempotent the key first, then the body, then the fields of format 2. */
 struct reader command_body(struct bytes command);
 /* Fields of one type of command, COMMAND_FIELD_OWN and later ones. */
-enum { COMMAND_OWN_MAX = 18 };
+enum { COMMAND_OWN_MAX = 19 };
 struct command_own {
     struct bytes values[COMMAND_OWN_MAX]; /* by tag - COMMAND_FIELD_OWN; data NULL: not given */
 };

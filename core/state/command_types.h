@@ -18,7 +18,7 @@
     X(JOB_DELETE,       3, apply_job_delete,      1,  1, ANY_NODE, JOBS) \
     X(JOB_ENABLE,       4, apply_job_enable,      1,  0, ANY_NODE, JOBS) \
     X(DECIDE,           5, apply_decide,          1,  0, ANY_NODE, RUN_STARTS) \
-    X(TRIGGER,          6, apply_trigger,         1, 18, ANY_NODE, RUN_STARTS) \
+    X(TRIGGER,          6, apply_trigger,         1, 19, ANY_NODE, RUN_STARTS) \
     X(ASSIGN,           7, apply_assign,          1,  0, ANY_NODE, RUN_STARTS) \
     X(REPORT,           8, apply_report,          1,  0, ANY_NODE, RUN_REPORTS) \
     X(CANCEL,           9, apply_cancel,          1,  0, ANY_NODE, RUN_REPORTS) \

@@ -64,6 +64,8 @@
     X(fan_outs_table) X(items_table) X(sums_table) X(deleted_items_table) \
     /* sets/long_values.c */ \
     X(long_values_table) X(long_pieces_table) X(idle_values_table) \
+    /* new_items/rows.c */ \
+    X(memory_heads_table) X(memories_table) X(open_items_table) \
     /* problems/tally.c */ \
     X(problem_tallies_table) X(problem_ids_table) \
     /* retention/rows.c */ \

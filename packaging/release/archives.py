@@ -80,6 +80,7 @@ def agent_files(build: Path) -> Files:
         **{f"libexec/chronos/{name}": template(f"packaging/systemd/{name}", 0o755) for name in ("end-runs", "prepare-runs-cgroup")},
         "lib/chronos/chronos-agent": File(link="libexec/chronos/chronos-agent"),
         "lib/chronos/chronos-plugin-host": program(build / "lib/chronos/chronos-plugin-host"),
+        "lib/chronos/plugins/chronos-list-files": program(plugins / "chronos-list-files"),
         "lib/chronos/plugins/chronos-shell-guardian": File(link="libexec/chronos/chronos-shell-guardian"),
         **{f"lib/chronos/plugins/{path.name}": program(path) for path in plugins.glob("*.so") if path.stem in AGENT_PLUGINS},
         **{f"{SETUP}/systemd/{name}": template(f"packaging/systemd/{name}.in") for name in ("chronos-agent.service", "chronos-agent-runs.service")},

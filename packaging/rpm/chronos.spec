@@ -283,6 +283,7 @@ fi
 /usr/lib/chronos/plugins/executor_smtp.so
 /usr/lib/chronos/plugins/storage_*.so
 /usr/lib/chronos/plugins/chronos-shell-guardian
+/usr/lib/chronos/plugins/chronos-list-files
 %{_mandir}/man7/chronos-plugins.7*
 %{_mandir}/man8/chronos.8*
 

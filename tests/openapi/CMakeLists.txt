@@ -1,6 +1,6 @@
 # For tests/integration: the description of the API, and executors that do nothing.
 add_executable(chronos-openapi print.c ${PROJECT_SOURCE_DIR}/core/ctl/validate/executors.c)
-target_link_libraries(chronos-openapi PRIVATE chronos_flags chronos_api chronos_offline)
+target_link_libraries(chronos-openapi PRIVATE chronos_flags chronos_api chronos_offline chronos_program)
 set_target_properties(chronos-openapi PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 if(NOT CHRONOS_SANITIZE)
   chronos_test(openapi.reference_docs tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/reference.py $<TARGET_FILE:chronos-openapi>)

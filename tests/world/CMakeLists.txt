@@ -47,9 +47,10 @@ file(MAKE_DIRECTORY ${world}/commands)
 file(CREATE_LINK sleep ${world}/commands/flock SYMBOLIC)
 
 add_custom_target(world ALL COMMENT "Copying the plugins of the world"
-  COMMAND cp -au $<TARGET_FILE:storage_lmdb> $<TARGET_FILE:storage_sqlite> $<TARGET_FILE:executor_http> $<TARGET_FILE:executor_smtp> ${plugins})
+  COMMAND cp -au $<TARGET_FILE:storage_lmdb> $<TARGET_FILE:storage_sqlite> $<TARGET_FILE:executor_http> $<TARGET_FILE:executor_smtp>
+          $<TARGET_FILE:chronos-list-files> ${plugins})
 add_dependencies(world chronos-world world_shell world_wait storage_lmdb storage_sqlite executor_http executor_smtp chronos-openapi
-  chronosctl-stepped)
+  chronosctl-stepped chronos-list-files)
 
 function(chronos_world_test name file declaration)
   chronos_read_skips(${file} lmdb skips)

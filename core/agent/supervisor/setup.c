@@ -24,6 +24,7 @@
 #include "lib/base/secret_reference.h"
 #include "lib/plugin/absence.h"
 #include "lib/program/description.h"
+#include "lib/program/files.h"
 #include "lib/shell/command_uses.h"
 
 enum { ADVICE_SIZE = 128 };
@@ -287,12 +288,34 @@ static enum status prepare_shell(const struct supervisor_host *host, const struc
     return load(host, &(struct supervisor_executor){.name = "shell"}, shell, err);
 }
 
+static enum status load_program(const struct supervisor_host *host, const struct supervisor_executor *executor,
+                                struct program **ret, struct error *err)
+{
+    const enum status status = program_load(host->plugin_directory, executor->file, executor->sha256, ret, err);
+    return advise_on_pin(host, executor, status, err);
+}
+
+/* Whether the name stands for the executor `files` of Chronos, and the host allows that. `listed` may be NULL. */
+static bool is_own_files(const struct supervisor_host *host, const char *name, const struct supervisor_executor *listed)
+{
+    if (strcmp(name, FILES_EXECUTOR) != 0)
+        return false;
+    if (listed == NULL)
+        return find_executor(host, "shell") != NULL;
+
+    char path[FILE_PATH_SIZE];
+    (void)snprintf(path, sizeof path, "%s/" FILES_PLUGIN ".so", host->plugin_directory); /* cut: no such file */
+    return listed->file == NULL && access(path, F_OK) != 0;
+}
+
 static enum status prepare_program(const struct supervisor_host *host, const struct supervisor_executor *executor,
                                    const struct run_assignment *assignment, struct setup *setup, struct error *err)
 {
     struct program *program = NULL;
-    const enum status loading = program_load(host->plugin_directory, executor->file, executor->sha256, &program, err);
-    TRY(advise_on_pin(host, executor, loading, err));
+    if (executor->file == NULL)
+        TRY(files_program_new(host->plugin_directory, &program, err));
+    else
+        TRY(load_program(host, executor, &program, err));
     setup->program = program;
     if (strcmp(program->id, executor->name) != 0)
         return error_set(err, STATUS_INVALID, "%.200s has the id \"%s\", but %.200s names it \"%s\"; use one name",
@@ -314,7 +337,11 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
                        struct error *err)
 {
     static char *no_variables[1];
+    static const struct supervisor_executor files = {.name = FILES_EXECUTOR};
     const struct supervisor_executor *executor = find_executor(host, assignment->executor);
+    const bool is_files = is_own_files(host, assignment->executor, executor);
+    if (is_files)
+        executor = &files;
     const bool is_unit =
         strcmp(assignment->executor, UNIT_EXECUTOR) == 0 && (executor == NULL || executor->file == NULL);
     if (executor == NULL && !is_unit)
@@ -330,7 +357,7 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
         return err->code;
     if (is_unit)
         return prepare_unit(host, ret, err);
-    if (executor->file != NULL && program_is_description(executor->file))
+    if (is_files || (executor->file != NULL && program_is_description(executor->file)))
         return prepare_program(host, executor, assignment, ret, err);
     if (strcmp(executor->name, "shell") != 0 || executor->file != NULL)
         return prepare_other(host, executor, assignment->team_user, ret, err);

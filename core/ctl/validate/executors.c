@@ -8,6 +8,7 @@
 #include "exec/attempt/unit.h"
 #include "lib/base/json_get.h"
 #include "lib/options/schema.h"
+#include "lib/program/files.h"
 #include "model/document.h"
 #include "model/fields.h"
 
@@ -50,6 +51,11 @@ enum status bundled_registry_new(struct plugin_registry **ret, struct error *err
     enum status status = plugin_registry_new(&registry, err);
     for (const struct chronos_component *from = offline_executors; status == STATUS_OK && from->id != NULL; from++)
         status = add_executor(registry, from, err);
+    struct program *files = NULL;
+    if (status == STATUS_OK)
+        status = files_program_new("/", &files, err);
+    if (status == STATUS_OK)
+        status = add_component(registry, &files->component, err);
     if (status == STATUS_OK)
         status = unit_component_new(&unit, err);
     if (status == STATUS_OK)

@@ -690,10 +690,11 @@ static enum status take_outputs(struct attempts *attempts, uint64_t token, const
     if (attempt != NULL) {
         const struct run_values all = run_values_of(buffer_bytes(&attempt->values));
         warning = run_values_warn_of_inputs(&all);
-        run_values_encode(
-            &(struct run_values){
-                .declared = all.declared, .lists = all.lists, .takes_long_lists = all.takes_long_lists},
-            &copy);
+        run_values_encode(&(struct run_values){.declared = all.declared,
+                                               .lists = all.lists,
+                                               .takes_long_lists = all.takes_long_lists,
+                                               .repeats_lists = all.repeats_lists},
+                          &copy);
     }
     unlock(attempts);
 

@@ -139,6 +139,7 @@ struct attempt {
     /* The dispatcher sets them before start(); the verdict reads them after the completion. */
     bool is_of_shell;
     bool is_of_program;         /* the command is an executor that is a program */
+    bool warns_with_output;     /* as the next one */
     bool reports_last_line;     /* see struct program */
     bool observes_guards;       /* the script has got notices (guard_notice.h) */
     bool has_strict_notices;    /* likewise, from strict_run.h */

@@ -47,7 +47,9 @@ void command_notes_take(struct attempt *attempt, const struct chronos_run *run)
         chooses_directory |= strcmp(param->name, "cwd") == 0;
         if (strcmp(param->name, PARAM_PROGRAM) == 0) {
             attempt->is_of_program = true;
-            attempt->reports_last_line = strcmp(param->value.data, PROGRAM_LAST_LINE) == 0;
+            attempt->warns_with_output = strcmp(param->value.data, PROGRAM_WARNS) == 0;
+            attempt->reports_last_line =
+                attempt->warns_with_output || strcmp(param->value.data, PROGRAM_LAST_LINE) == 0;
         }
         if (strcmp(param->name, "command") != 0)
             continue;

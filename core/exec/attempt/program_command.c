@@ -69,6 +69,13 @@ static void add_limits(struct program_command *command, const struct chronos_run
             add(command, run->params[i].name, NULL, run->params[i].value.data);
 }
 
+static const char *mark_of(const struct program *program)
+{
+    if (program->warns_with_output)
+        return PROGRAM_WARNS;
+    return program->reports_last_line ? PROGRAM_LAST_LINE : "";
+}
+
 int32_t program_command_give(struct program_command *command, struct offered_program *offered,
                              const struct attempt *attempt, struct chronos_run *run, struct chronos_error *err)
 {
@@ -97,7 +104,7 @@ int32_t program_command_give(struct program_command *command, struct offered_pro
     add(command, "stdin", NULL, command->input.data);
     add(command, "cwd", NULL, program->directory);
     add(command, "env", "PYTHONUNBUFFERED", "1"); /* a job cannot set it, and a signal would discard the output */
-    add(command, PARAM_PROGRAM, NULL, program->reports_last_line ? PROGRAM_LAST_LINE : "");
+    add(command, PARAM_PROGRAM, NULL, mark_of(program));
     add_user(command, attempt, run);
     add_limits(command, run);
 

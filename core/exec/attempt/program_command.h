@@ -10,7 +10,8 @@ enum { PROGRAM_PARAMS_MAX = 13 };
 
 /* Marks the run of a program, because a supervisor has no description. The shell executor ignores it. */
 #define PARAM_PROGRAM "$program"
-#define PROGRAM_LAST_LINE "last_line" /* its value for `error: last_line`; otherwise it is empty */
+#define PROGRAM_LAST_LINE "last_line"   /* its value for `error: last_line`; otherwise it is empty */
+#define PROGRAM_WARNS "last_line_warns" /* the same with `warns_with_output` */
 
 /* A program that a dispatcher offers. */
 struct offered_program {

@@ -74,6 +74,7 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
         put_words(out, values->accepted_warnings);
         put_words(out, values->lists);
         put_u8(out, values->takes_long_lists);
+        put_u8(out, values->repeats_lists);
     }
 }
 
@@ -105,6 +106,7 @@ static bool decode(struct bytes encoded, struct run_values *ret)
     ret->accepted_warnings = take_words(&r);
     ret->lists = take_words(&r);
     ret->takes_long_lists = !reader_done(&r) && take_u8(&r) != 0;
+    ret->repeats_lists = !reader_done(&r) && take_u8(&r) != 0;
     return !r.failed;
 }
 
@@ -225,6 +227,8 @@ static bool is_near(size_t amount, size_t limit)
     return amount * 5 >= limit * 4;
 }
 
+enum { REPEATED_INLINE_MAX = 256 }; /* bytes; a stub would save little */
+
 struct taking {
     const struct run_values *values;
     struct masker *masker;
@@ -327,10 +331,11 @@ enum status run_values_take_outputs(const struct run_values *values, const struc
                                     struct masker *masker, struct taken_outputs *ret, struct error *err)
 {
     *ret = (struct taken_outputs){.outputs = {.limit = RUN_VALUES_MAX}, .long_values = {.limit = RUN_VALUES_MAX}};
+    const size_t inline_max = values->repeats_lists ? REPEATED_INLINE_MAX : RUN_OUTPUTS_BYTES_MAX;
     struct taking t = {.values = values,
                        .masker = masker,
                        .taken = ret,
-                       .stores_lists = sum_outputs(values->declared, result) > RUN_OUTPUTS_BYTES_MAX};
+                       .stores_lists = sum_outputs(values->declared, result) > inline_max};
 
     enum status status = STATUS_OK;
     for (struct value wanted = {.name = NULL}; values_next(values->declared, &wanted);) {

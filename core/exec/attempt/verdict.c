@@ -362,6 +362,17 @@ static void warn_of_script(struct attempt *attempt)
     attempt->report.warning.lines_hash = script_hash_complaints(attempt->capture);
 }
 
+/* A warning about a limit comes first, and the output still has the line. */
+static void warn_of_program(struct attempt *attempt)
+{
+    const bool is_plain_success = attempt->report.outcome == RUN_SUCCESS && attempt->cause[0] == '\0';
+    if (!attempt->warns_with_output || !is_plain_success || !has_output(attempt))
+        return;
+
+    output_end_write(attempt->capture, 1, attempt->message);
+    memcpy(attempt->cause, CHRONOS_CAUSE_WARNING, sizeof CHRONOS_CAUSE_WARNING);
+}
+
 static uint32_t hash_output(struct capture *capture, uint32_t seed)
 {
     enum { PIECE_SIZE = 64 * 1024 };
@@ -443,6 +454,7 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
     check_expectations(attempt);
     warn_of_pipe(attempt);
     warn_of_script(attempt);
+    warn_of_program(attempt);
     identify_warning(attempt);
     verdict_find_error_lines(attempt, attempt->capture);
     if (attempt->report.outcome == RUN_FAILED && attempt->capture != NULL && runs_process(attempt))

@@ -34,6 +34,7 @@ struct program {
     char check_argument[PROGRAM_WORD_SIZE]; /* "": the program does not check its target */
     enum program_kind kind;
     bool reports_last_line; /* `error: last_line` */
+    bool warns_with_output; /* only `files`: the last line of a success is its warning */
     /* On a node that offers no shell executor to jobs: the one that starts this program. Borrowed; otherwise NULL. */
     const struct plugin_component *hidden_shell;
 };

@@ -453,7 +453,7 @@ static enum status describe_list(struct state_view *view, const struct scope *sc
     struct job_row source;
     const char *output = NULL;
     const enum status status = fan_out_find_source(view, spec, &source, &output, err);
-    buffer_append_string(out, "runs once for each item of ");
+    buffer_appendf(out, "runs once for each %sitem of ", spec->rules.only_new ? "new " : "");
     if (status == STATUS_OK)
         buffer_appendf(out, "%s.%s", name_of(view, scope, source.serial).text, output);
     else

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "exec/attempt/unit.h"
+#include "lib/base/jobs/file_pattern.h"
 #include "lib/base/json_get.h"
 #include "model/fields.h"
 #include "state/homes/failover.h"
@@ -138,6 +139,7 @@ void unused_warn_of_calls(const struct scheduler_settings *settings, const struc
     const struct job_rules *rules = &spec->rules;
     const bool is_limited = spec->max_concurrent != JOB_CONCURRENT_MAX;
     const bool waits_for_hosts = job_runs_on_hosts(rules) && rules->wait_for_absent_ms != ROLLOUT_WAIT_FOR_ABSENT_MS;
+    const bool sets_failover = rules->failover_after.is_set && strcmp(spec->executor, FILES_EXECUTOR) != 0;
     if (spec->concurrency == CONCURRENCY_REPLACE || spec->concurrency == CONCURRENCY_QUEUE ||
         (spec->concurrency == CONCURRENCY_QUEUE_ALL && !is_limited))
         warnings_add(warnings, "no_effect", "/concurrency", "does not apply to calls; max_concurrent limits them");
@@ -148,7 +150,7 @@ void unused_warn_of_calls(const struct scheduler_settings *settings, const struc
                      {"/exclude", rules->exclude.size > 0}, {"/only", rules->only.size > 0},
                      {"/depends_on", rules->depends_count > 0}, {"/depends_match", rules->depends_any != 0},
                      {"/every_run_counts", rules->every_run_counts != 0}, {"/each", rules->set_count > 0},
-                     {"/failover_after", rules->failover_after.is_set != 0}),
+                     {"/failover_after", sets_failover}),
             "does not apply to calls", warnings);
     if (spec_counts_from_end(spec))
         warnings_add(warnings, "calls_delay_schedule", "/schedule",

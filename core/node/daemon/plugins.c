@@ -18,6 +18,7 @@
 #include "lib/plugin/absence.h"
 #include "lib/plugin/instance.h"
 #include "lib/program/description.h"
+#include "lib/program/files.h"
 #include "lib/sandbox/sandbox.h"
 #include "lib/shell/command_uses.h"
 #include "node/config/backends.h"
@@ -358,6 +359,8 @@ static enum status no_such_plugin(const struct loading *loading, int32_t kind, c
         return err->code;
     if (kind == CHRONOS_KIND_EXECUTOR && strcmp(id, UNIT_EXECUTOR) == 0)
         return error_set(err, STATUS_NOT_FOUND, "needs no entry, because only agents run it; remove this one");
+    if (kind == CHRONOS_KIND_EXECUTOR && strcmp(id, FILES_EXECUTOR) == 0)
+        return error_set(err, STATUS_NOT_FOUND, "needs no entry, because it comes with shell; remove this one");
     if (kind == CHRONOS_KIND_EXECUTOR && plugin_has_package(id))
         return error_set(err, STATUS_NOT_FOUND, "%s/%s is missing; install the package chronos-executor-%s",
                          loading->config->plugins.directory, file, id);
@@ -480,6 +483,33 @@ static void report_missing_executor(struct loading *loading, const char *id, con
     report_broken(loading, file, key, err);
 }
 
+/* Adds `files` to a node that runs commands, unless a third-party executor has that id. */
+static void add_files_executor(struct loading *loading)
+{
+    struct plugins *plugins = &loading->plugins;
+    const bool runs_commands = json_get(loading->config->executors.options, "shell") != NULL;
+    const bool is_taken = json_get(loading->config->executors.options, FILES_EXECUTOR) != NULL ||
+                          plugin_find(plugins->registry, CHRONOS_KIND_EXECUTOR, FILES_EXECUTOR) != NULL;
+    if (!runs_commands || is_taken || plugins->executor_count == EXECUTORS_MAX)
+        return;
+
+    struct program *program = NULL;
+    struct error err;
+    enum status status = files_program_new(loading->config->plugins.directory, &program, &err);
+    if (status == STATUS_OK && plugin_find_shorthand(plugins->registry, FILES_EXECUTOR) != NULL)
+        program->component.shorthand = NULL; /* a plugin had it first */
+    if (status == STATUS_OK)
+        status = plugin_registry_add(plugins->registry, &program->component, &err);
+    if (status != STATUS_OK) {
+        program_free(program);
+        report_key(loading, "executors", &err);
+        return;
+    }
+
+    plugins->executors[plugins->executor_count] = &program->component;
+    plugins->executor_options[plugins->executor_count++] = NULL;
+}
+
 static void load_executor(struct loading *loading, cJSON *options)
 {
     char key[KEY_SIZE];
@@ -593,9 +623,10 @@ static enum status load_all(const struct config *config, bool is_strict, config_
         loading.plugins.backend = load_backend(&loading, config->storage.backend);
         cJSON_ArrayForEach(member, config->executors.options)
             load_executor(&loading, member);
+        remember_files(&loading);
+        add_files_executor(&loading);
         sort_executors(&loading.plugins);
         add_unit_component(&loading);
-        remember_files(&loading);
     }
     if (loading.refused) {
         plugins_unload(&loading.plugins);

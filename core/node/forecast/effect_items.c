@@ -38,11 +38,26 @@ static void tell_places(struct forecast_comparison *c, const struct forecast_job
                             subject);
 }
 
+static void tell_memory(struct forecast_comparison *c, struct forecast_pair job)
+{
+    const struct forecast_job *after = job.after;
+    const bool had_memory = job.before->exists && job.before->remembers != 0;
+    if (had_memory && after->exists && after->remembers != job.before->remembers)
+        forecast_effect_add(c->edits, after->cause, "items", EFFECT_WARNS,
+                            "It forgets which items it has started, so those that are still listed start again.");
+    else if (!had_memory && after->remembers != 0)
+        forecast_effect_add(c->edits, after->cause, "items", 0,
+                            "It starts each item once, and all items of its first list are new.");
+}
+
 void forecast_tell_items(struct forecast_comparison *c, struct forecast_pair job)
 {
     const struct forecast_job *after = job.after, *gathered = find_gathered(after);
     struct forecast_edit *edit = after->cause;
-    if (edit == NULL || !after->is_visible || keeps_role(job))
+    if (edit == NULL || !after->is_visible)
+        return;
+    tell_memory(c, job);
+    if (keeps_role(job))
         return;
 
     const bool has_new_list = member_of(job.before->fan_out) != member_of(after->fan_out);

@@ -61,7 +61,8 @@ static bool have_same_rules(const struct job_spec *a, const struct job_spec *b)
            a->timeout_ms == b->timeout_ms && x->max_runs == y->max_runs && x->jitter_ms == y->jitter_ms &&
            x->deadline == y->deadline && x->set_count == y->set_count && x->depends_any == y->depends_any &&
            x->every_run_counts == y->every_run_counts && x->fans_out == y->fans_out && x->gathers == y->gathers &&
-           texts_equal(x->list, y->list) && texts_equal(x->locks, y->locks);
+           texts_equal(x->list, y->list) && x->only_new == y->only_new && texts_equal(x->list_output, y->list_output) &&
+           texts_equal(x->locks, y->locks);
 }
 
 /* The same for the same parents and conditions in any order. */

@@ -201,7 +201,7 @@ struct forecast_job {
     bool is_visible, is_shown; /* it is in the scope; it also passes the filters */
     bool needs_approval, counts_each_run, ignores_hours, keeps_held_runs, is_any_join, has_one_round;
     bool covers_rounds;          /* `has_one_round` comes from `concurrency` (state/rounds/holds.h) */
-    bool has_approval_below;     /* the job or one of its steps needs approval */
+    bool may_stay_open;          /* the job or one of its steps needs approval, or has `only_new` */
     struct forecast_edit *cause; /* its own edit, or that of its calendar or of a job above it; NULL: none */
     bool uses_cause;             /* that is one of its own calendars */
 
@@ -222,7 +222,8 @@ struct forecast_job {
     uint32_t places;
     uint32_t sets, sets_at_once; /* at least 1 */
     bool fans_out, gathers;
-    uint32_t items; /* with fans_out: the length of its last list; 1 if it has had none */
+    uint64_t remembers; /* with `only_new`: a hash of the output that has its list; otherwise 0 */
+    uint32_t items;     /* with fans_out: the length of its last list; 1 if it has had none */
     uint32_t lock_count;
     struct forecast_lock *locks[JOB_LOCKS_MAX];
 

@@ -179,6 +179,13 @@ static enum status take_items(struct forecast_group *g, struct forecast_job *job
     if (!job->fans_out)
         return STATUS_OK;
 
+    /* Nobody knows how many items will be new. */
+    if (spec->rules.only_new) {
+        job->remembers = hash64(0, spec->rules.list_output.data, spec->rules.list_output.size) | 1;
+        job->items = 1;
+        return STATUS_OK;
+    }
+
     int64_t count = -1;
     struct job_spec stored = *spec;
     stored.serial = job->member->serial;
@@ -408,12 +415,12 @@ static void inherit(struct forecast_job *job)
 /* Finds whether `concurrency` covers the job's rounds, as state_choose_hold does. It ignores the teams of the steps. */
 static enum status take_cover(struct forecast_group *g, struct forecast_job *job)
 {
-    job->has_approval_below = job->needs_approval;
+    job->may_stay_open = job->needs_approval || job->remembers != 0;
     for (const struct forecast_link *link = job->children; link != NULL; link = link->next_child)
-        job->has_approval_below |= link->child->has_approval_below;
+        job->may_stay_open |= link->child->may_stay_open;
 
     const bool is_first = job->exists && job->parent_count == 0 && job->children != NULL;
-    if (!is_first || job->has_approval_below)
+    if (!is_first || job->may_stay_open)
         return STATUS_OK;
 
     const struct forecast_edit *edit = g->side == AFTER ? job->member->edit : NULL;

@@ -282,6 +282,7 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     drop_default_concurrency(base, patch);
     keep_rules(base, patch, "approval");
     keep_rules(base, patch, "hook");
+    keep_rules(base, patch, "only_new");
     hook_drop_implied(base, patch);
     bool has_memory = follow_max_interval(base, patch);
     has_memory &= follow_grace(base, patch);

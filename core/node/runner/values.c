@@ -8,6 +8,7 @@
 #include "exec/attempt/run_values.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
+#include "lib/base/jobs/file_pattern.h"
 #include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "lib/options/value_places.h"
@@ -350,7 +351,7 @@ static enum status follow_references(const struct state *state, const struct job
 /* --- outputs that are lists --- */
 
 static enum status add_lists(struct state_view *view, const struct open_run *run, struct buffer *words,
-                             struct error *err)
+                             bool *ret_repeats, struct error *err)
 {
     char id[ID_TEXT_SIZE];
     id_format(JOB_ID_PREFIX, &run->job, id);
@@ -362,8 +363,10 @@ static enum status add_lists(struct state_view *view, const struct open_run *run
     for (const struct relative *at = lineage_next(&below, NULL); at != NULL; at = lineage_next(&below, at)) {
         struct job_spec step;
         const char *use = lineage_read(&below, at->serial, &step) ? texts_next(step.rules.list_output, NULL) : NULL;
-        if (use != NULL && strncmp(use, id, size) == 0)
-            buffer_appendf(words, "%s ", use + size + strlen("."));
+        if (use == NULL || strncmp(use, id, size) != 0)
+            continue;
+        buffer_appendf(words, "%s ", use + size + strlen("."));
+        *ret_repeats |= step.rules.only_new != 0;
     }
 
     if (below.status && below.status != STATUS_TOO_MANY)
@@ -379,15 +382,18 @@ static bool takes_long_lists(const struct runner *runner)
 /* Finds the outputs of the job from which a step below it takes its items. They may be long. Commands and webhooks also
  * check their form. */
 static enum status find_lists(const struct runner *runner, const struct job *job, const struct open_run *run,
-                              struct buffer *words, struct error *err)
+                              struct buffer *words, bool *ret_repeats, struct error *err)
 {
     const bool needs_lists = takes_long_lists(runner) || command_is_among(job->executor, " shell kubernetes http ");
     if (job->outputs.size == 0 || !needs_lists)
         return STATUS_OK;
 
+    if (strcmp(job->executor, FILES_EXECUTOR) == 0) /* it may have no step yet */
+        buffer_append_string(words, FILES_OUTPUT " ");
+
     struct state_view view;
     TRY(state_view_begin(cluster_state(runner->cluster), &view, err));
-    const enum status status = add_lists(&view, run, words, err);
+    const enum status status = add_lists(&view, run, words, ret_repeats, err);
     state_view_end(&view);
     return status;
 }
@@ -501,7 +507,7 @@ enum status values_take(const struct runner *runner, const struct job *job, cons
     if (status == STATUS_OK && (job->has_references || value_reference_is_in(run->overrides)))
         status = follow_references(cluster_state(runner->cluster), job, &t, &values);
     if (status == STATUS_OK)
-        status = find_lists(runner, job, run, &lists, err);
+        status = find_lists(runner, job, run, &lists, &values.repeats_lists, err);
     values.lists = values_words(&lists);
     values.takes_long_lists = takes_long_lists(runner);
     if (status == STATUS_OK)

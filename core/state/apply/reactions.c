@@ -11,6 +11,7 @@
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/inventory/apply_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
+#include "state/new_items/apply_internal.h"
 #include "state/notices/overlaps.h"
 #include "state/preflight/preflight.h"
 #include "state/problems/apply/news.h"
@@ -98,6 +99,7 @@ static const struct job_deletion_reaction {
     {.by_job = copies_follow_delete},
     {.by_serial = overlaps_delete_job},
     {.by_serial = round_holds_delete_job},
+    {.by_serial = new_items_delete_job},
 };
 
 enum status react_to_job_deletion(struct apply *a, const struct job *job)
@@ -134,6 +136,7 @@ static const struct job_edit_reaction {
     {.run = warnings_follow_edit, .since = RULE_RUN_WARNINGS},
     {.run = round_holds_follow_edit, .needs_put = true},
     {.run = links_follow_edit, .needs_put = true},
+    {.run = new_items_follow_edit, .needs_put = true},
 };
 
 enum status react_to_job_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after, bool is_put)

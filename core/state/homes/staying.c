@@ -15,8 +15,7 @@ static bool has_home_to_leave(const struct job_spec *spec)
     return job_keeps_home(spec) && job_waits_for_machine(spec) && spec_named_node(spec) == NULL;
 }
 
-/* A duration or tags say that other nodes may run the job. */
-static bool leaves_choice_to_default(const struct job_spec *spec)
+bool job_leaves_failover_to_default(const struct job_spec *spec)
 {
     const bool has_chosen = spec->rules.failover_after.is_set || spec->node_tag_count > 0;
     return !has_chosen && job_is_command_on_nodes(spec) && has_home_to_leave(spec);
@@ -26,12 +25,12 @@ enum stay_rule job_stay_rule(const struct job_spec *spec)
 {
     if (failover_is_never(spec->rules.failover_after))
         return has_home_to_leave(spec) ? STAYS_ALWAYS : STAYS_NOT;
-    return spec->rules.stays_by_default && leaves_choice_to_default(spec) ? STAYS_OUTSIDE_SANDBOX : STAYS_NOT;
+    return spec->rules.stays_by_default && job_leaves_failover_to_default(spec) ? STAYS_OUTSIDE_SANDBOX : STAYS_NOT;
 }
 
 bool job_has_old_default(const struct job_spec *spec)
 {
-    return !spec->rules.stays_by_default && leaves_choice_to_default(spec);
+    return !spec->rules.stays_by_default && job_leaves_failover_to_default(spec);
 }
 
 void stay_follow_edit(const struct job_spec *before, bool has_new_user, struct job_spec *after)

@@ -11,6 +11,8 @@
 enum stay_rule { STAYS_NOT, STAYS_OUTSIDE_SANDBOX, STAYS_ALWAYS };
 /* What the spec says. A job that is pinned to a node needs no rule. */
 enum stay_rule job_stay_rule(const struct job_spec *spec);
+/* Whether the job has a home, and says nothing about other nodes. A duration or tags say that they may run it. */
+bool job_leaves_failover_to_default(const struct job_spec *spec);
 /* Whether the job would stay outside the sandbox, had it not been stored before level 8. */
 bool job_has_old_default(const struct job_spec *spec);
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/jobs/file_pattern.h"
 #include "state/rows/members.h"
 
 static bool may_have(struct bytes names, const char *name)
@@ -24,13 +25,19 @@ static bool may_have_user(struct bytes users, const char *user)
     return users.size == 0 || may_have(users, user);
 }
 
+static bool may_have_executor(const struct host_allows *host, const char *executor)
+{
+    const bool comes_with_shell = strcmp(executor, FILES_EXECUTOR) == 0;
+    return may_have(host->executors, executor) || (comes_with_shell && may_have(host->executors, "shell"));
+}
+
 enum host_lack host_find_lack(const struct host_allows *host, const struct host_needs *needs)
 {
     if (needs->unit != NULL && host->feature_level == 0) /* it has never connected */
         return HOST_LACKS_NOTHING;
     if (needs->unit != NULL)
         return may_have(host->units, needs->unit) ? HOST_LACKS_NOTHING : HOST_LACKS_UNIT;
-    if (host->executors.size > 0 && !may_have(host->executors, needs->executor))
+    if (host->executors.size > 0 && !may_have_executor(host, needs->executor))
         return HOST_LACKS_EXECUTOR;
     return needs->user == NULL || may_have_user(host->users, needs->user) ? HOST_LACKS_NOTHING : HOST_LACKS_USER;
 }

@@ -32,7 +32,8 @@ enum status state_is_own_step(struct state_view *view, uint64_t first, uint64_t 
 }
 
 struct pipeline {
-    bool has_own_step, has_other_step, has_own_approval;
+    bool has_own_step, has_other_step;
+    bool may_stay_open; /* an own step waits for approval, or has `only_new` */
 };
 
 static enum status add_step(struct state_view *view, uint64_t first, uint64_t step, struct pipeline *pipeline,
@@ -48,7 +49,7 @@ static enum status add_step(struct state_view *view, uint64_t first, uint64_t st
     struct job_spec spec;
     TRY(state_get_spec(view, step, &spec, err));
     pipeline->has_own_step = true;
-    pipeline->has_own_approval |= spec.rules.approval_role != 0;
+    pipeline->may_stay_open |= spec.rules.approval_role != 0 || spec.rules.only_new != 0;
     return STATUS_OK;
 }
 
@@ -58,7 +59,7 @@ static enum status read_pipeline(struct state_view *view, uint64_t first, struct
     enum status status = STATUS_OK;
     *ret = (struct pipeline){.has_own_step = false};
     link_walk_init(&below, view, &children_table, first, err);
-    while (!status && !ret->has_own_approval && link_walk_next(&below))
+    while (!status && !ret->may_stay_open && link_walk_next(&below))
         if (below.is_new)
             status = or_absent(add_step(view, first, below.to, ret, err));
     return link_walk_end(&below, status);
@@ -79,7 +80,7 @@ enum status state_choose_hold(struct state_view *view, uint64_t serial, enum rou
 
     struct pipeline pipeline;
     TRY(read_pipeline(view, serial, &pipeline, err));
-    if (pipeline.has_own_step && !pipeline.has_own_approval)
+    if (pipeline.has_own_step && !pipeline.may_stay_open)
         *ret = pipeline.has_other_step ? HOLD_FOR_OWN_STEPS : HOLD_TO_END;
     return STATUS_OK;
 }

@@ -496,12 +496,33 @@ static enum status refuse_open_step(const struct planner *p, const struct node *
     return fail_at_job(p, STATUS_CONFLICT, node->planned.serial, why);
 }
 
+/* A new list would replace the round's items, and `only_new` would start none of them again. */
+static enum status refuse_new_list(const struct planner *p, const struct node *node)
+{
+    if (!node->has_items || node->fan_out != node->planned.serial || node->planned.action == RESUME_ITEMS)
+        return STATUS_OK;
+
+    struct fan_out_row list;
+    struct job_spec spec;
+    TRY(row_get_or_zeros(p->view, KEY(&fan_outs_table, &p->round->id, node->fan_out), &list, p->err));
+    const enum status status = state_get_spec(p->view, node->fan_out, &spec, p->err);
+    if (status || !spec.rules.only_new || list.total == 0)
+        return or_absent(status);
+
+    char why[sizeof p->err->message];
+    (void)snprintf(why, sizeof why,
+                   "has only_new, so a new list would repeat none of its items; to repeat them, use --from %s --all",
+                   spec.name);
+    return fail_at_job(p, STATUS_CONFLICT, node->planned.serial, why);
+}
+
 static enum status plan_rest(struct planner *p)
 {
     enum status status = STATUS_OK;
     for (struct node *node = p->first; node != NULL && !status && !is_alone(p); node = node->next) {
         if (node->has_step && node->status == RUN_PENDING && node->planned.action != RESUME_ITEMS)
             return refuse_open_step(p, node);
+        TRY(refuse_new_list(p, node));
         status = plan_children(p, node);
         if (!status && p->round->row.active == 0 && (node->flags & STEP_IS_COLLECTED) == 0)
             status = plan_new_parents(p, node);

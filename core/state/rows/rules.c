@@ -95,6 +95,8 @@ static const struct member_field rule_fields[] = {
     INT(220, job_rules, step_zone),
     INT(230, job_rules, awaited_count),
     INT(231, job_rules, retention_ms),
+    INT(240, job_rules, only_new),
+    INT(241, job_rules, settle_ms),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),

@@ -109,15 +109,16 @@ struct job_rules {
     int64_t stays_by_default; /* level 8: 1: the command or its user is from that level on (state/homes/staying.h) */
 
     /* Level 9 (state/sets/items.h): */
-    int64_t fans_out;         /* 1: a step with `each`. It has no `sets`, but one of the next two */
-    struct bytes list_output; /* one text: "JOBID.NAME" of the output that has its items */
-    struct bytes list;        /* its literal items, in the form of `sets` */
-    int64_t gathers;          /* 1: `gather` */
-    int64_t on_excluded;      /* level 9: enum on_excluded */
-    int64_t program;          /* level 9: enum program_kind of its executor (state/homes/programs.h) */
-    int64_t step_zone;        /* level 10: enum step_zone */
-    int64_t awaited_count;    /* level 10, `start_when: both`: in place of depends_count (state/rounds/awaited.h) */
-    int64_t retention_ms;     /* level 10: state/retention/own.h */
+    int64_t fans_out;            /* 1: a step with `each`. It has no `sets`, but one of the next two */
+    struct bytes list_output;    /* one text: "JOBID.NAME" of the output that has its items */
+    struct bytes list;           /* its literal items, in the form of `sets` */
+    int64_t gathers;             /* 1: `gather` */
+    int64_t on_excluded;         /* level 9: enum on_excluded */
+    int64_t program;             /* level 9: enum program_kind of its executor (state/homes/programs.h) */
+    int64_t step_zone;           /* level 10: enum step_zone */
+    int64_t awaited_count;       /* level 10, `start_when: both`: in place of depends_count (state/rounds/awaited.h) */
+    int64_t retention_ms;        /* level 10: state/retention/own.h */
+    int64_t only_new, settle_ms; /* level 10: state/new_items/new_items.h */
 };
 bool job_rules_are_used(const struct job_rules *rules);
 /* Whether the job's runs need locks or the turn of their round. The leader gives both to the oldest run first. */

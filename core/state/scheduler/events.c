@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/cleanup.h"
+#include "state/new_items/new_items.h"
 #include "state/notices/notices.h"
 #include "state/scheduler/index/rare_jobs.h"
 #include "state/scheduler/items/lists.h"
@@ -214,10 +215,10 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
                                   .execution = id_next(&s->ids, now_ms)};
     struct buffer bytes;
     int64_t ignored;
-    auto_buffer struct buffer list = {.limit = ENTRY_SIZE_MAX};
+    auto_buffer struct buffer list = {.limit = ENTRY_SIZE_MAX}, review = {.limit = ENTRY_SIZE_MAX};
     const bool needs_list = job->rules != NULL && job->rules->given.list_output.size > 0;
     const enum list_progress progress =
-        needs_list ? list_of_start(s, &events[0]->key, &list, &command.expected_version) : LIST_IS_READY;
+        needs_list ? list_of_start(s, &events[0]->key, &list, &review, &command.expected_version) : LIST_IS_READY;
     if (progress != LIST_IS_READY)
         return propose_for_list(s, events[0], progress, &list);
 
@@ -242,6 +243,8 @@ bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_
         command_add_field(&bytes, COMMAND_FIELD_OWED, (struct bytes){"", 0});
     if (needs_list)
         command_add_field(&bytes, COMMAND_FIELD_LIST, buffer_bytes(&list));
+    if (review.size > 0)
+        command_add_field(&bytes, COMMAND_FIELD_REVIEW, buffer_bytes(&review));
     buffer_append(&s->arena, bytes.data, bytes.size);
     buffer_deinit(&bytes);
     flight_end(s, flight);

@@ -482,6 +482,8 @@ static const struct member_field fan_out_fields[] = {
     INT(36, fan_out_row, rest.reason),
     INT(37, fan_out_row, rest.waits_for_pause),
     INT(38, fan_out_row, rest.is_owed),
+    INT(60, fan_out_row, is_filtered),
+    INT(61, fan_out_row, memory),
 };
 static const struct member_field item_fields[] = {ID(1, item_row, round), INT(2, item_row, status),
                                                   BYTES(3, item_row, values), INT(4, item_row, is_left_out)};

@@ -70,6 +70,8 @@ struct fan_out_row {
     int64_t changes;              /* of the status of an item; they outdate a row of sums_table */
     int64_t deleted;              /* items that retention has deleted */
     int64_t cancel, cancel_below; /* enum round_cancel, which the items below this index are still to get */
+    int64_t is_filtered;          /* 1: it has only the new items (state/new_items/new_items.h) */
+    int64_t memory;               /* the values in the key of their memory */
     /* The items that are still to be created; all zero once there is none. */
     struct unmade_items {
         struct id list; /* the long value that has all items, as job_rules.sets */
@@ -120,6 +122,12 @@ static inline bool step_has_items(const struct step_row *step)
 static inline bool summary_is_blocked(const struct step_end *end)
 {
     return end->status == RUN_FAILED && end->cause == REASON_PARENT;
+}
+
+/* Whether the step has `only_new`, and had nothing to do in its round. */
+static inline bool summary_has_no_new_item(const struct step_row *step)
+{
+    return step->summary == SUMMARY_OF_ITEMS && step->end.reason == REASON_SKIPS_REST;
 }
 
 /* Whether this output of a summary stands for an array that is too large, or that lacks the value of a successful

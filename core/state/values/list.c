@@ -6,6 +6,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/encoding.h"
 #include "state/sets/items.h"
+#include "state/values/identity.h"
 #include "state/values/values_internal.h"
 
 #define BLANKS " \t\r\n"
@@ -243,6 +244,14 @@ static enum status add_item(struct list_reader *r, const cJSON *item, struct err
 
     params_mark_distinct(r->params, &values);
     TRY(add_work(r, buffer_bytes(&values), err));
+
+    if (r->identities != NULL) {
+        uint8_t identity[IDENTITY_SIZE];
+        TRY(item_identify(item, identity, err));
+        buffer_append(r->identities, identity, sizeof identity);
+        if (r->identities->failed)
+            return error_no_memory(err);
+    }
 
     params_mark_set(r->params, &values);
     sets_add(r->sets, buffer_bytes(&values));

@@ -26,7 +26,8 @@ struct list_reader {
     struct list_cursor cursor;
     bool is_literal;
     uint32_t count, count_max;
-    struct list_work *works; /* a hash table of the items so far */
+    struct buffer *identities; /* the caller may set it, to get one for each item (state/values/identity.h) */
+    struct list_work *works;   /* a hash table of the items so far */
 };
 /* INVALID; NO_MEMORY. Call list_reader_deinit in every case. */
 must_use enum status list_reader_init(struct list_reader *reader, const struct params *params,

@@ -127,7 +127,7 @@ static enum warning_kind reported_kind(const struct apply *a, const struct run_r
         return WARNING_NONE;
 
     const uint32_t kind = report->warning.kind;
-    const bool is_of_machine = kind > WARNING_OUTPUT && kind < WARNING_KIND_COUNT && kind != WARNING_ERROR_WORD;
+    const bool is_of_machine = kind > WARNING_OUTPUT && kind < WARNING_UNSETTLED && kind != WARNING_ERROR_WORD;
     const bool is_known = is_of_machine && warning_kind_level((enum warning_kind)kind) <= a->level;
     return is_known ? (enum warning_kind)kind : WARNING_EXECUTOR;
 }
@@ -513,6 +513,36 @@ enum status warnings_follow_end(struct apply *a, const struct open_run *run, str
     if (status == STATUS_OK)
         end->warning = text;
     return or_absent(status);
+}
+
+/* --- lists --- */
+
+enum status warnings_end_of_list(struct apply *a, uint64_t job, uint64_t subject)
+{
+    return apply_drop(a, KEY(&run_warnings_table, job, PLACE_OF_NODE, subject));
+}
+
+enum status warnings_set_of_list(struct apply *a, uint64_t job, uint64_t subject, const struct run_warning *warning)
+{
+    struct success success = {.job = job, .warning = *warning};
+    const uint32_t hash = warning_hash_add(0, (struct bytes){warning->text, strlen(warning->text)});
+    warning_id_format(WARNING_UNSETTLED, hash, success.warning.id);
+
+    struct bytes accepted;
+    enum status status = load_accepted(a, job, &accepted);
+    if (status || is_accepted(accepted, success.warning.id))
+        return or_absent(status);
+
+    const struct row_key *key = KEY(&run_warnings_table, job, PLACE_OF_NODE, subject);
+    struct run_warning before;
+    status = apply_get(a, key, &before);
+    if (status == STATUS_NOT_FOUND)
+        return open_warning(a, key, &success, false);
+    TRY(status);
+
+    success.warning.since_ms = before.since_ms;
+    success.warning.alert_kind = before.alert_kind;
+    return apply_put(a, key, &success.warning);
 }
 
 /* --- the event --- */

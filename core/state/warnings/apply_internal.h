@@ -6,6 +6,7 @@
 
 struct rollout;
 struct host_run;
+struct run_warning;
 
 /* These two take the report that has ended a run on a node or a host. They open or end the job's warning, and give
  * the run a warning if its command is usually silent and has output, or if its output has an error word. */
@@ -17,6 +18,13 @@ must_use enum status warnings_judge_host_run(struct rollout *r, struct host_run 
  * a host of a run on all hosts has a warning, it points `end->warning` to `text`. */
 must_use enum status warnings_follow_end(struct apply *a, const struct open_run *run, struct run_end *end,
                                          char text[ERROR_TEXT_SIZE]);
+
+/* A step has found that the list of the job's newest success has an unsettled item, or that it has none. `subject`
+ * tells the steps apart. The caller sets the text and what describes the run. Without a renewal, the warning ends after
+ * two further successes. */
+must_use enum status warnings_set_of_list(struct apply *a, uint64_t job, uint64_t subject,
+                                          const struct run_warning *warning);
+must_use enum status warnings_end_of_list(struct apply *a, uint64_t job, uint64_t subject);
 
 /* Adds the event about the warning of an alert_subject for this notifier; 0: for all. NOT_FOUND: there is no such
  * warning. */

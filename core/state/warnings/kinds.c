@@ -23,6 +23,8 @@ const char *warning_kind_name(enum warning_kind kind)
 
 uint32_t warning_kind_level(enum warning_kind kind)
 {
+    if (kind == WARNING_UNSETTLED)
+        return LEVEL_NEW_ITEMS;
     return kind >= WARNING_ERROR_WORD ? LEVEL_ALERTS : LEVEL_OWNERS;
 }
 

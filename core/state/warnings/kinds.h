@@ -40,13 +40,14 @@
     X(FAILED_IN_PIPE,  "failed_in_pipe")  /* this one and the next: before a last grep, with observe_guards */ \
     X(CHANGED_FILES,   "changed_files") \
     X(ERROR_WORD,      "error_word")      /* level 9, as the next one; only apply gives it */ \
-    X(SECOND_GUARD,    "second_guard")    /* a probe such as `grep -q` has declined the run after another guard */
+    X(SECOND_GUARD,    "second_guard")    /* a probe such as `grep -q` has declined the run after another guard */ \
+    X(UNSETTLED,       "unsettled")       /* level 10: an item of its list keeps changing; only apply gives it */
 /* clang-format on */
 #define X(symbol, name) WARNING_##symbol,
 enum warning_kind { WARNING_KIND_TABLE(X) WARNING_KIND_COUNT };
 #undef X
 
-enum { WARNING_ID_SIZE = 40 };
+enum { WARNING_ID_SIZE = 40, LEVEL_NEW_ITEMS = 10 };
 
 const char *warning_kind_name(enum warning_kind kind);
 /* Returns the feature level from which the log and the documents of jobs may have the kind. */

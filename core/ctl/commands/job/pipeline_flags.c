@@ -132,18 +132,19 @@ static enum status put_sets(const struct arguments *arguments, cJSON *job, struc
     return STATUS_OK;
 }
 
-/* The flags of its fields are in `job` already. */
-static enum status put_approval(const struct arguments *arguments, cJSON *job, struct error *err)
+/* Turns a group on or off. The flags of its fields are in `job` already. */
+static enum status put_group(const struct arguments *arguments, const char *flag, const char *name, cJSON *job,
+                             struct error *err)
 {
-    cJSON *approval = json_get(job, "approval");
-    const bool is_wanted = arguments_switch(arguments, "approval", true);
-    if (!arguments_has(arguments, "approval"))
+    cJSON *group = json_get(job, name);
+    const bool is_wanted = arguments_switch(arguments, flag, true);
+    if (!arguments_has(arguments, flag))
         return STATUS_OK;
-    if (!is_wanted && approval != NULL)
-        return error_set(err, STATUS_INVALID, "--approval=false excludes the other flags of approval");
-    if (approval == NULL)
-        approval = is_wanted ? cJSON_AddObjectToObject(job, "approval") : cJSON_AddNullToObject(job, "approval");
-    if (approval == NULL)
+    if (!is_wanted && group != NULL)
+        return error_set(err, STATUS_INVALID, "--%s=false excludes the other flags of %s", flag, name);
+    if (group == NULL)
+        group = is_wanted ? cJSON_AddObjectToObject(job, name) : cJSON_AddNullToObject(job, name);
+    if (group == NULL)
         return error_no_memory(err);
     return STATUS_OK;
 }
@@ -190,7 +191,9 @@ static enum status put_hook(const struct arguments *arguments, cJSON *job, struc
 enum status job_flags_pipeline(const struct arguments *arguments, cJSON *job, struct error *err)
 {
     static const char *const lists[] = {"param", "outputs", "skip-exit-code"};
-    enum status status = put_approval(arguments, job, err);
+    enum status status = put_group(arguments, "approval", "approval", job, err);
+    if (status == STATUS_OK)
+        status = put_group(arguments, "only-new", "only_new", job, err);
     if (status == STATUS_OK)
         status = put_hook(arguments, job, err);
     if (status == STATUS_OK)

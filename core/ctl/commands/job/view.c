@@ -2,6 +2,7 @@
 
 #include "ctl/client/rest.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/job/new_items.h"
 #include "ctl/commands/job/no_node.h"
 #include "ctl/commands/job/shown.h"
 #include "ctl/manifest/job_match.h"
@@ -313,6 +314,7 @@ static void add_summary(const struct invocation *invocation, const cJSON *overvi
         else
             card_add(invocation, sentence->next == NULL ? "alerts" : "", CELL_PLAIN, words);
     }
+    new_items_add_to_card(invocation, json_get(overview, "new_items"));
     card_add(invocation, "sandbox", CELL_PLAIN, json_get_string(overview, "sandbox_summary"));
 }
 

@@ -22,7 +22,7 @@ void items_append(const cJSON *items, struct buffer *out)
     const cJSON *counts = json_get(items, "counts"), *failed = json_get(items, "failed"), *one;
     const int64_t total = json_get_int(items, "total", 0);
     if (total == 0) {
-        buffer_append_string(out, "no items");
+        buffer_append_string(out, json_has_true(items, "only_new") ? "no new items" : "no items");
         return;
     }
 

@@ -203,11 +203,34 @@ static bool say_of_cleanup(const struct explain_context *e, const struct finding
     return true;
 }
 
+/* False: the job's step in that round does not explain it by `only_new`. */
+static bool say_of_new_items(const struct explain_context *e, const struct finding *f, struct verdict *verdict)
+{
+    struct step_row step;
+    struct error ignored; /* the round reports a damaged row */
+    if (state_get_step(e->timetable.view, &f->round, e->timetable.job.serial, &step, &ignored) != STATUS_OK)
+        return false;
+
+    const enum reason reason = (enum reason)step.end.reason;
+    if (summary_has_no_new_item(&step)) {
+        verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, reason_name(REASON_PARENT));
+        verdict_say(verdict, "The list had no new item that was ready to start (only_new).");
+    } else if (reason == REASON_PAUSED || reason == REASON_DISABLED) {
+        verdict_judge(verdict, EXPLAIN_SKIPPED, reason_name(reason));
+        verdict_say(verdict, "The job %s, so it has left the new items to a later list.", step_end_words(&step.end));
+    } else {
+        return false;
+    }
+    return true;
+}
+
 /* The parent ended as asked, and the job has no run of that time. */
 static void say_ended(const struct explain_context *e, const struct finding *f, struct verdict *verdict)
 {
     const struct job_rules *rules = &e->timetable.spec.rules;
     if (rules->is_cleanup && say_of_cleanup(e, f, verdict))
+        return;
+    if (rules->only_new && say_of_new_items(e, f, verdict))
         return;
     if (rules->depends_count > 1 && !rules->depends_any) {
         verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, reason_name(REASON_PARENT));

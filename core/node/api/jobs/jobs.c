@@ -21,6 +21,7 @@
 #include "node/views/home_advice.h"
 #include "node/views/join.h"
 #include "node/views/managed.h"
+#include "node/views/new_items.h"
 #include "node/views/quarantine.h"
 #include "node/views/recent_skips.h"
 #include "state/jobs/selection.h"
@@ -390,6 +391,8 @@ static enum status append_overview(const struct api *api, struct state_view *vie
         status = recent_skips_append(view, serial, out, err);
     if (status == STATUS_OK)
         status = job_summary_append(api, view, serial, out, err);
+    if (status == STATUS_OK)
+        status = new_items_append(view, &api->caller.scope, &spec, out, err);
     if (status == STATUS_OK)
         status = machine_time_append(api, view, &spec, schedule, out, err);
     buffer_append_char(out, '}');

@@ -1622,6 +1622,7 @@ types:
     summary?: list of text - with overview=true, for one job; its place, user, time zone, timeout, overlap policy and notifiers, for people to read
     alerts_nobody?: boolean - with `summary`, if no notifier that can send reports the failures of the job
     items_summary?: text - the sentence of `summary` that says whether the job runs for each item of a list
+    new_items?: NewItems - with overview=true, for one job with `only_new`
     sandbox_summary?: text - a further sentence of the summary, if the command runs in the sandbox of a node
     zone_summary?: text - a further sentence of the summary, if the job has the default time zone and the clock of this node shows another time
     recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next four fields
@@ -1656,6 +1657,18 @@ types:
   Rollout:
     table: /rollout
     ...: none
+  OnlyNew:
+    table: /only_new
+    ...: none
+  NewItems:
+    items: list 0..100 of WaitingItem - the waiting items that have changed last
+    started: integer - the number of items in the last list that have started
+    waiting: integer - the number of items that wait to settle, or for an open round with the same parameters
+    listed_at: time or null - when the last list was made
+  WaitingItem:
+    name: text - its parameters, for people
+    since: time - it has been listed unchanged since then
+    changing_since?: time - earlier versions of it have waited since then
   ApprovalRule:
     table: /approval
     ...: none
@@ -2244,6 +2257,7 @@ types:
   StepItems:
     like: ItemCounts
     failed: list 0..10 of FailedItem - the first items in which the step has failed
+    only_new?: boolean - true if the round has only the new items of the list
     approvals?: integer - the number of pending items in which the step waits for approval
   FailedItem:
     like: ItemName
@@ -3533,6 +3547,7 @@ job_fields:
   each?: list 1..1000 of any or text
   outputs?: list 0..JOB_OUTPUTS_MAX of text or map 0..JOB_OUTPUTS_MAX of text
   skip_exit_codes?: list of integer 1..255
+  only_new?: boolean or OnlyNew
   approval?: boolean or ApprovalRule
   calls?: CallLimits
   hook?: boolean or Hook

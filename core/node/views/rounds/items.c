@@ -196,6 +196,8 @@ enum status items_write_of_step(struct round_reader *r, uint64_t serial, const s
     json_key(w, "items");
     json_object_begin(w);
     json_member_int(w, "total", list.total);
+    if (list.is_filtered)
+        json_member_bool(w, "only_new", true);
     json_key(w, "failed");
     json_array_begin(w);
     TRY(count_items(r, serial, (uint64_t)summary->fan_out, counts, &approvals, w));

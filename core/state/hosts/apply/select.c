@@ -1,4 +1,5 @@
 /* Gives a rollout its hosts: the named one, all that match, or the least loaded one. */
+#include "lib/base/jobs/file_pattern.h"
 #include "state/copies/read.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/hosts/match.h"
@@ -99,8 +100,10 @@ static bool can_take_run(const struct rollout *r, const struct host_row *host)
 {
     const bool is_built_in = has_rule(r->a, RULE_UNITS) && host->facts.feature_level >= UNIT_AGENT_LEVEL &&
                              strcmp(r->plan.executor, UNIT_EXECUTOR) == 0;
-    return host_obstacle(host) == REASON_NONE &&
-           (is_built_in || host->facts.executors.size == 0 || texts_have(host->facts.executors, r->plan.executor));
+    const bool comes_with_shell = r->a->level >= LEVEL_FILES && strcmp(r->plan.executor, FILES_EXECUTOR) == 0 &&
+                                  texts_have(host->facts.executors, "shell");
+    return host_obstacle(host) == REASON_NONE && (is_built_in || comes_with_shell || host->facts.executors.size == 0 ||
+                                                  texts_have(host->facts.executors, r->plan.executor));
 }
 
 /* False: the batch ends before this host. */

@@ -31,6 +31,8 @@ must_use enum status need_round(struct apply *a, const struct id *round, struct 
 must_use enum status save_round(struct apply *a, const struct id *round, const struct round_row *row);
 /* Makes a round that has only its first step one that lists show. */
 must_use enum status round_list(struct apply *a, const struct id *round);
+/* Takes a round that has ended out of these lists, and saves `row`. */
+must_use enum status round_unlist(struct apply *a, const struct id *round, struct round_row *row);
 /* Counts open runs and events. The round ends at 0, so count what follows before what has ended. */
 must_use enum status round_count(struct apply *a, const struct id *round, int64_t change);
 /* The caller saves the step. */

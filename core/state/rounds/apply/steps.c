@@ -95,6 +95,19 @@ enum status round_list(struct apply *a, const struct id *round)
     return row.active > 0 ? publish_round(a, round, &row) : STATUS_OK;
 }
 
+enum status round_unlist(struct apply *a, const struct id *round, struct round_row *row)
+{
+    enum status status = STATUS_OK;
+    for (uint64_t serial = 0; !status;) {
+        TRY(apply_drop(a, KEY(&listed_rounds_table, serial, round)));
+        status = round_next_serial(&a->view, &steps_table, round, serial, &serial, a->err);
+    }
+    TRY(or_absent(status));
+
+    row->is_listed = 0;
+    return save_round(a, round, row);
+}
+
 /* --- the end of a round --- */
 
 enum { STEP_CHARGE_BYTES = 256 }; /* about the rows of a step */

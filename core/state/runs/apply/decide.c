@@ -10,6 +10,7 @@
 #include "state/homes/apply/homes_internal.h"
 #include "state/hosts/match.h"
 #include "state/jobs/apply/jobs_internal.h"
+#include "state/new_items/apply_internal.h"
 #include "state/ping/apply/ping_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
@@ -739,6 +740,8 @@ static enum status add_items(struct apply *a, const struct triggering *t, const 
     auto_buffer struct buffer params = {.limit = ENTRY_SIZE_MAX};
     struct triggering of_item = *t;
     of_item.cause.trigger = TRIGGER_DEPENDENCY;
+    if (fan_out->list.size > 0)
+        TRY(new_items_start(a, fan_out, &t->command->execution));
 
     struct value_set item = {.key = 0};
     for (uint32_t index = fan_out->first_index; sets_next(fan_out->list, &item); index++) {
@@ -815,6 +818,18 @@ static enum status admit_step(struct apply *a, struct triggering *t, bool *ret_f
     return STATUS_OK;
 }
 
+/* Returns why a step with `only_new` leaves this list alone, or NONE. It loses no work, because its items stay new. */
+static enum reason find_reason_to_keep_items(const struct triggering *t)
+{
+    if ((t->marks->flags & MARKS_IS_QUARANTINED) != 0)
+        return REASON_QUARANTINED;
+    if (t->cause.trigger == TRIGGER_REPLAY)
+        return REASON_NONE;
+    if (!t->spec->enabled)
+        return REASON_DISABLED;
+    return t->command->reason == REASON_PAUSED || t->waits_for_pause ? REASON_PAUSED : REASON_NONE;
+}
+
 static enum status create_runs(struct apply *a, struct triggering *t)
 {
     const struct job_rules *rules = &t->spec->rules;
@@ -830,6 +845,8 @@ static enum status create_runs(struct apply *a, struct triggering *t)
     const bool is_step = !id_is_zero(&t->start.round) && t->cause.trigger != TRIGGER_REPLAY;
     if (is_step && t->command->reason == REASON_CALENDAR)
         return round_pass_over(a, &t->start, REASON_CALENDAR);
+    if (fans_out && rules->only_new && find_reason_to_keep_items(t) != REASON_NONE)
+        return round_pass_over(a, &t->start, find_reason_to_keep_items(t));
     if (is_step && !t->spec->enabled)
         return answer_for_disabled(a, t);
     const bool on_all = t->spec->placement == PLACEMENT_ALL && t->skipped_as == REASON_NONE; /* one run says why */
@@ -942,7 +959,9 @@ static enum status trigger(struct apply *a, struct triggering *t)
     if (t->spec->rules.list_output.size > 0 && !has_list && answers_event(a))
         return apply_refuse(a, STATUS_STALE); /* The leader did not know yet that the job has `each`. */
 
-    enum status status = take_cause(a, t);
+    enum status status = new_items_check_review(a, t->spec);
+    if (!status && !a->result->status)
+        status = take_cause(a, t);
     if (!status && !a->result->status)
         status = refuse_second_retry(a, t);
     if (status || a->result->status)

@@ -7,6 +7,7 @@
 #include "state/level.h"
 #include "state/policy/old_rules.h"
 #include "state/rows/members.h"
+#include "state/scheduler/items/filter.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/values/list.h"
 
@@ -26,11 +27,14 @@ struct list_reading {
     enum status status; /* BUSY: items are left to read */
     struct error err;
     struct long_value stored; /* size 0: the sets have no name yet */
+    uint64_t source;          /* the job that gives the list */
+    struct list_filter filter;
 };
 
 static void reading_deinit(struct list_reading *reading)
 {
     list_reader_deinit(&reading->reader);
+    list_filter_deinit(&reading->filter);
     buffer_deinit(&reading->text);
     buffer_deinit(&reading->sets);
     params_free(reading->params);
@@ -69,21 +73,20 @@ static enum status copy_output(struct state_view *view, const struct id *round, 
 
 /* As copy_output. INVALID also if it is no list. */
 static enum status read_output(struct state_view *view, const struct id *round, const struct job_spec *spec,
-                               struct buffer *text, struct value *ret, struct error *err)
+                               uint64_t *ret_source, struct buffer *text, struct value *ret, struct error *err)
 {
     const char *use = texts_next(spec->rules.list_output, NULL), *dot = strrchr(use, '.');
     if (dot == NULL)
         return error_set(err, STATUS_INVALID, "\"each\" names no output");
 
     const struct value_reference reference = {.job = {use, (size_t)(dot - use)}, .name = {dot + 1, strlen(dot + 1)}};
-    uint64_t source = 0;
-    TRY(copy_output(view, round, spec, &reference, &source, text, ret, err));
+    TRY(copy_output(view, round, spec, &reference, ret_source, text, ret, err));
     if (list_is_array(ret))
         return STATUS_OK;
 
     /* Only a program writes lines. In a response, any other value is no list, and may be the text of an error. */
     struct job_spec giver;
-    TRY(state_get_spec(view, source, &giver, err));
+    TRY(state_get_spec(view, *ret_source, &giver, err));
     if (strcmp(giver.executor, "http") != 0)
         return STATUS_OK;
     return error_set(
@@ -104,13 +107,17 @@ static enum status reading_begin(struct list_reading *reading, struct state_view
 
     struct value output = {.name = NULL};
     struct job_row job;
-    TRY(read_output(view, round, spec, &reading->text, &output, err));
+    TRY(read_output(view, round, spec, &reading->source, &reading->text, &output, err));
     TRY(state_get_job(view, &spec->id, &job, err));
     TRY(params_of_document(job.document, &reading->params, err));
     TRY(list_reader_init(&reading->reader, reading->params, &output, &reading->sets, err));
     if (!may_be_long)
         reading->reader.count_max = OLD_ITEMS_MAX;
-    return STATUS_OK;
+    if (!spec->rules.only_new)
+        return STATUS_OK;
+
+    reading->reader.identities = &reading->filter.identities;
+    return list_filter_init(&reading->filter, view, round, reading->source, output.text, err);
 }
 
 enum status list_check_of_round(struct state_view *view, const struct id *round, const struct job_spec *spec,
@@ -192,11 +199,31 @@ static enum list_progress store_sets(struct list_reading *reading, struct state_
     return LIST_IS_READY;
 }
 
-static enum list_progress continue_reading(struct list_reading *reading, struct state_view *view, uint64_t serial,
-                                           struct buffer *out)
+/* Reads further items of a step with `only_new`, if any of them can start. The memory may change between two turns, so
+ * each turn looks at it. False: the list must wait. */
+static bool read_new_items(struct list_reading *reading, struct state_view *view, const struct job_spec *spec,
+                           int64_t wall_ms)
 {
-    if (reading->status == STATUS_BUSY)
+    enum filter_verdict verdict = FILTER_IS_DONE;
+    reading->status = list_filter_judge(&reading->filter, view, spec, wall_ms, &verdict, &reading->err);
+    if (reading->status || verdict != FILTER_NEEDS_ITEMS) {
+        buffer_clear(&reading->sets);
+        return reading->status || verdict != FILTER_MUST_WAIT;
+    }
+
+    reading->status = list_reader_read(&reading->reader, ITEMS_PER_TURN, &reading->err);
+    if (reading->status == STATUS_OK)
+        reading->status = list_filter_choose(&reading->filter, view, spec, &reading->sets, &reading->err);
+    return true;
+}
+
+static enum list_progress continue_reading(struct list_reading *reading, struct state_view *view,
+                                           const struct job_spec *spec, int64_t wall_ms, struct buffer *out)
+{
+    if (reading->status == STATUS_BUSY && !spec->rules.only_new)
         reading->status = list_reader_read(&reading->reader, ITEMS_PER_TURN, &reading->err);
+    else if (reading->status == STATUS_BUSY && !read_new_items(reading, view, spec, wall_ms))
+        return LIST_IS_IN_LINE;
     if (reading->status == STATUS_BUSY)
         return LIST_IS_READING;
 
@@ -209,7 +236,7 @@ static enum list_progress continue_reading(struct list_reading *reading, struct 
     if (reading->status != STATUS_OK)
         return LIST_IS_UNREADABLE;
     if (reading->sets.size > JOB_DOCUMENT_MAX)
-        return store_sets(reading, view, serial, out);
+        return store_sets(reading, view, spec->serial, out);
 
     put_u8(out, LIST_VALID);
     buffer_append(out, reading->sets.data, reading->sets.size);
@@ -217,7 +244,7 @@ static enum list_progress continue_reading(struct list_reading *reading, struct 
 }
 
 static enum list_progress prepare_list(struct scheduler *s, struct state_view *view, const struct event_key *start,
-                                       struct buffer *out, uint32_t *ret_version)
+                                       struct buffer *out, struct buffer *review, uint32_t *ret_version)
 {
     struct id round;
     struct job_spec spec = {.version = 0};
@@ -245,20 +272,22 @@ static enum list_progress prepare_list(struct scheduler *s, struct state_view *v
             reading->status = STATUS_BUSY;
     }
 
-    const enum list_progress progress = continue_reading(*place, view, spec.serial, out);
-    if (progress == LIST_IS_READY || progress == LIST_IS_UNREADABLE)
+    const enum list_progress progress = continue_reading(*place, view, &spec, s->wall_ms, out);
+    if (progress == LIST_IS_READY)
+        buffer_append(review, (*place)->filter.field.data, (*place)->filter.field.size);
+    if (progress != LIST_IS_READING && progress != LIST_HAS_PIECE)
         free_place(place);
     return progress;
 }
 
 enum list_progress list_of_start(struct scheduler *s, const struct event_key *start, struct buffer *out,
-                                 uint32_t *ret_version)
+                                 struct buffer *review, uint32_t *ret_version)
 {
     struct state_view view;
     if (!flight_can_begin(s) || s->config.begin_view == NULL || !s->config.begin_view(s->config.arg, &view))
         return LIST_IS_UNREADABLE;
 
-    const enum list_progress progress = prepare_list(s, &view, start, out, ret_version);
+    const enum list_progress progress = prepare_list(s, &view, start, out, review, ret_version);
     state_view_end(&view);
-    return out->failed ? LIST_IS_UNREADABLE : progress;
+    return out->failed || review->failed ? LIST_IS_UNREADABLE : progress;
 }

@@ -15,12 +15,13 @@ enum list_progress {
     LIST_IS_READY,     /* `out` has COMMAND_FIELD_LIST */
     LIST_HAS_PIECE,    /* `out` has a command LONG_VALUE; ask again after its result */
     LIST_IS_READING,   /* ask again in the next turn */
-    LIST_IS_IN_LINE,   /* other long lists are being stored; ask again after the result of a command */
+    LIST_IS_IN_LINE,   /* other lists come first; ask again after the result of a command */
     LIST_IS_UNREADABLE /* the state cannot be read now */
 };
-/* Prepares the TRIGGER that answers this event START. *ret_version: of the job whose parameters the items fit. */
+/* Prepares the TRIGGER that answers this event START. *ret_version: of the job whose parameters the items fit. `review`
+ * gets COMMAND_FIELD_REVIEW, or stays empty. */
 enum list_progress list_of_start(struct scheduler *s, const struct event_key *start, struct buffer *out,
-                                 uint32_t *ret_version);
+                                 struct buffer *review, uint32_t *ret_version);
 /* Frees what the leader has read for this event. `start` NULL: for all. */
 void lists_forget(struct scheduler *s, const struct event_key *start);
 

@@ -4,6 +4,7 @@
 
 #include "lib/base/cleanup.h"
 #include "state/jobs/apply/jobs_internal.h"
+#include "state/new_items/apply_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rows/members.h"
 #include "state/sets/apply/items_internal.h"
@@ -325,6 +326,26 @@ static enum status note_newest_list(struct apply *a, const struct step *first, u
     return save_tally(a, first->serial, &tally);
 }
 
+/* A list without a new item is nothing to do, so no other job of the items is planned, and none that gathers them. It
+ * does not become the newest list, whose round retention keeps. */
+static enum status settle_as_idle(struct apply *a, const struct id *round, const struct item_jobs *jobs)
+{
+    static const struct step_end idle = {.status = RUN_SUCCESS, .reason = REASON_SKIPS_REST};
+    static const struct step_end not_planned = {.status = RUN_SKIPPED, .reason = REASON_PARENT, .is_planned = 1};
+    for (uint32_t i = 0; i < jobs->count; i++) {
+        struct step step;
+        TRY(need_step(a, round, jobs->serials[i], &step));
+        TRY(summary_close(a, &step));
+        TRY(round_put_values(a, &round_outputs_table, round, step.serial, &(struct values_row){.list = NO_BYTES}));
+
+        step.row.summary = SUMMARY_OF_ITEMS;
+        step.row.end = i == 0 ? idle : not_planned;
+        step.row.completed_ms = a->wall_ms;
+        TRY(step_settle_stored(a, &step));
+    }
+    return round_count(a, round, -1);
+}
+
 enum status fan_out_begin(struct apply *a, const struct id *round, struct fan_out *fan_out,
                           char ret_refusal[ERROR_TEXT_SIZE])
 {
@@ -345,8 +366,13 @@ enum status fan_out_begin(struct apply *a, const struct id *round, struct fan_ou
     /* The start's count in the round now stands for the open items, or for the event of an empty list. */
     TRY(drop_list(a, &fan_out->step, &jobs));
     struct fan_out_row row = {.total = count, .counts[RUN_RUNNING] = count};
+    TRY(new_items_take_review(a, fan_out, &row));
     TRY(apply_put(a, KEY(&fan_outs_table, round, serial), &row));
     TRY(open_summaries(a, fan_out, &jobs));
+    if (row.is_filtered && count == 0) {
+        fan_out->list = NO_BYTES;
+        return settle_as_idle(a, round, &jobs);
+    }
     TRY(note_newest_list(a, &fan_out->step, count));
     if (count == 0)
         TRY(summaries_settle_later(a, round, serial));

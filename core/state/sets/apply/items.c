@@ -2,6 +2,7 @@
  * is. An item whose parent has a newer list has no row there, and changes nothing. */
 #include <stdio.h>
 
+#include "state/new_items/apply_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rows/fields.h"
 #include "state/runs/apply/runs_internal.h"
@@ -41,6 +42,7 @@ static enum status set_status(struct apply *a, const struct round *round, enum r
     fan_out.changes += has_rule(a, RULE_LONG_LISTS);
     item.status = status;
     item.is_left_out = row->is_left_out;
+    TRY(new_items_follow_round(a, (uint64_t)row->first, &fan_out, &item));
     TRY(apply_put(a, KEY(&items_table, &row->parent, row->first, row->item_index), &item));
     return apply_put(a, list, &fan_out);
 }

@@ -82,10 +82,11 @@ export function itemTally({counts}) {
 }
 
 /** "10 of 12": the items that have succeeded. */
-const itemShare = ({total, counts}) => (total === 0 ? "no items" : `${number({...counts}.success ?? 0)} of ${number(total)}`);
+const noItems = ({only_new: onlyNew}) => (onlyNew ? "no new items" : "no items");
+const itemShare = ({total, counts, only_new = false}) => (total === 0 ? noItems({only_new}) : `${number({...counts}.success ?? 0)} of ${number(total)}`);
 
 /** "12 items: 2 failed, 10 succeeded" */
-const itemWords = (items) => (items.total === 0 ? "no items" : `${count(items.total, "item")}: ${tallyWords(itemTally(items))}`);
+const itemWords = (items) => (items.total === 0 ? noItems(items) : `${count(items.total, "item")}: ${tallyWords(itemTally(items))}`);
 
 /** The few words in a box: "41 s", "failed, 2.0 s", "skipped" */
 export function brief(step, now) {

@@ -6,7 +6,7 @@ import {Folded} from "./controls.js";
 import {Button, Check} from "./parts.js";
 import {setLine} from "./values.js";
 
-export const PIPELINE_FIELDS = ["params", "each", "gather", "outputs", "skip_exit_codes", "approval", "calls"];
+export const PIPELINE_FIELDS = ["params", "each", "only_new", "gather", "outputs", "skip_exit_codes", "approval", "calls"];
 const TYPES = ["text", "number", "boolean", "date", "json"];
 const ROLES = ["operator", "editor", "administrator"].map((role) => [role, role]);
 
@@ -95,6 +95,17 @@ function readCodes([line = "", ...more]) {
 /** `each` is a list of sets, or the reference to an output. */
 const setLines = (each) => (Array.isArray(each) ? each.map((one) => setLine(one ?? {})) : [].concat(each ?? []));
 
+function OnlyNew({job, set, errorOf}) {
+  const error = errorOf("only_new") || errorOf("only_new/settle");
+  return h("div", {className: "field"},
+    h(Check, {text: "Run only for new items", checked: Boolean(job.only_new), onChange: (isOn) => set("only_new", isOn ? {} : undefined)}),
+    job.only_new &&
+      h(Field, {label: "Wait until unchanged for", help: "Such as 1m, for files that may still be growing. Empty: no wait.", value: job.only_new.settle || "",
+        onChange: ({target}) => set("only_new", target.value ? {settle: target.value} : {})}),
+    error && h("p", {className: "problem"}, error),
+  );
+}
+
 function Gather({job, set, errorOf}) {
   return h("div", {className: "field"},
     h(Check, {text: "Run once, after all items", checked: Boolean(job.gather), onChange: (isOn) => set("gather", isOn || undefined)}),
@@ -109,6 +120,7 @@ export function PipelineFields({job, set, errorOf}) {
   return h(Folded, {title: "Parameters, outputs, approval, rate limits", isNeeded: PIPELINE_FIELDS.some((name) => job[name] || errorOf(name))},
     h(Declarations, {params: job.params, errorOf, onChange: (next) => set("params", next)}),
     h(Parsed, {label: "Sets of values, one per line", help: `Such as region=eu. ${isStep ? "Or one line with the output of an earlier step, such as ${output:customers.list}. This step and the following ones run once for each item." : "Each due time starts one round for each set."}`, value: job.each, toLines: setLines, fromLines: readSets, ...own("each")}),
+    ((isStep && typeof job.each === "string") || job.only_new) && h(OnlyNew, {job, set, errorOf}),
     (isStep || job.gather) && h(Gather, {job, set, errorOf}),
     h(Parsed, {label: "Outputs, one per line", help: `${help} Write name? for an optional one. Jobs below use \${output:${job.name || "job"}.name}, or .name:-default.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),
     (["shell", "kubernetes"].includes(job.executor) || job.skip_exit_codes) &&

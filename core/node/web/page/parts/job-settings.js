@@ -23,13 +23,14 @@ const links = (list, all) => joined(all.map((one) => h("a", {href: `#/settings/$
 
 const SETS_SHOWN = 20;
 
-function pipelineSettings({params, each, gather, outputs, skip_exit_codes: codes, approval, calls}) {
+function pipelineSettings({params, each, only_new: onlyNew, gather, outputs, skip_exit_codes: codes, approval, calls}) {
   const param = ([name, one]) => h("div", {key: name}, h("code", null, name + (one.default === undefined ? "" : `=${valueText(one.default)}`)), h("span", {className: "quiet"}, ` ${one.description || one.type}`));
   const list = (...parts) => parts.filter(Boolean).join(", ");
   return [
     params && ["/params", Object.entries(params).map(param)],
     Array.isArray(each) && ["/each", [...each.slice(0, SETS_SHOWN).map((set, i) => h("div", {key: i}, h("code", null, setLine(set)))), each.length > SETS_SHOWN && `and ${each.length - SETS_SHOWN} more`]],
     typeof each === "string" && ["/each", code(each)],
+    onlyNew && ["/only_new", onlyNew.settle ? `Yes, once unchanged for ${onlyNew.settle}` : "Yes"],
     gather && ["/gather", "Yes"],
     outputs && ["/outputs", list(...(Array.isArray(outputs) ? outputs : Object.keys(outputs)))],
     codes && ["/skip_exit_codes", list(...codes)],

@@ -95,7 +95,7 @@ function useMeaning(job, name) {
   return isNarrowed && meaning?.next ? {...meaning, isNarrowed: true} : meaning;
 }
 
-const NOT_WITH_PINGS = ["retry_policy", "placement", "autonomous", "rollout", "locks", "params", "each", "gather", "outputs", "skip_exit_codes", "approval", "calls", "expect"];
+const NOT_WITH_PINGS = ["retry_policy", "placement", "autonomous", "rollout", "locks", "params", "each", "only_new", "gather", "outputs", "skip_exit_codes", "approval", "calls", "expect"];
 
 /** The job with another executor, or with pings in place of one. `shelf` keeps what a choice removes, for the way back. */
 function withWork({executor, config, ping, ...job}, next, oldShelf = /** @type {any} */ ({})) {

@@ -12,6 +12,7 @@ import {act, Action, Button, CancelRun, Confirm, disable, enable, JobLink, joine
 import {Approval} from "../parts/approval.js";
 import {Backfills} from "../parts/backfills.js";
 import {code, JobSettings, Parents, Terms} from "../parts/job-settings.js";
+import {NewItems} from "../parts/new-items.js";
 import {deadlineWords} from "../parts/notes.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
 import {ProblemRow, ProblemsTitle, solvable, useProblems} from "../parts/problems.js";
@@ -445,6 +446,7 @@ export function Job({name: key, tab, query, now}) {
         job.ping ? h(Pings, {job}) : h(Work, {job}),
         job.hook && h(Pings, {job}),
         (job.autonomous || job.copies?.all > 0) && h(JobCopies, {job, now}),
+        job.new_items && h(NewItems, {memory: job.new_items, now}),
         h(Story, {schedule: String(job.schedule), job: name, runsElsewhere: job.watched || job.ping, skips: job.recent_skips, runs, problems, versions, missed, now}),
         versions.length > 0 && h(Versions, {job, versions, now, asked: query.has("versions")}),
       ),
