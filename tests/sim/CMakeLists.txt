@@ -7,7 +7,8 @@ add_library(sim_world OBJECT main.c explore.c world.c options.c events.c node.c 
 target_link_libraries(sim_world PRIVATE chronos_flags chronos_raft)
 add_executable(chronos-sim $<TARGET_OBJECTS:sim_world>
   stack/stack.c stack/attempts.c stack/leader.c stack/model.c stack/rules.c stack/duties.c stack/stop.c stack/withdrawals.c
-  stack/flow.c stack/rounds.c stack/receiver.c stack/hosts.c stack/leases.c stack/failover.c stack/notices.c stack/items.c)
+  stack/flow.c stack/rounds.c stack/receiver.c stack/hosts.c stack/leases.c stack/failover.c stack/notices.c stack/items.c
+  stack/new_items.c)
 target_include_directories(chronos-sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(chronos-sim PRIVATE ABI_FIXTURE_DIR="${ABI_FIXTURE_DIR}")
 target_link_libraries(chronos-sim PRIVATE chronos_flags chronos_invariants chronos_raft chronos_scheduler chronos_state_check chronos_values)
@@ -30,8 +31,9 @@ else()
   chronos_test(sim.failover tier=ci COMMAND chronos-sim --start 5000000000000 --seeds 12 --full)
   chronos_test(sim.items tier=ci COMMAND chronos-sim --start 6000000000000 --seeds 8 --full)
   chronos_test(sim.reworks tier=ci COMMAND chronos-sim --start 6000001000000 --seeds 8 --full)
+  chronos_test(sim.new_items tier=ci COMMAND chronos-sim --start 6000002000000 --seeds 4 --full)
   chronos_test(sim.full "tier=ci computes" COMMAND chronos-sim --start 77000000 --seeds 50 --full)
-  set_tests_properties(sim.members sim.failover sim.items sim.reworks sim.full PROPERTIES TIMEOUT 3600 COST 100 PROCESSORS ${CHRONOS_COMPUTES})
+  set_tests_properties(sim.members sim.failover sim.items sim.reworks sim.new_items sim.full PROPERTIES TIMEOUT 3600 COST 100 PROCESSORS ${CHRONOS_COMPUTES})
 endif()
 chronos_test(sim.mutants_apply tier=ci COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants.sh --check)
 set_tests_properties(sim.kept sim.seeds sim.hosts sim.leases PROPERTIES TIMEOUT 3600 PROCESSORS ${CHRONOS_COMPUTES})

@@ -148,6 +148,7 @@ void options_draw(struct sim *sim)
     *o = (struct options){.full = options_full(sim->seed), .voters = voters[sim_below(sim, 10)]};
     o->items = o->full && sim->seed >= ITEM_SEEDS_FROM;
     o->reworks = o->items && sim->seed >= REWORK_SEEDS_FROM;
+    o->new_items = o->items && sim->seed >= NEW_ITEM_SEEDS_FROM;
     o->leases = o->full && sim->seed >= LEASE_SEEDS_FROM && !o->items;
     o->hosts = o->full && sim->seed >= HOST_SEEDS_FROM && sim->seed < LEASE_SEEDS_FROM;
     o->spares = (uint32_t)sim_below(sim, NODES_MAX - o->voters + 1);

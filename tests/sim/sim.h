@@ -248,6 +248,7 @@ struct options {
     bool leases;    /* or leases and processes: in seeds from LEASE_SEEDS_FROM on */
     bool items;     /* or a pipeline that fans out: in seeds from ITEM_SEEDS_FROM on */
     bool reworks;   /* with edits, new lists and retention: in seeds from REWORK_SEEDS_FROM on */
+    bool new_items; /* a step with `only_new` replaces that pipeline: in seeds from NEW_ITEM_SEEDS_FROM on */
     bool members;   /* an operator changes members as the daemon does: in seeds from MEMBER_SEEDS_FROM on */
     bool goes_back; /* disks go back to copies instead of getting damaged entries */
     uint32_t voters, spares;
@@ -358,6 +359,7 @@ void options_draw(struct sim *sim);
 #define LEASE_SEEDS_FROM UINT64_C(3000000000000)
 #define ITEM_SEEDS_FROM UINT64_C(6000000000000)
 #define REWORK_SEEDS_FROM UINT64_C(6000001000000)
+#define NEW_ITEM_SEEDS_FROM UINT64_C(6000002000000)
 #define MEMBER_SEEDS_FROM UINT64_C(7000000000000) /* never with the full stack */
 bool options_full(uint64_t seed);                 /* whether the seed uses the full stack */
 

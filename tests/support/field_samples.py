@@ -18,6 +18,8 @@ ON_HOSTS = {"hosts": ["sample-*", "!sample-vault"], "all": True}
 BASES = {
     "plain": {},
     "step": {"command": "true", "timezone": "UTC"},
+    "listing": {**DAILY, "outputs": ["list"]},
+    "new-items": {"command": "true", "depends_on": ["sample-listing"], "params": {"path": {}}, "each": "${output:sample-listing.list}"},
     "waiting": {**DAILY, "depends_on": ["sample-parent"]},
     "hosts": DAILY,
     "autonomous": {**DAILY, "placement": ON_HOSTS},
@@ -33,7 +35,7 @@ BASES = {
     "reordered": {"schedule": "@manually", "command": {"cwd": "/", "command": "true"}},
 }
 HOMES = {"own_timezone": "step", "depends_on": "step", "depends_match": "step", "gather": "step", "placement": "hosts", "rollout": "hosts", "autonomous": "autonomous", "each": "sets",
-         "hook": "hook", "calls": "hook", "ping": "ping", "every_run_counts": "sets", "start_when": "waiting"}
+         "hook": "hook", "calls": "hook", "ping": "ping", "every_run_counts": "sets", "start_when": "waiting", "only_new": "new-items"}
 
 VALUES = {
     "/description": "yes: \"quoted\" # größer\nand a second line",

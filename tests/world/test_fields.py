@@ -252,6 +252,8 @@ TABLE = {
     "each": row(Effect([{"p": "bad"}, {"p": "good"}], problems, (2, 1), {"params": {"p": "bad"}}, "test $CHRONOS_PARAM_P = good"),
                 autonomous="refused", call="call warned", step=Elsewhere("world/test_items.py", "def test_a_literal_list")),
     "gather": {**dict.fromkeys(PLACES, Told("refused", True)), "step": Elsewhere("world/test_items.py", "def test_each_item_runs")},
+    "only_new/settle": {**dict.fromkeys(PLACES, Told("refused", "1m", field="only_new")),
+                        "step": Elsewhere("world/test_new_items.py", "def test_an_item_waits_until_it_has_settled")},
     "outputs": row(Effect(["o"], lambda job: [run.get("outputs") for run in job.runs()], [{"o": "1"}], command='echo o=1 >"${CHRONOS_OUTPUTS:-/dev/null}"'),
                    all_nodes="refused", all_hosts="refused", autonomous="refused"),
     "skip_exit_codes": row(Effect([3], results, ["success"], command="exit 3")),

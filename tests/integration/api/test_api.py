@@ -665,7 +665,7 @@ class PageTest(ApiCase):
 
     def test_executors(self):
         executors = {e["name"]: e for e in self.node.get("/api/v1/executors").json["executors"]}
-        self.assertEqual({n: e["shorthand"] for n, e in executors.items()}, {"shell": "command", "http": "webhook", "smtp": None, "systemd": "unit"})
+        self.assertEqual({n: e["shorthand"] for n, e in executors.items()}, {"shell": "command", "http": "webhook", "smtp": None, "files": "files", "systemd": "unit"})
         shell = self.node.get("/api/v1/executors/shell").json
         self.assertIn("command", [o["name"] for o in shell["config"]["options"]])
         http_options = {o["name"]: o for o in self.node.get("/api/v1/executors/http").json["config"]["options"]}

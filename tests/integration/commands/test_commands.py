@@ -156,7 +156,7 @@ class EncodingTest(CommandCase):
     def test_the_daemons_file(self):
         text = "security: {strict: No}\nmetrics: {enabled: False}\nexecutors: {http: off, shell: {defaults: {syslog: No}, allowed_users: [1000]}}\n"
         with Node(MARK + text) as node:
-            self.assertEqual([e["name"] for e in node.get("/api/v1/executors").json["executors"]], ["shell", "smtp", "systemd"])
+            self.assertEqual([e["name"] for e in node.get("/api/v1/executors").json["executors"]], ["shell", "smtp", "files", "systemd"])
             self.assertEqual(node.get("/metrics").status, 404)
 
 

@@ -84,7 +84,7 @@ class Lists(CtlCase):
         self.assertIn("--trigger is one of schedule, manual, catchup, ", self.err("execution", "list", "--trigger", "x", code=USAGE))
 
     def test_executors(self):
-        self.assertEqual(self.out("executor", "list", "-o", "name").split(), ["shell", "http", "smtp", "systemd"])
+        self.assertEqual(self.out("executor", "list", "-o", "name").split(), ["shell", "http", "smtp", "files", "systemd"])
         self.assertIn("webhook", self.out("executors", "list"))
         self.assertRegex(self.out("executor", "get", "shell"), r"(?m)^env +map of string ")
         self.assertRegex(self.out("executor", "get", "shell"), r"(?m)^cwd .*the user.s home. Default: that home")

@@ -63,7 +63,7 @@ class FileTest(ConfigCase):
         self.assertEqual(self.chronos("config", "validate", "-f", "chronos.yaml").returncode, 0)
 
     def test_it_names_the_plugins(self):
-        self.assertIn("executors: shell, http, smtp, systemd (built in, only on hosts);", self.validate("{}\n").stderr)
+        self.assertIn("executors: shell, http, smtp, files, systemd (built in, only on hosts);", self.validate("{}\n").stderr)
         self.assertRegex(self.validate("storage: {backend: sqlite}\nexecutors: {http: {}}\n").stderr, "storage: sqlite; executors: .*shell")
         self.assertNotIn("shell", self.validate("executors: {shell: false}\n").stderr)
 
@@ -437,7 +437,7 @@ class StartTest(ConfigCase):
 
     def test_without_a_file(self):
         node = self.node().start()
-        self.assertEqual({e["name"] for e in node.get("/api/v1/executors").json["executors"]}, {"shell", "http", "smtp", "systemd"})
+        self.assertEqual({e["name"] for e in node.get("/api/v1/executors").json["executors"]}, {"shell", "http", "smtp", "files", "systemd"})
         self.assertEqual(node.stop(), 0)
 
     def test_defaults_of_a_bare_start(self):
@@ -621,7 +621,7 @@ class StartTest(ConfigCase):
 
     def test_an_executor_that_is_left_out(self):
         node = self.node("executors: {http: false}\n").start()
-        self.assertEqual([e["name"] for e in node.get("/api/v1/executors").json["executors"]], ["shell", "smtp", "systemd"])
+        self.assertEqual([e["name"] for e in node.get("/api/v1/executors").json["executors"]], ["shell", "smtp", "files", "systemd"])
         answer = node.post("/api/v1/jobs", {"name": "x", "schedule": "@manually", "webhook": {"url": "http://127.0.0.1/"}})
         document = self.problem(answer, 422, "EXECUTOR_UNKNOWN")
         message = 'this node does not have the executor "http"; its plugin is installed, but not enabled; '

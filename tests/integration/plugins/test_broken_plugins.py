@@ -55,7 +55,7 @@ class BrokenPlugins(TestCase):
         self.clock.step_until(condition, what, LOOK_S)
 
     def executors(self):
-        return {one["name"] for one in self.node.get("/api/v1/executors").json["executors"]} - {"shell", "http", "smtp", "systemd"}
+        return {one["name"] for one in self.node.get("/api/v1/executors").json["executors"]} - {"shell", "http", "smtp", "files", "systemd"}
 
     def follow(self, command, code, text, **variables):
         """Runs the advice as printed, from another directory."""

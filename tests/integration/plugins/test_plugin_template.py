@@ -74,7 +74,8 @@ class TemplateTest(TestCase):
                      "share/pkgconfig/chronos-plugin.pc", "lib/chronos/chronos-plugin-host", "lib/chronos/chronos-agent", "bin/chronos-setup",
                      "lib/chronos/plugins/chronos-shell-guardian", "libexec/chronos/chronos-agent", "lib/chronos/plugins/storage_lmdb.so",
                      "lib/chronos/plugins/storage_sqlite.so", "lib/chronos/plugins/executor_shell.so",
-                     "lib/chronos/plugins/executor_http.so", "share/chronos/templates/executor/executor_hello.c",
+                     "lib/chronos/plugins/executor_http.so", "lib/chronos/plugins/chronos-list-files",
+                     "share/chronos/templates/executor/executor_hello.c",
                      "share/chronos/templates/executor_cpp/executor_hello.cpp",
                      "share/chronos/templates/storage/storage_journal.c"):
             with self.subTest(path=path):
@@ -242,7 +243,7 @@ class TemplateTest(TestCase):
         call("make", "install", cwd=folder, PKG_CONFIG_PATH=str(self.prefix / "share" / "pkgconfig"))
         self.assertTrue((self.prefix / "lib/chronos/plugins/executor_hello.so").is_file())
         with self.installed_node("executors: {hello: {}}\n") as node:
-            self.assertEqual({e["name"] for e in node.get("/api/v1/executors").json["executors"]}, {"shell", "http", "hello", "smtp", "systemd"})
+            self.assertEqual({e["name"] for e in node.get("/api/v1/executors").json["executors"]}, {"shell", "http", "hello", "smtp", "files", "systemd"})
         (self.prefix / "lib/chronos/plugins/executor_hello.so").unlink()
 
     def installed_node(self, config):

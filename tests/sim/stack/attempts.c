@@ -161,6 +161,7 @@ void attempts_walk(struct sim *sim, struct node *node)
 
 static bool report(struct sim *sim, struct node *node, struct attempt *attempt, enum report_kind kind)
 {
+    const struct bytes outputs = sim->options.new_items ? new_items_outputs(sim, attempt) : items_outputs(sim, attempt);
     struct run_report item = {.execution = attempt->execution,
                               .attempt = attempt->attempt,
                               .session = node->stack->session,
@@ -169,7 +170,7 @@ static bool report(struct sim *sim, struct node *node, struct attempt *attempt, 
                               .duration_ms = 5,
                               .outcome = attempt->outcome,
                               .retry = attempt->retry,
-                              .outputs = items_outputs(sim, attempt),
+                              .outputs = outputs,
                               .exit_code = attempt->outcome == RUN_SUCCESS ? 0 : 1};
     if (attempt->status_code != 0) {
         item.exit_code = -1;

@@ -462,7 +462,8 @@ static void act_as_user(struct sim *sim, struct node *node, struct state_view *v
 void items_run(struct sim *sim, struct node *node)
 {
     enum { ACTS_ONE_IN = 20 };
-    if (!sim->options.items || state_feature_level(node->stack->state) < LEVEL_FLOOR || sim_below(sim, ACTS_ONE_IN) > 0)
+    const bool has_pipeline = sim->options.items && !sim->options.new_items;
+    if (!has_pipeline || state_feature_level(node->stack->state) < LEVEL_FLOOR || sim_below(sim, ACTS_ONE_IN) > 0)
         return;
 
     struct state_view view;

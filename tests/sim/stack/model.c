@@ -406,7 +406,8 @@ void model_apply(struct sim *sim, struct node *node, const struct blob *blob)
     rules_entry(sim, command);
     for (uint32_t i = 0; i < node->stack->changes.count; i++) {
         const struct state_change *change = &node->stack->changes.items[i];
-        if (!hosts_take_change(sim, node, change) && !items_take_change(sim, node, change))
+        if (!hosts_take_change(sim, node, change) && !items_take_change(sim, node, change) &&
+            !new_items_take_change(sim, node, change))
             change_one(sim, node, change);
     }
     hosts_end_entry(sim, node);

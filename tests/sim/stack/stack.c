@@ -236,6 +236,7 @@ void stack_event(struct sim *sim, struct node *node)
     attempts_run(sim, node);
     hosts_run(sim, node);
     items_run(sim, node);
+    new_items_run(sim, node);
     if (!stop_run(sim, node))
         return;
     event_push(sim, sim->now + STACK_EVERY, EVENT_STACK, node, NULL, 0, 0);
@@ -324,6 +325,7 @@ static void check_quiet(struct sim *sim)
     STACK_OK(sim, state_view_begin(node->stack->state, &view, &stack_error));
     rounds_end(sim, &view);
     items_end(sim);
+    new_items_end(sim);
     receiver_end(sim, &view);
     state_view_end(&view);
 }

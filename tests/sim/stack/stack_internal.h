@@ -198,6 +198,7 @@ struct model {
     struct receiver receiver;
     struct model_hosts *hosts; /* NULL: none yet */
     struct model_items *items; /* the same */
+    struct model_new_items *new_items;
     struct model_job jobs[MODEL_JOBS_MAX];
     uint32_t job_count, wanted;
     struct map runs;
@@ -326,6 +327,12 @@ bool items_take_change(struct sim *sim, struct node *node,
                        const struct state_change *change);                  /* false: of another job */
 struct bytes items_outputs(struct sim *sim, const struct attempt *attempt); /* for its report */
 void items_end(struct sim *sim);                                            /* all is quiet */
+
+/* --- new_items.c: the same for a step with `only_new`, if options.new_items is set --- */
+void new_items_run(struct sim *sim, struct node *node);
+bool new_items_take_change(struct sim *sim, struct node *node, const struct state_change *change);
+struct bytes new_items_outputs(struct sim *sim, const struct attempt *attempt);
+void new_items_end(struct sim *sim);
 
 /* --- rounds.c: rules for rounds and joins --- */
 void rounds_open(struct sim *sim, struct model_run *run, const struct open_run *open); /* call it for a new run */

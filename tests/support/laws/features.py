@@ -113,6 +113,7 @@ def draw_parents(random, keys):
 @feature("skip_exit_codes", 0)
 @feature("guarded", 0.15, True)
 @feature("observe_guards", 0, True)
+@feature("only_new", 0)
 @feature("approval", 0)
 @feature("hook", 0)
 @feature("failover_after", 0, "0s", "2h", "2h", "never", "never")

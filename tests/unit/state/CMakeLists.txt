@@ -4,6 +4,7 @@ chronos_unit_test(state_result_words tier=main SOURCES test_result_words.c USES 
 chronos_unit_test(state_command tier=main SOURCES test_command.c USES chronos_state)
 chronos_unit_test(state_old_agent tier=main SOURCES test_old_agent.c USES chronos_state)
 chronos_unit_test(state_unusual_judge tier=main SOURCES test_unusual_judge.c USES chronos_state m)
+chronos_unit_test(state_item_memory tier=main SOURCES test_item_memory.c USES chronos_values)
 
 # Checks of a whole state, for all tests that have one.
 add_library(chronos_state_check STATIC state_check.c rounds_check.c copies_check.c)
