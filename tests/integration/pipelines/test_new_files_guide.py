@@ -122,8 +122,8 @@ class Guide(CtlCase):
         self.assertEqual(self.imported(), sorted([line_of(content, "orders.csv"), *(line_of(name.encode(), name) for name in names)]))
         self.assertEqual((list(self.work.rglob("x")), list(self.root.rglob("x")), self.node.get("/api/v1/problems").json["problems"]), ([], [], []))
 
-        self.out(*shlex.split(replaced(GUIDE["What is new"]["job trigger"], ("/srv/sftp", self.root)))[1:])
-        self.assertEqual(self.imported().count(line_of(content, "orders.csv")), 2)
+        subprocess.run(shlex.split(replaced(GUIDE["What is new"]["mv /srv"], ("/srv/sftp", self.root))), check=True)
+        wait_for(lambda: self.imported().count(line_of(content, "orders.csv")) == 2, "the second import")
 
     def test_the_list_of_files(self):
         [shown] = json.loads(GUIDE["The executor `files`"]['"path"'])
