@@ -63,7 +63,7 @@ class FileTest(ConfigCase):
         self.assertEqual(self.chronos("config", "validate", "-f", "chronos.yaml").returncode, 0)
 
     def test_it_names_the_plugins(self):
-        self.assertIn("executors: shell, http, smtp, files, systemd (built in, only on hosts);", self.validate("{}\n").stderr)
+        self.assertIn("executors: shell, http, smtp, systemd (built in, only on hosts);", self.validate("{}\n").stderr)
         self.assertRegex(self.validate("storage: {backend: sqlite}\nexecutors: {http: {}}\n").stderr, "storage: sqlite; executors: .*shell")
         self.assertNotIn("shell", self.validate("executors: {shell: false}\n").stderr)
 
