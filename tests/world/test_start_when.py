@@ -335,7 +335,7 @@ class Waiting(BothCase):
         self.live(1)
         self.assertIn("does not wait for the parents", self.say("job", "trigger", "bill"))
         self.node.clock.step(2)
-        self.assertEqual((self.bills(), self.troubles()), ([("01", "skipped", "superseded"), ("01", "success", None)], [("load", "work")]))
+        self.assertEqual((self.bills(), self.troubles()), ([("01", "skipped", "replaced"), ("01", "success", None)], [("load", "work")]))
 
     def test_a_cancel_or_an_edit_ends_the_wait(self):
         self.load()

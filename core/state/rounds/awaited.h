@@ -42,9 +42,6 @@ static inline bool run_awaits_approval(const struct open_run *run)
     return run->phase == PHASE_APPROVAL && run->extras.approval.state != APPROVAL_NONE;
 }
 
-/* The error of a waiting run whose work a trigger has done. The search for a period knows such a run by it. */
-#define REPLACED_BY_TRIGGER "another run of the job has succeeded while this one was waiting for its parents"
-
 /* --- AWAIT_PARENTS --- */
 
 struct parent_verdict {

@@ -210,7 +210,8 @@ enum parent_wait {
     PARENT_WAIT_PENDING, /* a parent has not ended yet */
     PARENT_WAIT_BLOCKED, /* a parent has ended in another way than asked, so the job has a problem */
     PARENT_WAIT_OVER,
-    PARENT_WAIT_SUPERSEDED, /* another run does its work */
+    PARENT_WAIT_SUPERSEDED, /* a newer due time does its work */
+    PARENT_WAIT_REPLACED,   /* a trigger has done its work */
 };
 
 /* Part of struct open_run. */

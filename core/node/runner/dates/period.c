@@ -145,7 +145,7 @@ static enum status read_run(struct finder *f, const struct id *id, int64_t until
     ret->values = values_key(ended.params);
     ret->has_work = ended_run_has_work(&ended);
     ret->is_blocked = ended.status == RUN_SKIPPED && member_is(ended.json, "reason", reason_name(REASON_PARENT));
-    if (ended.status == RUN_SKIPPED && member_is(ended.json, "error", REPLACED_BY_TRIGGER)) {
+    if (ended.status == RUN_SKIPPED && member_is(ended.json, "reason", reason_name(REASON_REPLACED))) {
         ret->has_work = true;
         ret->waited_until_ms = ended.completed_ms;
     }

@@ -77,6 +77,8 @@ static enum status end_wait(struct apply *a, const struct job_spec *spec, struct
     run->extras.attachment.waiting_for = NO_BYTES;
     if (verdict->wait == PARENT_WAIT_SUPERSEDED)
         TRY(skip(a, &marks, run, REASON_SUPERSEDED, verdict->why));
+    else if (verdict->wait == PARENT_WAIT_REPLACED)
+        TRY(skip(a, &marks, run, REASON_REPLACED, verdict->why));
     else
         TRY(release(a, spec, &marks, run));
     return save_marks(a, spec->serial, &marks);
@@ -98,7 +100,7 @@ static enum status take_verdict(struct apply *a, const struct parent_verdict *ve
         return STATUS_NOT_FOUND;
 
     run.extras.parent_wait = verdict->wait;
-    if (verdict->wait == PARENT_WAIT_OVER || verdict->wait == PARENT_WAIT_SUPERSEDED)
+    if (verdict->wait >= PARENT_WAIT_OVER)
         return end_wait(a, &spec, &run, verdict);
 
     run.extras.awaited_parent = (int64_t)verdict->parent;
@@ -115,7 +117,7 @@ enum status apply_await_parents(struct apply *a)
         const uint8_t wait = take_u8(&a->body);
         verdict.parent = take_u64(&a->body);
         take_string(&a->body, verdict.why, sizeof verdict.why);
-        if (a->body.failed || wait == PARENT_WAIT_NONE || wait > PARENT_WAIT_SUPERSEDED)
+        if (a->body.failed || wait == PARENT_WAIT_NONE || wait > PARENT_WAIT_REPLACED)
             return apply_malformed(a);
 
         verdict.wait = (enum parent_wait)wait;

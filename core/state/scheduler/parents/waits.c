@@ -142,8 +142,9 @@ static enum status follow_trigger(struct review *r, struct due_time *time)
         TRY(results_find(&r->search, &(struct results_query){r->job, 0, time->due_ms, LINK_ON_SUCCESS}, &own));
 
     if (own.is_as_asked) {
-        time->verdict.wait = PARENT_WAIT_SUPERSEDED;
-        (void)snprintf(time->verdict.why, sizeof time->verdict.why, REPLACED_BY_TRIGGER);
+        time->verdict.wait = PARENT_WAIT_REPLACED;
+        (void)snprintf(time->verdict.why, sizeof time->verdict.why,
+                       "another run of the job has succeeded while this one was waiting for its parents");
         time->is_news = true;
     } else if (time->verdict.wait == PARENT_WAIT_OVER && has_open_trigger(r->job, time->due_ms)) {
         time->is_news = false;
@@ -177,7 +178,7 @@ static enum status classify(struct review *r, struct due_time *time, bool is_nee
  * due times could put the start off for ever. */
 static bool replaces(const struct due_verdict *newer, const struct due_verdict *older)
 {
-    if (newer->wait != older->wait || newer->wait == PARENT_WAIT_NONE || newer->wait == PARENT_WAIT_SUPERSEDED)
+    if (newer->wait != older->wait || newer->wait == PARENT_WAIT_NONE || newer->wait >= PARENT_WAIT_SUPERSEDED)
         return false;
     return newer->wait != PARENT_WAIT_PENDING ||
            (newer->parent == older->parent && newer->awaited_ms == older->awaited_ms);
