@@ -6,7 +6,7 @@ set(CHRONOS_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=: address,und
 option(CHRONOS_WERROR "Treat warnings as errors, as CI does" OFF)
 option(CHRONOS_LTO "Optimise at link time, as the packages do (gcc)" OFF)
 option(CHRONOS_FAST_BUILD "Compile faster: optimise rarely used modules less, and override CHRONOS_LTO" OFF)
-set(CHRONOS_OMIT "" CACHE STRING "Optional packages whose programs are not built, with blanks between them: container kubernetes mqtt sql dev")
+set(CHRONOS_OMIT "" CACHE STRING "Optional packages whose programs are not built, with blanks between them: container kubernetes mqtt sql ssh dev")
 
 find_package(PkgConfig REQUIRED)
 if(CHRONOS_TESTS)

@@ -79,6 +79,7 @@ static const struct {
     {"kubernetes", NOT_LOADED("kubernetes")},
     {"mqtt", NOT_LOADED("mqtt")},
     {"sql", NOT_LOADED("sql")},
+    {"ssh", NOT_LOADED("ssh")},
     {"user", "statement", "write the user into \"url\", as in postgresql://user@db.example.com/name"},
 };
 

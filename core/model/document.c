@@ -39,6 +39,7 @@
 #include "model/rules.h"
 #include "model/schedule.h"
 #include "model/short_forms.h"
+#include "model/ssh_job.h"
 #include "model/start_when.h"
 #include "model/step_zone.h"
 #include "model/tags.h"
@@ -429,6 +430,8 @@ static void check_config(struct parsing *p, const struct plugin_component *compo
 {
     struct error err;
     enum status status = STATUS_OK;
+    if (executor_is_own_ssh(component))
+        p->no_memory |= !ssh_config_adapt(config);
     p->no_memory |= !plugin_schema_adapt(component->schema, PLUGIN_SCOPE_JOB, config);
     const bool fits = text_size(config) <= JOB_DOCUMENT_MAX;
     if (fits && p->stored != NULL)
@@ -866,6 +869,8 @@ static void parse(struct parsing *p)
         make_params(p);
     if (p->fields.errors->count == 0 && !p->no_memory && !is_elsewhere)
         p->no_memory = !variables_read(p->defaults, p->job, report_config, p, p->fields.errors);
+    if (p->fields.errors->count == 0 && executor_is_own_ssh(p->job->executor))
+        ssh_job_check(&p->fields, p->defaults, p->job, report_config, p);
     if (p->fields.errors->count == 0 && !p->no_memory && job_has_hosts(p->input))
         hosts_drop_machine_options(p->job->executor, &p->job->params);
     if (p->fields.errors->count == 0 && !p->no_memory)

@@ -124,11 +124,11 @@ static const struct plugin_component *refuse_second(struct expanding *e, const s
     const struct plugin_component *other = strcmp(first->shorthand, "command") == 0    ? second
                                            : strcmp(second->shorthand, "command") == 0 ? first
                                                                                        : NULL;
-    if (other != NULL && plugin_schema_has_job_key(other->schema, "args")) {
+    const bool takes_command = other != NULL && plugin_schema_has_job_key(other->schema, "command");
+    if (takes_command || (other != NULL && plugin_schema_has_job_key(other->schema, "args"))) {
         field_refuse(&e->fields, "command",
-                     plugin_schema_has_job_key(other->schema, "command")
-                         ? "move it under \"%s\""
-                         : "cannot be given together with \"%s\"; write it as the list \"args\"",
+                     takes_command ? "move it under \"%s\""
+                                   : "cannot be given together with \"%s\"; write it as the list \"args\"",
                      other->shorthand);
         return other;
     }

@@ -9,6 +9,7 @@
 #include "lib/base/json_get.h"
 #include "lib/options/schema.h"
 #include "lib/program/files.h"
+#include "lib/program/ssh.h"
 #include "model/document.h"
 #include "model/fields.h"
 
@@ -56,6 +57,11 @@ enum status bundled_registry_new(struct plugin_registry **ret, struct error *err
         status = files_program_new("/", &files, err);
     if (status == STATUS_OK)
         status = add_component(registry, &files->component, err);
+    struct program *ssh = NULL;
+    if (status == STATUS_OK)
+        status = ssh_program_new("/", &ssh, err);
+    if (status == STATUS_OK)
+        status = add_component(registry, &ssh->component, err);
     if (status == STATUS_OK)
         status = unit_component_new(&unit, err);
     if (status == STATUS_OK)

@@ -970,6 +970,8 @@ static struct bytes take_notices(struct attempts *attempts, const struct dispatc
     }
     if (is_active(attempt, dispatcher) && attempt->observes_guards)
         own.size -= guard_notices_read(&attempt->guards, own);
+    if (is_active(attempt, dispatcher) && attempt->is_of_program && own.size > 0)
+        last_line_read(&attempt->last_line, own);
     unlock(attempts);
 
     if (taken > 0)

@@ -16,6 +16,7 @@
 #include "exec/attempt/guard_notice.h"
 #include "exec/attempt/masker.h"
 #include "exec/attempt/output_stream.h"
+#include "exec/attempt/program_result.h"
 #include "exec/attempt/run_facts.h"
 #include "exec/attempt/script_hints.h"
 #include "lib/base/clock.h"
@@ -141,6 +142,7 @@ struct attempt {
     bool is_of_program;         /* the command is an executor that is a program */
     bool warns_with_output;     /* as the next one */
     bool reports_last_line;     /* see struct program */
+    bool is_remote;             /* that program is the executor `ssh` */
     bool observes_guards;       /* the script has got notices (guard_notice.h) */
     bool has_strict_notices;    /* likewise, from strict_run.h */
     bool has_default_directory; /* neither cwd nor the command chooses one */
@@ -181,13 +183,20 @@ struct attempt {
     struct output_watch *watch;  /* NULL: likewise, or the job expects nothing of its output */
     struct guard_notices guards; /* what the script has reported, if it observes its guards */
     struct strict_notices strict_notices;
-    bool has_dropped_output; /* for lack of memory */
+    struct last_line last_line; /* of a program */
+    bool has_dropped_output;    /* for lack of memory */
 };
 
 static inline bool attempt_needs_lease(const struct attempt *attempt)
 {
     const bool has_no_limit = attempt->is_bound && attempt->lease_extra_ms == 0;
     return !attempt->outlives_lease && !has_no_limit;
+}
+
+/* [loop] Whether the report of an ended attempt waits until its remote command must have stopped. */
+static inline bool attempt_holds_report(const struct attempt *attempt)
+{
+    return attempt->phase == ATTEMPT_FINISHED && attempt->deadline.position != 0;
 }
 
 /* How long the start of an attempt may hang, as on a file system that does not respond. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "exec/attempt/program_command.h"
+#include "exec/attempt/strict_run.h"
 #include "lib/shell/command_uses.h"
 #include "lib/shell/ssh.h"
 
@@ -50,6 +51,10 @@ void command_notes_take(struct attempt *attempt, const struct chronos_run *run)
             attempt->warns_with_output = strcmp(param->value.data, PROGRAM_WARNS) == 0;
             attempt->reports_last_line =
                 attempt->warns_with_output || strcmp(param->value.data, PROGRAM_LAST_LINE) == 0;
+        }
+        if (strcmp(param->name, PARAM_REMOTE) == 0) {
+            attempt->is_remote = true;
+            strict_run_note_remote(attempt, param->value.data);
         }
         if (strcmp(param->name, "command") != 0)
             continue;

@@ -28,6 +28,7 @@ struct dispatcher_config {
     /* For links in messages. The text may change, and each stays valid. Both pointers may be NULL. */
     const char *_Atomic const *public_url;
     uint64_t output_limit;
+    int64_t grace_ms;           /* between a cancel and the forced end; only the executor `ssh` needs it beforehand */
     uint32_t trace_sample_rate; /* see trace_is_sampled */
     const struct keyring *keys; /* of secret variables; NULL: none */
     struct attempts *attempts;

@@ -6,7 +6,9 @@
 #include <chronos/plugin_error.h>
 
 #include "exec/attempt/check/check.h"
+#include "exec/attempt/dispatcher.h"
 #include "lib/base/invariant.h"
+#include "lib/base/jobs/ssh_target.h"
 #include "lib/base/jobs/user_option.h"
 
 static void add(struct program_command *command, const char *name, const char *key, const char *value)
@@ -69,6 +71,24 @@ static void add_limits(struct program_command *command, const struct chronos_run
             add(command, run->params[i].name, NULL, run->params[i].value.data);
 }
 
+static const char *find_option(const struct chronos_run *run, const char *name)
+{
+    for (uint32_t i = 0; i < run->n_params; i++)
+        if (strcmp(run->params[i].name, name) == 0)
+            return run->params[i].value.data;
+    return "";
+}
+
+/* The program of `ssh` must know when it will be killed, and the verdict needs the lines of a strict command. */
+static void add_remote(struct program_command *command, const struct attempt *attempt, const struct chronos_run *run)
+{
+    (void)decimal_format((uint64_t)dispatcher_config(attempt->dispatcher)->grace_ms, command->grace_ms);
+    add(command, "argv", NULL, command->grace_ms);
+
+    const bool is_strict = strcmp(find_option(run, "strict"), "true") == 0;
+    add(command, PARAM_REMOTE, NULL, is_strict ? find_option(run, "command") : "");
+}
+
 static const char *mark_of(const struct program *program)
 {
     if (program->warns_with_output)
@@ -101,6 +121,9 @@ int32_t program_command_give(struct program_command *command, struct offered_pro
     add(command, "argv", NULL, program->path);
     if (attempt->check != 0)
         add_check(command, program, attempt);
+    const bool is_remote = attempt->check == 0 && strcmp(program->component.plugin_name, SSH_PLUGIN) == 0;
+    if (is_remote)
+        add_remote(command, attempt, run);
     add(command, "stdin", NULL, command->input.data);
     add(command, "cwd", NULL, program->directory);
     add(command, "env", "PYTHONUNBUFFERED", "1"); /* a job cannot set it, and a signal would discard the output */
@@ -112,6 +135,9 @@ int32_t program_command_give(struct program_command *command, struct offered_pro
     run->n_params = command->count;
     run->n_inserted = 0;
     run->holds_secret = NULL;
+    if (is_remote)
+        return CHRONOS_OK; /* It passes the variables of the run on. */
+
     run->n_context = 0; /* the shell executor would put both into the environment */
     run->n_parameters = 0;
     return CHRONOS_OK;

@@ -95,6 +95,14 @@ void strict_run_deinit(struct strict_run *strict)
     free(strict->params);
 }
 
+void strict_run_note_remote(struct attempt *attempt, const char *command)
+{
+    buffer_wipe(&attempt->strict_command);
+    buffer_init(&attempt->strict_command, strlen(command) + 1);
+    command_append_clean(&attempt->strict_command, command); /* Without memory, the error names no line. */
+    attempt->has_strict_notices = command[0] != '\0';
+}
+
 /* --- the end --- */
 
 static void read_output_end(struct capture *output, struct buffer *out)

@@ -19,6 +19,8 @@ bool strict_run_is_wanted(const char *executor, const struct chronos_run *run);
  * NO_MEMORY, or with TOO_LARGE for the command of a pod. */
 must_use enum status strict_run_init(struct strict_run *ret, const struct chronos_run *run, struct attempt *attempt);
 void strict_run_deinit(struct strict_run *strict); /* accepts a zeroed one */
+/* Keeps a command to which the executor `ssh` gives its strict form. "": the command is not strict. */
+void strict_run_note_remote(struct attempt *attempt, const char *command);
 
 /* Whether a program has stopped the strict command of an ended attempt before its end. */
 bool strict_run_has_skipped_work(const struct attempt *attempt);

@@ -24,7 +24,7 @@ enum {
 };
 
 static const char ssh_leaves_work[] =
-    "only the local ssh was stopped, so the command on the other machine may still run";
+    "only the local ssh was stopped, so the command on the other machine may still run; the executor ssh would stop it";
 
 void verdict_set_error(struct attempt *attempt, const char *text)
 {
@@ -164,6 +164,8 @@ static const char *timeout_detail(const struct attempt *attempt, const char *mes
         return message;
     if (attempt->runs_ssh)
         return ssh_leaves_work;
+    if (attempt->is_remote && attempt->report.exit_code < 0)
+        return "the command has not started, because the login has not ended";
 
     if (attempt->script_errors != SCRIPT_ERRORS_CAPTURED && !has_output(attempt))
         return script_hint_of_silence(0, attempt->script_errors);
@@ -186,7 +188,7 @@ static const char *take_hang(struct attempt *attempt, const char *message)
         return "";
 
     attempt->cause[0] = '\0';
-    return message;
+    return attempt->is_remote ? "" : message; /* The local processes of `ssh` are always the same. */
 }
 
 /* The shell executor marks a message that names a limit of the run with this cause (plugins/run_params.h). */
@@ -450,7 +452,8 @@ void verdict_of_result(struct attempt *attempt, const struct attempt_times *time
         return;
     }
     allow_retry_of_missing_path(attempt);
-    judge(attempt, has_met_limit);
+    if (!program_result_judge(attempt))
+        judge(attempt, has_met_limit);
     check_expectations(attempt);
     warn_of_pipe(attempt);
     warn_of_script(attempt);

@@ -6,13 +6,14 @@
 #include <unistd.h>
 
 #include "lib/base/file.h"
+#include "lib/base/jobs/ssh_target.h"
 #include "lib/plugin/descriptions.h"
 
 enum { ID_MAX = 63, STATE_SIZE = 128 };
 
 bool plugin_has_package(const char *executor)
 {
-    static const char *const packaged[] = {"sql", "mqtt", "container", "kubernetes"};
+    static const char *const packaged[] = {"sql", "mqtt", "container", "kubernetes", SSH_EXECUTOR};
     for (size_t i = 0; i < sizeof packaged / sizeof *packaged; i++)
         if (strcmp(executor, packaged[i]) == 0)
             return true;
@@ -35,7 +36,11 @@ static bool is_installed(const char *directory, const char *id)
 
     char path[FILE_PATH_SIZE];
     (void)snprintf(path, sizeof path, "%s/executor_%s.so", directory, id); /* cut: there is no such file */
-    return access(path, F_OK) == 0;
+    if (access(path, F_OK) == 0)
+        return true;
+
+    (void)snprintf(path, sizeof path, "%s/" SSH_PLUGIN, directory);
+    return strcmp(id, SSH_EXECUTOR) == 0 && access(path, F_OK) == 0;
 }
 
 static enum plugin_absence classify(const struct plugin_registry *registry, const char *id)

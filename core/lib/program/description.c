@@ -463,6 +463,20 @@ enum status program_parse(const char *path, struct bytes text, struct program **
     return parse(path, text, ret, &line, err);
 }
 
+enum status program_parse_bundled(const char *directory, const char *plugin, const char *description,
+                                  struct program **ret, struct error *err)
+{
+    /* The check of a program follows no symbolic link. Without the directory, that check says what is missing. */
+    auto_free char *resolved = realpath(directory, NULL);
+    char path[FILE_PATH_SIZE];
+    (void)snprintf(path, sizeof path, "%s/%s", resolved != NULL ? resolved : "", plugin);
+
+    TRY(program_parse(path, (struct bytes){description, strlen(description)}, ret, err));
+    (*ret)->component.shorthand = (*ret)->id;
+    (*ret)->component.plugin_name = plugin;
+    return STATUS_OK;
+}
+
 /* --- files --- */
 
 bool program_is_description(const char *file)

@@ -1,8 +1,5 @@
 #include "lib/program/files.h"
 
-#include <stdio.h>
-
-#include "lib/base/cleanup.h"
 #include "lib/program/description.h"
 
 static const char description[] =
@@ -21,16 +18,7 @@ static const char description[] =
 
 enum status files_program_new(const char *plugin_directory, struct program **ret, struct error *err)
 {
-    /* The check of a program follows no symbolic link. Without the directory, that check says what is missing. */
-    auto_free char *resolved = realpath(plugin_directory, NULL);
-    char path[FILE_PATH_SIZE];
-    (void)snprintf(path, sizeof path, "%s/" FILES_PLUGIN, resolved != NULL ? resolved : "");
-
-    struct program *program = NULL;
-    TRY(program_parse(path, (struct bytes){description, strlen(description)}, &program, err));
-    program->component.shorthand = FILES_EXECUTOR;
-    program->component.plugin_name = FILES_PLUGIN;
-    program->warns_with_output = true;
-    *ret = program;
+    TRY(program_parse_bundled(plugin_directory, FILES_PLUGIN, description, ret, err));
+    (*ret)->warns_with_output = true;
     return STATUS_OK;
 }

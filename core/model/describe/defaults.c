@@ -11,7 +11,7 @@
 #include "model/values.h"
 #include "state/sets/sets.h"
 
-#define PROCESS_EXECUTORS " shell container kubernetes systemd "
+#define PROCESS_EXECUTORS " shell container kubernetes ssh systemd "
 
 bool executor_runs_process(const char *executor)
 {
@@ -127,7 +127,7 @@ static void choose_default_timeout(const cJSON *job, cJSON *defaults)
                            json_has_true(json_get(job, "rollout"), "reboots");
     if (has_limit)
         (void)cJSON_SetValuestring(json_get(defaults, "timeout"), "1h"); /* A shorter text needs no memory. */
-    else if (!has_executor(job, PROCESS_EXECUTORS, " command container kubernetes unit "))
+    else if (!has_executor(job, PROCESS_EXECUTORS, " command container kubernetes ssh unit "))
         cJSON_DeleteItemFromObjectCaseSensitive(defaults, "timeout"); /* Only a node knows whether it is a program. */
 }
 

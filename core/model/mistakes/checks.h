@@ -10,7 +10,7 @@
 enum { LONG_TIMEOUT_MS = 7 * 24 * 3600 * 1000 };
 
 /* Only on the job's own machine are the shell, the programs and the environment known. */
-enum script_place { SCRIPT_IS_LOCAL, SCRIPT_IN_CONTAINER, SCRIPT_BEHIND_SSH };
+enum script_place { SCRIPT_IS_LOCAL, SCRIPT_IN_CONTAINER, SCRIPT_BEHIND_SSH, SCRIPT_OF_SSH_EXECUTOR };
 
 /* How a shell will run the script of the job. */
 struct job_shell {
@@ -28,6 +28,8 @@ struct job_shell {
 void job_shell_read(const cJSON *config, struct job_shell *ret);
 /* The same for a container that runs `sh -c SCRIPT`. `program` is the option that comes before `args`. */
 void job_shell_read_container(const cJSON *config, const char *program, struct job_shell *ret);
+/* The same for the command of the executor `ssh`, which is strict by default. */
+void job_shell_read_remote(const cJSON *config, struct job_shell *ret);
 /* Adds a script to a shell whose options are known. The shell borrows the text. */
 void job_shell_read_text(const char *text, struct job_shell *shell);
 

@@ -3,6 +3,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json.h"
+#include "lib/base/jobs/ssh_target.h"
 #include "lib/base/json_get.h"
 #include "lib/base/messages/field_errors.h"
 #include "lib/shell/command_uses.h"
@@ -15,8 +16,9 @@ enum target { ANY_JOB, HTTP_JOB, SHELL_JOB, VALID_SCRIPT, SEVERAL_COMMANDS, TARG
 
 /* A check of scripts applies to the job's own machine, and to these places. */
 enum {
-    CONTAINERS = 1 << SCRIPT_IN_CONTAINER,
-    ELSEWHERE = 1 << SCRIPT_IN_CONTAINER | 1 << SCRIPT_BEHIND_SSH,
+    SSH_JOBS = 1 << SCRIPT_OF_SSH_EXECUTOR,
+    CONTAINERS = 1 << SCRIPT_IN_CONTAINER | SSH_JOBS, /* these get the script and the run's variables unchanged */
+    ELSEWHERE = CONTAINERS | 1 << SCRIPT_BEHIND_SSH,
 };
 
 enum severity {
@@ -53,10 +55,10 @@ static const struct check checks[] = {
      "the redirection has a typo, so it writes to a file named 1 or starts the program in the background", "write", "2>&1"},
     {REFUSE_ALSO(CONTAINERS, escaped_percent), VALID_SCRIPT, NULL,
      "only a crontab needs \\%, and here the backslash stays in the text", "write", "date '+%F'"},
-    {REFUSE(crontab_fields), VALID_SCRIPT, NULL,
+    {REFUSE_ALSO(SSH_JOBS, crontab_fields), VALID_SCRIPT, NULL,
      "the command begins with a time field or a user of a crontab, which the shell runs as a program",
      "use schedule and user for those, and write", "COMMAND"},
-    {REFUSE(url_as_command), VALID_SCRIPT, NULL,
+    {REFUSE_ALSO(SSH_JOBS, url_as_command), VALID_SCRIPT, NULL,
      "is a URL, which the shell takes for a program and does not find", "write", "webhook: {url: URL, method: GET}"},
     {REFUSE_ALSO(CONTAINERS, argv_without_shell), SHELL_JOB, NULL,
      "reaches the program as an argument, because argv uses no shell", "write", "command: PROGRAM ARGUMENT ..."},
@@ -76,7 +78,7 @@ static const struct check checks[] = {
     {CHECK_ALSO(ELSEWHERE, wait_hides_failure), SEVERAL_COMMANDS, NULL,
      "can fail while the run succeeds, because wait without a process id always succeeds", "wait for each process, as in",
      "FIRST & a=$!; SECOND & b=$!; wait $a || failed=$?; wait $b || failed=$?; ...; exit ${failed:-0}"},
-    {CHECK(guard_hides_failure), SHELL_JOB, "/guarded",
+    {CHECK_ALSO(SSH_JOBS, guard_hides_failure), SHELL_JOB, "/guarded",
      "also counts a failure of the work as a success, if the work exits with 1 and prints nothing or logs to a file",
      "set", "guarded: false"},
     {CHECK_ALSO(ELSEWHERE, background_command), VALID_SCRIPT, NULL,
@@ -90,15 +92,15 @@ static const struct check checks[] = {
      "docker fails with -it, because a job has no terminal (TTY)", "write", "docker exec -i ..."},
     {REFUSE_ALSO(ELSEWHERE, prune_needs_force), VALID_SCRIPT, NULL,
      "prune asks for confirmation, gets none, and deletes nothing", "write", "docker system prune -f"},
-    {CHECK(exec_outlives_timeout), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(SSH_JOBS, exec_outlives_timeout), VALID_SCRIPT, NULL,
      "exec leaves the program running in the container after a timeout, so a retry or the next run starts a second copy",
      "limit the time inside the container, as in", "docker exec CONTAINER timeout SECONDS COMMAND"},
     {CHECK(ssh_outlives_attempt), SHELL_JOB, NULL,
      "a timeout or a broken connection ends only the local ssh, so the command keeps running on the other machine, and a "
-     "retry starts a second copy", "lock it and limit its time there, as in", "ssh HOST flock -n LOCK_FILE COMMAND"},
+     "retry starts a second copy", "use the executor ssh, or lock it and limit its time there, as in", "ssh HOST flock -n LOCK_FILE COMMAND"},
     {CHECK_ALSO(ELSEWHERE, curl_ignores_status), VALID_SCRIPT, NULL,
      "curl succeeds even if the server responds with an error such as 500", "write", "curl --fail ..."},
-    {CHECK(wget_keeps_copies), VALID_SCRIPT, NULL,
+    {CHECK_ALSO(SSH_JOBS, wget_keeps_copies), VALID_SCRIPT, NULL,
      "wget saves the response in a new file at each run", "if you only call the URL, write", "wget -O /dev/null ..."},
     {CHECK_ALSO(ELSEWHERE, asks_for_input), VALID_SCRIPT, NULL,
      "asks for input and fails, because a job has no terminal", "write", "apt-get -y ..."},
@@ -128,7 +130,7 @@ static const struct check checks[] = {
     {REFUSE(script_directory), VALID_SCRIPT, NULL,
      "does not lead to the directory of your script, because Chronos runs a copy of its text",
      "use $PWD for the directory, and set", "cwd: /path/to/directory"},
-    {REFUSE(env_not_expanded), SHELL_JOB, "/config/env",
+    {REFUSE_ALSO(SSH_JOBS, env_not_expanded), SHELL_JOB, "/config/env",
      "stays as it is written, because no shell expands $ or ~ in env", "remove it there, and put this before the first command:", "export NAME=\"VALUE\";"},
     {CHECK(env_reference_on_hosts), SHELL_JOB, "/config/env",
      "has ${env:...}, which on a host reads the user's login session and not the agent's environment, so the run can fail",
@@ -413,6 +415,8 @@ void review_read_script(struct review *review)
         job_shell_read_container(review->config, "entrypoint", &review->shell);
     else if (strcmp(executor, "kubernetes") == 0)
         job_shell_read_container(review->config, "command", &review->shell);
+    else if (strcmp(executor, SSH_EXECUTOR) == 0)
+        job_shell_read_remote(review->config, &review->shell);
     review->shell.is_line = review->job->source != MISTAKES_IN_JOB;
 }
 

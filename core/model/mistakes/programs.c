@@ -257,7 +257,8 @@ bool finds_pgrep_finds_itself(const struct review *review, struct mistake *out)
             continue;
 
         mistake_name_command(review, command, out);
-        if (review->shell.is_line || review->shell.is_argv)
+        const bool is_remote = review->shell.place == SCRIPT_OF_SSH_EXECUTOR;
+        if (review->shell.is_line || review->shell.is_argv || is_remote)
             mistake_only_explain("move the command into a script file whose path does not contain the pattern", out);
         buffer_append_string(&out->fix, review->shell.is_bash ? "#!/bin/bash" : "#!/bin/sh");
         return true;

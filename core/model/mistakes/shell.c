@@ -89,6 +89,13 @@ void job_shell_read_container(const cJSON *config, const char *program, struct j
         job_shell_read_text(text, ret);
 }
 
+void job_shell_read_remote(const cJSON *config, struct job_shell *ret)
+{
+    *ret = (struct job_shell){.place = SCRIPT_OF_SSH_EXECUTOR};
+    ret->is_bash = ret->has_errexit = ret->has_pipefail = !cJSON_IsFalse(json_get(config, "strict"));
+    job_shell_read_text(string_without_mark(json_get_text(config, "command")), ret);
+}
+
 void job_shell_read_text(const char *text, struct job_shell *shell)
 {
     script_read(text, &shell->script);

@@ -196,7 +196,7 @@ static void advise_lock(enum remote_form form, int64_t timeout_ms, struct mistak
                                        [FORM_SCRIPT_FILE] = "SCRIPT"};
     buffer_append_string(&out->fix, ends[form]);
     if (form == FORM_SCRIPT_FILE)
-        out->remedy = "move it into a script file there, lock it and limit its time, as in";
+        out->remedy = "use the executor ssh, or move it into a script file there, lock it and limit its time, as in";
 }
 
 bool finds_ssh_outlives_attempt(const struct review *review, struct mistake *out)

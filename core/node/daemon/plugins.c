@@ -19,6 +19,7 @@
 #include "lib/plugin/instance.h"
 #include "lib/program/description.h"
 #include "lib/program/files.h"
+#include "lib/program/ssh.h"
 #include "lib/sandbox/sandbox.h"
 #include "lib/shell/command_uses.h"
 #include "node/config/backends.h"
@@ -225,6 +226,19 @@ static enum status find_hidden_shell(struct loading *loading, const struct plugi
     return STATUS_OK;
 }
 
+/* Takes ownership of the program, also if it fails. */
+static enum status add_program(struct loading *loading, struct program *program, struct error *err)
+{
+    enum status status = STATUS_OK;
+    if (json_get(loading->config->executors.options, "shell") == NULL)
+        status = find_hidden_shell(loading, &program->hidden_shell, err);
+    if (status == STATUS_OK)
+        status = plugin_registry_add(loading->plugins.registry, &program->component, err);
+    if (status != STATUS_OK)
+        program_free(program);
+    return status;
+}
+
 static enum status load_program(struct loading *loading, const struct config_plugin *wanted, struct error *err)
 {
     const struct config *config = loading->config;
@@ -233,15 +247,7 @@ static enum status load_program(struct loading *loading, const struct config_plu
 
     struct program *program = NULL;
     TRY(program_load(config->plugins.directory, wanted->path, wanted->sha256, &program, err));
-
-    enum status status = STATUS_OK;
-    if (json_get(config->executors.options, "shell") == NULL)
-        status = find_hidden_shell(loading, &program->hidden_shell, err);
-    if (status == STATUS_OK)
-        status = plugin_registry_add(loading->plugins.registry, &program->component, err);
-    if (status != STATUS_OK)
-        program_free(program);
-    return status;
+    return add_program(loading, program, err);
 }
 
 const char *plugins_explain_hidden(const struct config *config, const char *path)
@@ -373,6 +379,23 @@ static enum status no_such_plugin(const struct loading *loading, int32_t kind, c
                      near != NULL ? "\"?" : "");
 }
 
+static enum status load_ssh(struct loading *loading, struct error *err)
+{
+    const char *directory = loading->config->plugins.directory;
+    struct program *program = NULL;
+    TRY(ssh_program_new(directory, &program, err));
+
+    const enum status status = program_verify(program, &(struct stat){.st_ino = 0}, err);
+    if (status == STATUS_OK)
+        return add_program(loading, program, err);
+
+    program_free(program);
+    if (status == STATUS_NOT_FOUND)
+        return error_set(err, status, "%s/" SSH_PLUGIN " is missing; install the package chronos-executor-ssh",
+                         directory);
+    return status;
+}
+
 /* A bundled component: kind and id give its file name. */
 static enum status find_or_load(struct loading *loading, int32_t kind, const char *prefix, const char *id,
                                 const struct plugin_component **ret, struct error *err)
@@ -390,7 +413,10 @@ static enum status find_or_load(struct loading *loading, int32_t kind, const cha
         return error_set(err, STATUS_NOT_FOUND, "its file %s has failed to load as an entry of plugins.load", file);
     enum status status = is_reserved(kind, id) ? plugin_load(registry, directory, file, NULL, err)
                                                : load_foreign(loading, file, NULL, CONFIG_ISOLATION_DEFAULT, err);
-    if (status == STATUS_NOT_FOUND)
+    const bool is_ssh = kind == CHRONOS_KIND_EXECUTOR && strcmp(id, SSH_EXECUTOR) == 0;
+    if (status == STATUS_NOT_FOUND && is_ssh) /* No third-party plugin has this id. */
+        status = load_ssh(loading, err);
+    else if (status == STATUS_NOT_FOUND)
         return no_such_plugin(loading, kind, prefix, id, file, err);
     if (status != STATUS_OK)
         return status;

@@ -7,6 +7,7 @@
 #include "exec/attempt/script_hints.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
+#include "lib/base/jobs/ssh_target.h"
 #include "lib/base/jobs/user_option.h"
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
@@ -99,11 +100,34 @@ void attempt_base_report(const struct runner *runner, struct attempt *attempt, e
     };
 }
 
+/* Whether the attempt may have left a command on another machine. An attempt from before a restart does not know its
+ * executor, so this asks the state. */
+static bool leaves_remote_command(const struct runner *runner, const struct attempt *attempt)
+{
+    const bool is_unconfirmed = attempt->report.outcome == RUN_LOST || attempt->written_off;
+    if (!is_unconfirmed || attempt->tried != NULL || runner->cluster == NULL)
+        return false;
+
+    __attribute__((cleanup(state_view_end))) struct state_view view = {.state = NULL};
+    struct open_run run;
+    struct error ignored; /* The run has ended, or the node cannot continue anyway. */
+    if (state_view_begin(cluster_state(runner->cluster), &view, &ignored) != STATUS_OK)
+        return false;
+    if (state_get_open(&view, &attempt->execution, &run, &ignored) != STATUS_OK)
+        return false;
+    return strcmp(run.executor, SSH_EXECUTOR) == 0;
+}
+
 static void queue_finished(struct runner *runner, struct attempt *attempt)
 {
     attempt->report.error = (struct bytes){attempt->message, strlen(attempt->message)};
     attempt_move(attempt, ATTEMPT_FINISHED);
     leave_active(runner, attempt);
+    if (leaves_remote_command(runner, attempt)) {
+        LOG_WARN("the end of a remote command is not confirmed; its run stays open until it must have stopped",
+                 LOG_STRING("job", attempt->job_name), LOG_MS("wait", SSH_STOP_MS));
+        deadline_set(runner, attempt, runner_now_ms(runner) + SSH_STOP_MS, true);
+    }
     report_queue(runner, attempt);
 }
 

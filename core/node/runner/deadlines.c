@@ -67,7 +67,10 @@ void on_deadlines(uv_timer_t *timer)
     while ((next = heap_peek(&runner->deadlines)) != NULL && next->key <= now) {
         struct attempt *attempt = attempt_of(next);
         heap_remove(&runner->deadlines, next);
-        time_out(runner, attempt);
+        if (attempt->phase == ATTEMPT_FINISHED) /* see attempt_holds_report */
+            report_queue(runner, attempt);
+        else
+            time_out(runner, attempt);
     }
     arm(runner);
     reports_flush(runner);

@@ -610,7 +610,7 @@ static bool knows_place(const struct node_sandbox *node, const struct attempt *a
 {
     const struct consent *consent = node->runner->consent;
     const bool has_list = consent != NULL && consent->list != NULL;
-    return !attempt->is_found || !has_list;
+    return !attempt->is_remote && (!attempt->is_found || !has_list);
 }
 
 void node_sandbox_explain(struct node_sandbox *node, struct attempt *attempt, struct bytes output)

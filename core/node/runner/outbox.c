@@ -31,7 +31,7 @@ static void flush(struct runner *runner)
 static void add(struct runner *runner, struct attempt *attempt)
 {
     struct reports *reports = &runner->reports;
-    if (attempt->phase != ATTEMPT_FINISHED || attempt->is_outboxed)
+    if (attempt->phase != ATTEMPT_FINISHED || attempt->is_outboxed || attempt_holds_report(attempt))
         return;
     if (attempt->detaching != NULL && attempt->detaching->stored.size > 0)
         return; /* the node that attaches gets the result again, and then releases the work */

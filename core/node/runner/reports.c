@@ -65,9 +65,26 @@ static void enqueue(struct reports *reports, struct attempt *attempt)
     reports->tail = &attempt->next_report;
 }
 
+/* The queue may still have the attempt for the report of its start. */
+static void withdraw(struct reports *reports, struct attempt *attempt)
+{
+    if (!attempt->report_queued)
+        return;
+
+    struct attempt **link = &reports->head;
+    while (*link != attempt)
+        link = &(*link)->next_report;
+    *link = attempt->next_report;
+    if (*link == NULL)
+        reports->tail = link;
+    attempt->report_queued = false;
+}
+
 void report_queue(struct runner *runner, struct attempt *attempt)
 {
-    if (attempt->tried == NULL) {
+    if (attempt_holds_report(attempt)) {
+        withdraw(&runner->reports, attempt);
+    } else if (attempt->tried == NULL) {
         enqueue(&runner->reports, attempt);
     } else if (attempt->phase == ATTEMPT_FINISHED) {
         attempt->next_report = runner->reports.trials;

@@ -224,6 +224,7 @@ static enum status add_instance(struct runner *runner, const struct runner_confi
                                            .node_id = runner->node_id,
                                            .public_url = config->public_url,
                                            .output_limit = (uint64_t)config->captured_output_bytes,
+                                           .grace_ms = config->grace_ms,
                                            .trace_sample_rate = config->trace_sample_rate,
                                            .keys = config->keys,
                                            .attempts = &runner->attempts,

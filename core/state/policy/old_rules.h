@@ -251,6 +251,9 @@ enum rule {
     RULE_DEADLINE_OWES_PAUSED_TIME = 10, /* a due time that a pause has skipped is not missed, even past its deadline */
     RULE_EXPIRY_NAMES_NODE = 10,         /* the error of an expired run does not say that its node was down */
     RULE_SKIP_COVERS_NO_FAILURE = 10, /* a superseded step takes a newer skip, although it has failed on another node */
+
+    RULE_UNCONFIRMED_CANCEL = 10, /* a run ends as cancelled although its executor says that the work may continue */
+    RULE_SILENT_SSH = 10,         /* the output of a usually silent job of the executor `ssh` is no warning */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

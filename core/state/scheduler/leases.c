@@ -2,6 +2,7 @@
  * longer (state/runs/leases.h). Each leader counts by its own monotonic clock, from a moment after that beat. */
 #include "state/runs/leases.h"
 
+#include "lib/base/jobs/ssh_target.h"
 #include "lib/base/time_order.h"
 #include "state/scheduler/scheduler_internal.h"
 
@@ -43,6 +44,20 @@ static bool awaits_replaced_machine(const struct scheduler *s, const struct run 
     return !has_passed(s->watched_ms - node->seen_session_ms, lease_ms);
 }
 
+/* The command of the executor `ssh` outlives its client, which may have worked until the end of the node's lease. */
+static bool awaits_remote_stop(const struct scheduler *s, const struct run *run, const struct node *node)
+{
+    if (strcmp(demand_executor(run->demand), SSH_EXECUTOR) != 0)
+        return false;
+    if (node->session == run->session)
+        return !has_passed(s->watched_ms - node->heard_ms - SSH_STOP_MS, node->lease_ms);
+    if (node->seen_session != node->session)
+        return true;
+
+    const int64_t lease_ms = sessions_share_machine(run->session, node->session) ? 0 : node->lease_ms;
+    return !has_passed(s->watched_ms - node->seen_session_ms - SSH_STOP_MS, lease_ms);
+}
+
 static bool has_attempt_on_node(const struct run *run)
 {
     return run->node >= 0 && run_is_under_way(run) && !run->is_detached;
@@ -60,10 +75,10 @@ bool attempt_is_over(const struct scheduler *s, const struct run *run, enum reas
     }
     if (node->session != run->session) {
         *ret_reason = REASON_NODE_RESTART;
-        return !awaits_replaced_machine(s, run, node);
+        return !awaits_replaced_machine(s, run, node) && !awaits_remote_stop(s, run, node);
     }
     *ret_reason = REASON_NODE_LOSS;
-    return node->health == NODE_LOST && !awaits_lost_node(s, run, node);
+    return node->health == NODE_LOST && !awaits_lost_node(s, run, node) && !awaits_remote_stop(s, run, node);
 }
 
 bool run_is_stranded(const struct scheduler *s, const struct run *run)

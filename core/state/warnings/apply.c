@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/jobs/ssh_target.h"
 #include "state/health/apply/health_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/hosts/read.h"
@@ -378,9 +379,10 @@ enum status warnings_judge_run(struct apply *a, struct open_run *run, const stru
     if (!counts(a, run, end))
         return STATUS_OK;
 
+    const bool is_remote = has_rule(a, RULE_SILENT_SSH) && strcmp(run->executor, SSH_EXECUTOR) == 0;
     struct success success = {
         .job = run->serial,
-        .is_command = is_shell(run->executor),
+        .is_command = is_shell(run->executor) || is_remote,
         .has_job = !marks->deleted,
         .is_idle = end->reason != REASON_NONE && !report->warning.is_filtered,
         .report = report,

@@ -3718,6 +3718,8 @@ rules:
         else: {properties: {placement: {not: *on_all}}} # of cron adopt --once
     - if: {anyOf: [{required: [kubernetes]}, {required: [executor], properties: {executor: {const: kubernetes}}}]}
       then: {properties: {placement: {propertyNames: {not: {const: hosts}}}}}
+    - if: {anyOf: [{required: [ssh]}, {required: [executor], properties: {executor: {const: ssh}}}]}
+      then: {properties: {placement: {propertyNames: {not: {const: hosts}}}, outputs: *empty, observe_guards: {const: false}}}
     - if: {anyOf: [{required: [webhook]}, {required: [executor], properties: {executor: {const: http}}}]}
       then: {properties: {outputs: {type: [object, array], maxItems: 0}, skip_exit_codes: *none, guarded: {const: false}, observe_guards: {const: false}}}
       else:

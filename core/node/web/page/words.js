@@ -278,7 +278,7 @@ const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replac
 export const executorLabel = ({name, summary = ""}) => (summary && summary !== name ? `${summary.replace(/\.$/, "")} (${name})` : name);
 
 /** The command or the request of a job, as a person would type it; undefined for other executors. */
-export const workOf = ({executor, config = /** @type {any} */ ({})}) => ({shell: config.command || config.argv?.map(quoted).join(" "), http: `${config.method || "POST"} ${config.url}`})[executor];
+export const workOf = ({executor, config = /** @type {any} */ ({})}) => ({shell: config.command || config.argv?.map(quoted).join(" "), ssh: config.command && `${config.host}: ${config.command}`, http: `${config.method || "POST"} ${config.url}`})[executor];
 
 /** A line of output as a terminal would leave it: without colours, and what a progress bar wrote last. */
 export const plain = (line) => strip(line).replace(/\r+$/, "").replace(/^[^]*\r/, "");

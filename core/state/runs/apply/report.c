@@ -195,6 +195,16 @@ static bool is_node_loss(const struct run_report *report)
     return reason_is_interruption(report->reason);
 }
 
+/* Whether a lost attempt ends its run as lost. A cancel does not hide that the work may continue. */
+static bool is_final_loss(const struct apply *a, const struct open_run *run, const struct run_report *report)
+{
+    if (!has_rule(a, RULE_FINAL_LOSS) || report->retry != CHRONOS_RETRY_NO)
+        return false;
+    if (run->cancel == REASON_NONE)
+        return true;
+    return has_rule(a, RULE_UNCONFIRMED_CANCEL) && policy_loss_is_final(run->history[run->history_count - 1].cause);
+}
+
 static enum status finish_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,
                                   const struct run_report *given)
 {
@@ -225,7 +235,7 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
             return lose_attempt(a, run, marks, report->reason, false, report);
         return end_interrupted(a, run, marks, report);
     case RUN_LOST:
-        if (has_rule(a, RULE_FINAL_LOSS) && report->retry == CHRONOS_RETRY_NO && run->cancel == REASON_NONE)
+        if (is_final_loss(a, run, report))
             return end_run(a, run, marks, report, RUN_LOST, report->reason);
         return lose_attempt(a, run, marks, report->reason == REASON_NONE ? REASON_NODE_LOSS : report->reason, false,
                             report);

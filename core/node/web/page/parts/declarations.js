@@ -123,7 +123,7 @@ export function PipelineFields({job, set, errorOf}) {
     ((isStep && typeof job.each === "string") || job.only_new) && h(OnlyNew, {job, set, errorOf}),
     (isStep || job.gather) && h(Gather, {job, set, errorOf}),
     h(Parsed, {label: "Outputs, one per line", help: `${help} Write name? for an optional one. Jobs below use \${output:${job.name || "job"}.name}, or .name:-default.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),
-    (["shell", "kubernetes"].includes(job.executor) || job.skip_exit_codes) &&
+    (["shell", "kubernetes", "ssh"].includes(job.executor) || job.skip_exit_codes) &&
       h(Parsed, {label: "Exit codes that skip the steps below", help: "The run counts as a success.", value: job.skip_exit_codes, toLines: (codes) => [[].concat(codes || []).join(", ")], fromLines: readCodes, ...own("skip_exit_codes")}),
     h(ApprovalFields, {approval: job.approval, ...own("approval")}),
     h(CallFields, {calls: job.calls, errorOf, onChange: (next) => set("calls", next)}),

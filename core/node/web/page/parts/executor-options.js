@@ -11,6 +11,7 @@ const COMMON = {
   http: ["url", "method", "headers", "body"],
   smtp: ["host", "from", "to", "subject", "body"],
   kubernetes: ["image", "command", "namespace", "env"],
+  ssh: ["host", "user", "command", "key", "host_key"],
   container: ["image", "exec", "start", "args"],
 };
 const FIRST = 6;
