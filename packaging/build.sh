@@ -4,7 +4,7 @@
 # It builds the commit (default: HEAD), not the working tree. Two builds of one commit are the same, byte for byte, with the same compiler and
 # libraries. VERSION overrides the version. `packaging/install-dependencies.sh package` installs the tools: for deb with apt, for rpm with dnf.
 # $UNPACKED: the directory in which unpack.sh has put build dependencies.
-# $OMIT_PACKAGES: the optional packages to leave out, of "container kubernetes mqtt sql dev".
+# $OMIT_PACKAGES: the optional packages to leave out, of "container kubernetes mqtt sql ssh dev".
 # FAST_BUILD=yes: no link-time optimisation, and less optimisation of rarely used code. Not for published packages.
 # $MAINTAINER ("NAME <ADDRESS>") and $HOMEPAGE: the publisher of the packages.
 set -eu

@@ -44,7 +44,7 @@ commit_sources() {
 
 # Prints the optional packages that are not installed, as build.sh names them.
 unused_packages() {
-    for name in container kubernetes mqtt sql; do
+    for name in container kubernetes mqtt sql ssh; do
         is_installed "chronos-executor-$name" || printf '%s ' "$name"
     done
     is_installed chronos-dev || is_installed chronos-devel || printf dev
@@ -120,7 +120,7 @@ print_optional_packages() {
     if [ -e "$1" ]; then
         say "The optional packages that are not installed are in $out/more."
     elif [ "$(unused_packages)" ]; then
-        say "To also build the packages for SQL, container, Kubernetes and MQTT jobs, run: sh packaging/install-service.sh all"
+        say "To also build the packages for SQL, container, Kubernetes, MQTT and SSH jobs, run: sh packaging/install-service.sh all"
     fi
 }
 

@@ -98,6 +98,7 @@ def node_files(build: Path, agent: Files) -> Files:
     return agent | {
         **{f"bin/{name}": program(build / "bin" / name) for name in ("chronos", "chronosctl")},
         **{f"lib/chronos/plugins/{path.name}": program(path) for path in plugins if path.stem not in AGENT_PLUGINS},
+        "lib/chronos/plugins/chronos-ssh": program(build / "lib/chronos/plugins/chronos-ssh"),
         **{f"{SETUP}/systemd/{name}": template(f"packaging/systemd/{name}.in")
            for name in ("chronos.service", "chronos-commands.socket", "chronos-commands@.service", "chronos-crontabs.service", "run-as.conf",
                         "webhook-only.conf")},

@@ -13,6 +13,7 @@
 %bcond_without kubernetes
 %bcond_without mqtt
 %bcond_without sql
+%bcond_without ssh
 %bcond_without dev
 %if %{without dev}
 %define _unpackaged_files_terminate_build 0
@@ -120,6 +121,16 @@ Requires:       chronos-common = %{version}-%{release}
 %description executor-mqtt
 The executor "mqtt" of Chronos publishes a message to a broker, and waits
 until the broker has it.
+
+%package executor-ssh
+Summary:        Distributed cron: jobs that run commands over SSH
+Group:          System Environment/Daemons
+Requires:       chronos-common = %{version}-%{release}
+Requires:       openssh-clients
+
+%description executor-ssh
+The executor "ssh" of Chronos runs a command on a machine without an agent,
+and stops it after a timeout, a cancel or the death of the node.
 
 %package -n chronosctl
 Summary:        Distributed cron: command line
@@ -310,6 +321,12 @@ fi
 %files executor-mqtt
 %license LICENSE
 /usr/lib/chronos/plugins/executor_mqtt.so
+%endif
+
+%if %{with ssh}
+%files executor-ssh
+%license LICENSE
+/usr/lib/chronos/plugins/chronos-ssh
 %endif
 
 %files -n chronosctl
