@@ -23,7 +23,7 @@ SECTIONS = [("The node", ""), ("Jobs", "/v1/job"), ("Schedules", "/v1/(schedules
 JOB_TYPES = {"Job", "NewJob", "JobPatch", "RetryPolicy", "Ping"}  # jobs.md has most of their fields, from the same table
 WITH_EXAMPLE = {"Job", "NewJob", "JobPatch", "Run", "NewBackfill", "NewCalendar", "NewPause", "NewNotifier", "NewToken", "NewNode",
                 "ScheduleQuestion", "Executor", "ExecutorTest", "ExecutorTestResult"}  # the document makes up the other examples
-CONFIGS = {f"{name}Config" for name in "Shell Http Smtp Sql Mqtt Container Kubernetes Systemd".split()}  # the pages of the executors have them
+CONFIGS = {f"{name}Config" for name in "Shell Http Smtp Sql Mqtt Container Kubernetes Ssh Systemd".split()}  # the pages of the executors have them
 ON_EACH_GET = {"consistent", "X-Chronos-Min-Index"}
 
 

@@ -15,7 +15,7 @@ from support.harness import wait_for
 from support.libraries import yaml
 from support.members import free_port
 
-GUIDE = Path(__file__).resolve().parents[3] / "docs/guides/placement.md"
+GUIDE = Path(__file__).resolve().parents[3] / "docs/guides/ssh.md"
 SSHD = "/usr/sbin/sshd"
 BACKUP = "#!/bin/sh\necho $$ >>started\nexec flock -s gate true\n"  # it runs until the test opens the gate
 
@@ -86,7 +86,7 @@ class Ssh(CtlCase):
         return self.node.ended(run)
 
     def recipe(self):
-        section = GUIDE.read_text().split("## Run a command over SSH")[1]
+        section = GUIDE.read_text().split("## Call `ssh` yourself")[1]
         return yaml.safe_load(re.search(r"(?s)```yaml\n(.*?)```", section)[1])
 
     def test_a_cancel_leaves_the_command_and_says_so(self):

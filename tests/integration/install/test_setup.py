@@ -96,7 +96,7 @@ class Setup(TestCase):
         (self.checkout / "packaging/install-dependencies.sh").write_text("")
         (self.checkout / "packaging/build.sh").write_text('echo $FAST_BUILD $OMIT_PACKAGES >&2; exit 9')
         self.add_tool("dpkg-query", 'case $* in *-sql) echo install ok installed ;; esac')
-        for arguments, settings in (("build", "yes container kubernetes mqtt dev\n"), ("build all", "yes\n")):
+        for arguments, settings in (("build", "yes container kubernetes mqtt ssh dev\n"), ("build all", "yes\n")):
             done = self.shell(f"sh packaging/install-service.sh {arguments}", code=9, PATH=f"{self.path_with([])}:/usr/bin:/bin")
             self.assertEqual(done.stderr, settings)
 
