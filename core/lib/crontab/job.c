@@ -110,7 +110,7 @@ static const struct policy {
 } policies[] = {
     /* Crontabs express order by time, so a line may be late only by as much as a restart takes. It may act on its
      * machine, so it stays there. */
-    [CRON_WAY_IMPORTED] = {"execute_one", "1m", "never", GUARDS_WITH_NOTICES},
+    [CRON_WAY_IMPORTED] = {"execute_one", "1m", "never", .guards = GUARDS_WITH_NOTICES},
     /* The window covers the restart of a container. */
     [CRON_WAY_CONTAINER] = {"execute_one", "5m", NULL, GUARDS_ALL, .has_one_attempt = true},
     [CRON_WAY_ADOPTED] = {"ignore", .has_one_attempt = true, .is_on_hosts = true, .is_autonomous = true},
