@@ -108,7 +108,7 @@ const struct row_table long_values_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(150), KEY_U64, KEY_ID},
     ROW_FIELDS(long_value_head, head_fields),
-    .limit = {LIMIT_WORK, "the rounds that refer to it; then the next sweep after its expiry"},
+    .limit = {LIMIT_WORK, "the rounds that refer to it; then the next sweep after its expiry", NULL},
 };
 
 const struct row_table long_pieces_table = {
