@@ -302,6 +302,7 @@ static int put_executor(struct invocation *invocation, cJSON *notifier)
         return code;
     if (job_flags_executor(arguments, &flags, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
+    executor_flags_keep_ssh(&flags, notifier);
     const bool is_smtp = mail_flags_first(arguments) != NULL;
     const char *shorthand = form != NULL ? "webhook" : flags.shorthand;
     const char *executor = is_smtp ? "smtp" : flags.name;

@@ -254,6 +254,19 @@ class Jobs(SshCase):
                 self.assertIn(words, self.refusal(target.job(**options), **fields))
         self.assertEqual(self.run_once(target.job(command="true", **chosen), params={"host": known["host"] | {"default": target.address}})["status"], "success")
 
+    def test_the_flag_command_changes_the_remote_command(self):
+        target = self.targets[0]
+        name = self.create(target.job())
+        self.assertEqual(self.ctl("notifier", "set", "remote", "--on", "held", "--executor", "ssh", "--config", json.dumps(target.job()))[0], 0)
+        for words, path in (("job", "update", name), f"jobs/{name}"), (("notifier", "set", "remote"), "notifiers/remote"):
+            before = self.node.get(f"/api/v1/{path}").json
+            self.assertEqual(self.ctl(*words, "--command", "echo new")[0], 0)
+            after = self.node.get(f"/api/v1/{path}").json
+            self.assertEqual((after["executor"], after["config"]), ("ssh", before["config"] | {"command": "echo new"}))
+
+        self.assertEqual(self.ctl("job", "update", name, "--executor", "shell", "--config", '{"command": "true"}')[0], 0)
+        self.assertEqual(self.node.get(f"/api/v1/jobs/{name}").json["executor"], "shell")
+
     def test_an_export_applies_without_a_change(self):
         self.create(self.targets[0].job(host_key=self.all_keys().splitlines()))
         exported = self.ctl("job", "export")[1]

@@ -303,19 +303,21 @@ static bool drop_old_config(cJSON *config, const cJSON *job)
 
 static int patch_executor(struct invocation *invocation, const char *path, cJSON *patch, struct executor_flags *flags)
 {
+    auto_json cJSON *job = NULL;
+    int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path}, &job, NULL);
+    if (code != EXIT_CODE_OK)
+        return code;
+    executor_flags_keep_ssh(flags, job);
+
     char name[256];
     const char *wanted = flags->name;
-    cJSON *job;
-    int code;
     if (flags->shorthand != NULL) {
         code = find_shorthand(invocation, flags->shorthand, name, sizeof name);
         if (code != EXIT_CODE_OK)
             return code;
         wanted = name;
     }
-    code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path}, &job, NULL);
-    if (code != EXIT_CODE_OK)
-        return code;
+
     const char *present = json_get_string(job, "executor");
     bool other = present == NULL || strcmp(present, wanted) != 0;
     bool done = flags->config != NULL || (flags->config = cJSON_CreateObject()) != NULL;
@@ -324,7 +326,6 @@ static int patch_executor(struct invocation *invocation, const char *path, cJSON
     flags->shorthand = NULL;
     flags->name = wanted;
     done = done && add_executor(patch, flags);
-    cJSON_Delete(job);
     if (done)
         return EXIT_CODE_OK;
     return complain_no_memory();

@@ -6,6 +6,7 @@
 
 #include "ctl/terminal/show.h"
 #include "lib/base/buffer.h"
+#include "lib/base/jobs/ssh_target.h"
 #include "lib/base/jobs/user_option.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -423,6 +424,16 @@ enum status job_flags_executor(const struct arguments *arguments, struct executo
                                                             : NULL;
     *ret = flags;
     return STATUS_OK;
+}
+
+void executor_flags_keep_ssh(struct executor_flags *flags, const cJSON *present)
+{
+    const bool has_command = flags->shorthand != NULL && strcmp(flags->shorthand, "command") == 0;
+    if (!has_command || !json_has_string(present, "executor", SSH_EXECUTOR))
+        return;
+
+    flags->shorthand = NULL;
+    flags->name = SSH_EXECUTOR;
 }
 
 void executor_flags_deinit(struct executor_flags *flags)

@@ -30,6 +30,9 @@ must_use enum status job_flags_pipeline(const struct arguments *arguments, cJSON
 bool job_flags_have_placement(const struct arguments *arguments);
 must_use enum status job_flags_executor(const struct arguments *arguments, struct executor_flags *ret,
                                         struct error *err);
+/* Makes --command change the remote command if `present`, a stored job or notifier, has the executor ssh. As the
+ * shorthand of the shell executor, the flag would move that command to the node. */
+void executor_flags_keep_ssh(struct executor_flags *flags, const cJSON *present);
 void executor_flags_deinit(struct executor_flags *flags);
 
 /* pipeline_flags.c: the value of --each, "region=eu,tier=gold" or a JSON object. NULL: out of memory. */
