@@ -212,6 +212,13 @@ static void check_command(const struct checking *c)
                "and use $TOKEN; the text itself is written $${...}");
 }
 
+/* Each executor that is a program has these options, but they apply to that program on the node. */
+static void check_limits(const struct checking *c)
+{
+    if (cJSON_GetArraySize(json_get(c->config, "limits")) > 0)
+        refuse(c, "/limits", "do not reach the other machine; call ulimit in the command, as in: ulimit -n 1024");
+}
+
 static void check_names(const struct checking *c)
 {
     const char *user = json_get_string(c->config, "user");
@@ -240,5 +247,6 @@ void ssh_job_check(const struct fields *document, const struct job_defaults *def
     check_hosts(&c, document, &job->spec.rules);
     check_key(&c, defaults);
     check_command(&c);
+    check_limits(&c);
     check_names(&c);
 }

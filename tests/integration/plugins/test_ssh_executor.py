@@ -243,6 +243,7 @@ class Jobs(SshCase):
                 ({"key": self.key}, {}, "unencrypted"), ({"key": "${var:PLAIN}"}, {}, "unencrypted"),
                 ({"command": "#!/bin/bash\ntrue"}, {}, "cannot begin with"), ({"command": "login ${var:KEY}"}, {}, "process list"),
                 ({"env": {"A-B": "c"}}, {}, "cannot be the name"), ({}, {"outputs": ["a"]}, "gives none"),
+                ({"limits": {"open_files": 50}}, {}, "do not reach the other machine"),
                 ({}, {"placement": {"hosts": ["web-1"]}}, "does not run on hosts"), ({"command": None}, {"command": "true"}, "move it under"),
                 *(({option: "${param:host}"}, {"params": known}, option) for option in ("user", "cwd", "command", "host_key")),
                 (chosen, {"params": {"host": {"pattern": "[0-9.]+"}}}, "must list the hosts"),
