@@ -28,6 +28,8 @@ enum {
 static const char is_php[] = "the shell has read a PHP file; write php before its path";
 static const char has_crlf[] = "the script has Windows line endings; convert it with dos2unix";
 static const char needs_bash[] = "the script needs bash; begin it with #!/bin/bash, and do not start it with sh";
+static const char command_needs_bash[] =
+    "the command needs bash; write it as bash -c '...', or set strict: true, which uses bash if it is installed";
 static const char is_quoted[] = "the shell took the options as part of the program's name; check the quotes";
 static const char lacks_cwd[] = "a relative path was not found; if it depends on the job's directory, set cwd";
 static const char is_relative[] = "a relative path may need the job's cwd; " LACKS_INTERPRETER;
@@ -88,6 +90,9 @@ static const char *hint_of_line(const char *line)
         {"*env: *\\\\r*: No such file*", has_crlf},
         {"*^M: bad interpreter*", has_crlf},
         {"*: cannot execute: required file not found", LACKS_INTERPRETER},
+        /* Here the shell names no script file. A command over SSH or in a crontab cannot have a #! line. */
+        {"/bin/sh: [0-9]*: source: not found", command_needs_bash},
+        {"/bin/sh: [0-9]*: \\[\\[: not found", command_needs_bash},
         {"*[0-9]: * -*: not found", is_quoted},
         {"*: /*: not found", LACKS_INTERPRETER},
         {"/usr/bin/env: *: No such file or directory", is_off_path},

@@ -78,6 +78,12 @@ class Results(SshCase):
         job = self.node.create(name="advised", schedule="@manually", ssh=self.targets[0].job(command="curl http://127.0.0.1/"))
         self.assertEqual([one["code"] for one in job["warning_details"]], ["curl_ignores_status"])
 
+    def test_the_hint_for_a_command_that_needs_bash_works(self):
+        target, command = self.targets[0], "[[ a == a ]]"
+        self.assertRegex(self.run_once(target.job(command=command, strict=False))["error"], "bash -c '...', or set strict: true")
+        for fixed in target.job(command=f"bash -c '{command}'", strict=False), target.job(command=command, strict=True):
+            self.assertEqual(self.run_once(fixed)["status"], "success")
+
     def test_output_of_a_usually_silent_command_is_a_warning(self):
         target = self.targets[1]
         name = self.create(target.job(command="cat journal"))
