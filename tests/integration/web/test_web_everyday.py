@@ -115,6 +115,28 @@ class Everyday(PageCase):
             self.show(node).sees("extract may miss its deadline: load")
             self.show(node, "jobs").sees(r"(?s)Running\s+0.*asks\s+waiting\s+for approval")
 
+    def test_a_pasted_secret_keeps_its_lines(self):
+        key = "-----BEGIN KEY-----\nabcdef\n-----END KEY-----\n"
+        with Node() as node:
+            page = self.show(node, "new")
+            page.write("Name", "keys")
+            page.write("Working directory", str(node.work))
+            for number, name, text in (1, "KEY", key), (2, "WORD", "one line\n"):
+                page.write("Command", text)
+                page.script("document.activeElement.select()")
+                page.edit("cut")
+                page.press_moving("Add variable")
+                page.write(f"Name of variable {number}", name)
+                page.choose(f"Use a secret: variable {number}", "New secret")
+                page.press("Secret value", "label")
+                page.edit("paste")
+                page.press("Save the secret")
+                page.sees(rf"{name}: .?\$\{{var:{name}\}}")
+            page.write("Command", 'printf "%s|" "$KEY" "$WORD" > dump')
+
+            self.assertEqual(self.save_and_run(node, "keys")["status"], "success")
+            self.assertEqual((node.work / "dump").read_text(), f"{key}|one line|")
+
     def test_a_backup_with_a_password(self):
         with Node() as node:
             page = self.show(node, "new")

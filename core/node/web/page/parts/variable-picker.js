@@ -2,6 +2,7 @@
 import {createPortal, Fragment, h, useState} from "../h.js";
 import {call, manages, ownTags, useApi} from "../api.js";
 import {refusal} from "../document.js";
+import {withLineFeeds} from "../line-ends.js";
 import {Field} from "./form.js";
 import {Ask, noted, say} from "./parts.js";
 
@@ -21,6 +22,14 @@ function NewSecret({suggestion, onMade, onClose}) {
     onMade(name);
   };
 
+  // A password field drops line breaks, which ruins a private key. With them, the field becomes a text area.
+  const keepLines = (event) => {
+    const text = withLineFeeds(event.clipboardData.getData("text"));
+    if (!text.trim().includes("\n") || event.target.type !== "password") return;
+    event.preventDefault();
+    setValue(value.slice(0, event.target.selectionStart) + text + value.slice(event.target.selectionEnd));
+  };
+
   const dialog = h(
     Ask,
     {title: "New secret", action: "Save the secret", onConfirm: save, onClose},
@@ -31,7 +40,9 @@ function NewSecret({suggestion, onMade, onClose}) {
       type: "password",
       autoComplete: "new-password",
       required: true,
+      autoFocus: value.includes("\n"),
       value,
+      onPaste: keepLines,
       onChange: ({target}) => setValue(target.value),
     }),
   );
