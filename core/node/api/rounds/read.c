@@ -133,6 +133,8 @@ static enum status take_run(struct round_reader *r, struct position *at)
     const bool is_first = id_is_zero(&run.round) || id_compare(&run.round, &id) == 0;
     const bool is_left = r->round.is_single && (run.trigger == TRIGGER_REPLAY || run.trigger == TRIGGER_DEPENDENCY);
     const bool is_elsewhere = r->round.row.is_listed || round_is_item(&r->round.row);
+    if (!r->round.is_single && r->round.row.has_summaries)
+        return STATUS_NOT_FOUND; /* It is in the index, or has left the index because its list had no new item. */
     return !is_elsewhere && (is_first || is_left) ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
