@@ -95,6 +95,33 @@ static int ask_about_newest_run(struct invocation *invocation, const char *refer
     return code;
 }
 
+/* A list without a new item gives a step with `only_new` no run, so only its round has the time. This asks about the
+ * newest run if the job has no round. */
+static int ask_about_newest_round(struct invocation *invocation, const char *reference, cJSON **answer)
+{
+    auto_buffer struct buffer path;
+    api_path(&path, "rounds", NULL, NULL);
+    query_append(&path, "job", json_get_text(*answer, "job_id"));
+
+    auto_json cJSON *list = NULL;
+    const int code = rest_list(invocation, path.data, "rounds", 1, &list);
+    if (code != EXIT_CODE_OK) {
+        cJSON_Delete(*answer);
+        return code;
+    }
+
+    const char *at = json_get_string(cJSON_GetArrayItem(json_get(list, "rounds"), 0), "scheduled_time");
+    if (at == NULL)
+        return ask_about_newest_run(invocation, reference, answer);
+    return ask_again(invocation, reference, at, answer);
+}
+
+static bool has_only_new(const struct invocation *invocation, const char *reference)
+{
+    const cJSON *only_new = json_get(details_get(invocation, "jobs", reference, NULL), "only_new");
+    return cJSON_IsTrue(only_new) || cJSON_IsObject(only_new);
+}
+
 /* Without a time, the question is about the latest one at which the job was due. For a job without a schedule, and for
  * a host, a triggered run counts too. */
 static int ask_about_latest(struct invocation *invocation, const char *reference, cJSON **ret)
@@ -106,7 +133,10 @@ static int ask_about_latest(struct invocation *invocation, const char *reference
         return code;
     const cJSON *first = cJSON_GetArrayItem(json_get(*ret, "answers"), 0);
     const char *before = json_get_string(first, "before");
-    if (arguments_has(&invocation->arguments, "host") || (before == NULL && json_get_string(first, "after") == NULL))
+    const bool has_no_schedule = before == NULL && json_get_string(first, "after") == NULL;
+    if (has_no_schedule && has_only_new(invocation, reference))
+        return ask_about_newest_round(invocation, reference, ret);
+    if (arguments_has(&invocation->arguments, "host") || has_no_schedule)
         return ask_about_newest_run(invocation, reference, ret);
     return ask_again(invocation, reference, before, ret);
 }
