@@ -3,6 +3,7 @@
 """`only_new` and the executor `files`: the rules of docs/guides/new-files.md."""
 import json
 import os
+import re
 import subprocess
 import unittest
 
@@ -30,7 +31,8 @@ class NewItemsCase(Case):
                             "retry_policy": ONCE, "command": IMPORT.format(folder=self.folder), **step})
 
     def gather(self):
-        self.node.create(name="report", depends_on=["import"], gather=True, command=f"echo report >>{self.folder}/did")
+        self.node.create(name="report", depends_on=["import"], gather=True, retry_policy=ONCE,
+                         command=f"cd {self.folder}; test ! -e bad-report; echo report >>did")
 
     def upload(self, *names, text="x"):
         for name in names:
@@ -248,6 +250,79 @@ class Memory(NewItemsCase):
             self.assertIn("new-files", self.api("POST", "/jobs", {"name": "other", guess: "/srv/in", "command": "true"}, 422)["detail"])
 
 
+class Gathering(NewItemsCase):
+    """No later round has the items of this one, so its gathering step does not make up for this round's."""
+
+    def setUp(self):
+        super().setUp()
+        self.pipeline({"retry_policy": ONCE})
+        self.gather()
+
+    def correct(self, name):
+        (self.folder / f"bad-{name}").unlink()
+        self.upload(name, text="corrected")
+
+    def follow_advice(self):
+        self.assertEqual(self.subjects(), [("report", "")])
+        advice = re.search(r"try: chronosctl (.*)", self.says("status"))[1]
+        self.says(*advice.split())
+        self.assertEqual((self.did(), self.problems()), (["report"], []))
+
+    def test_a_correction_leaves_the_other_items_to_be_gathered(self):
+        (self.folder / "bad-a").touch()
+        self.upload("a", "b")
+        self.assertEqual(self.list(), ["a", "b"])
+        self.correct("a")
+        self.assertEqual(self.list(), ["a", "report"])
+        self.follow_advice()
+
+    def test_a_correction_of_the_only_item_leaves_nothing(self):
+        (self.folder / "bad-a").touch()
+        self.upload("a")
+        self.list()
+        self.correct("a")
+        self.assertEqual((self.list(), self.problems()), (["a", "report"], []))
+
+    def test_a_retry_of_an_item_gathers_its_round_after_a_later_round(self):
+        (self.folder / "bad-a").touch()
+        self.upload("a", "b")
+        self.list()
+        self.upload("c")
+        self.assertEqual((self.list(), self.subjects()), (["c", "report"], [("import", "a")]))
+        (self.folder / "bad-a").unlink()
+        self.says("retry", "import")
+        self.assertEqual((self.did(), self.problems()), (["a", "report"], []))
+
+    def test_a_failure_outlasts_a_later_success(self):
+        (self.folder / "bad-report").touch()
+        self.upload("a")
+        self.list()
+        (self.folder / "bad-report").unlink()
+        self.upload("b")
+        self.assertEqual(self.list(), ["b", "report"])
+        self.follow_advice()
+
+    def test_a_pause_leaves_the_items_to_be_gathered(self):
+        self.says("job", "pause", "report")
+        self.upload("a")
+        self.assertEqual([self.list(), self.list()], [["a"], []])
+        self.says("job", "resume", "report")
+        self.upload("b")
+        self.assertEqual(self.list(), ["b", "report"])
+        self.follow_advice()
+
+    def test_a_failed_list_leaves_nothing_once_an_empty_list_has_followed(self):
+        self.api("PATCH", "/jobs/inbox", {"schedule": "@every 1m"})
+        for name, list_again in ("trigger", self.list), ("retry", lambda: self.says("retry", "inbox")), ("schedule", lambda: self.node.clock.step(60)):
+            with self.subTest(name):
+                self.inbox.rmdir()
+                self.node.clock.step(61)
+                self.assertEqual(self.subjects(), [("inbox", "")])
+                self.inbox.mkdir()
+                list_again()
+                self.assertEqual((self.did(), self.subjects()), ([], []))
+
+
 class NothingToDo(NewItemsCase):
     def test_nothing_is_gathered_and_the_silence_goes_on(self):
         self.pipeline({"schedule": "@every 10m"}, max_silence="1h")
@@ -260,6 +335,7 @@ class NothingToDo(NewItemsCase):
         self.assertEqual(self.api("GET", f"/rounds/{self.round}")["status"], "success")
         due = next(run for run in self.node.executions("inbox") if run["trigger"] == "schedule")["scheduled_time"]
         self.assertIn("no new item", self.says("job", "explain", "import", "--at", due))
+        self.assertIn("no new item", self.says("job", "explain", "import"))
 
     def test_empty_lists_bury_no_work(self):
         self.pipeline({"schedule": "@every 30s"})
@@ -270,7 +346,8 @@ class NothingToDo(NewItemsCase):
         self.node.clock.step(30 * (1000 if os.environ.get("CHRONOS_TEST_SCALE") == "full" else 250))
         self.assertLess(len(self.node.executions("inbox")), 150)
         self.assertEqual([run["status"] for run in self.node.executions("import")], ["success", "failed", "success"])
-        self.assertEqual([one.get("items", {}).get("total") for one in self.api("GET", "/rounds?job=import")["rounds"]], [0, 1, 1, 1])
+        for job in "inbox", "import":
+            self.assertEqual([one.get("items", {}).get("total") for one in self.api("GET", f"/rounds?job={job}")["rounds"]], [0, 1, 1, 1])
 
         self.did()
         (self.folder / "bad-b").unlink()

@@ -5,6 +5,7 @@
 #include "state/jobs/selection.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/read.h"
+#include "state/sets/items.h"
 #include "state/tables.h"
 
 enum { LINKS_READ_MAX = 100 };
@@ -89,6 +90,30 @@ enum status job_has_deadline_below(struct state_view *view, uint64_t serial, boo
 {
     *ret = false;
     return or_absent(has_step(view, serial, has_deadline, ret, err));
+}
+
+enum status step_follows_new_items(struct state_view *view, const struct id *round, uint64_t serial, bool *ret,
+                                   struct error *err)
+{
+    *ret = false;
+    struct round_row row;
+    TRY(row_get_or_zeros(view, KEY(&rounds_table, round), &row, err));
+    if (!row.has_summaries)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    enum status status = state_get_spec(view, serial, &spec, err);
+    if (status || spec.rules.is_cleanup)
+        return or_absent(status);
+
+    struct link_walk above;
+    link_walk_init(&above, view, &parents_table, serial, err);
+    for (int i = 0; !status && !*ret && i < LINKS_READ_MAX && link_walk_next(&above); i++) {
+        struct fan_out_row list;
+        status = row_get_or_zeros(view, KEY(&fan_outs_table, round, above.to), &list, err);
+        *ret = !status && list.is_filtered && list.counts[RUN_SUCCESS] > 0;
+    }
+    return link_walk_end(&above, status);
 }
 
 enum status run_is_of_backfill(struct state_view *view, const struct open_run *run, bool *ret, struct error *err)

@@ -20,6 +20,11 @@ must_use enum status job_work_counts(struct state_view *view, uint64_t serial, b
 must_use enum status job_has_counting_below(struct state_view *view, uint64_t serial, bool *ret, struct error *err);
 must_use enum status job_has_deadline_below(struct state_view *view, uint64_t serial, bool *ret, struct error *err);
 
+/* Whether the step comes after items of this round that were new (`only_new`) and have succeeded. No other round has
+ * these items, so no other run of the step does its work. False for a cleanup. Apply uses it. */
+must_use enum status step_follows_new_items(struct state_view *view, const struct id *round, uint64_t serial, bool *ret,
+                                            struct error *err);
+
 /* Whether a backfill has started the run, or the round of this step. */
 must_use enum status run_is_of_backfill(struct state_view *view, const struct open_run *run, bool *ret,
                                         struct error *err);

@@ -6,6 +6,7 @@
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
 #include "state/problems/classes.h"
+#include "state/problems/counting.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/late_success.h"
 #include "state/rows/members.h"
@@ -307,7 +308,8 @@ static enum status check_steps(struct survey *s, const struct resume_plan *plan)
 }
 
 /* A retry of the problem of a gathering step must not repeat items whose problems a person has dismissed. Such items
- * lack their work although they have neither a problem nor a newer result. */
+ * lack their work although they have neither a problem nor a newer result. Nor must it repeat a new item
+ * (`only_new`) whose correction has succeeded in a later round. */
 static enum status check_dismissed_items(struct survey *s, const struct resume_plan *plan)
 {
     if (s->p->request->target == RETRY_OF_ROUND)
@@ -320,7 +322,12 @@ static enum status check_dismissed_items(struct survey *s, const struct resume_p
         return or_absent(status);
 
     const struct resume_step *items = resume_plan_find(plan, (uint64_t)step.end.culprit);
-    if (items == NULL || items->action != RESUME_ITEMS || items->has_newer_result)
+    if (items == NULL || items->action != RESUME_ITEMS)
+        return STATUS_OK;
+
+    bool has_new_items = false;
+    TRY(step_follows_new_items(r->view, &r->round.id, s->p->serial, &has_new_items, r->err));
+    if (items->has_newer_result && !has_new_items)
         return STATUS_OK;
 
     bool gathers = false;
@@ -335,6 +342,11 @@ static enum status check_dismissed_items(struct survey *s, const struct resume_p
     id_format(EXECUTION_ID_PREFIX, &r->round.id, id);
     TRY(state_get_spec(r->view, s->p->serial, &spec, r->err));
     plan_suggest(s->p, "round retry %s --from %s", id, spec.name);
+    if (items->has_newer_result)
+        return error_set(r->err, STATUS_CONFLICT,
+                         "a later round has done a failed item of this round; to gather the other items: "
+                         "chronosctl round retry %s --from %s",
+                         id, spec.name);
     return error_set(r->err, STATUS_CONFLICT,
                      "the problems of some items were dismissed; to repeat these items: chronosctl round retry %s; "
                      "to gather without them: chronosctl round retry %s --from %s",
@@ -343,7 +355,8 @@ static enum status check_dismissed_items(struct survey *s, const struct resume_p
 
 /* --- the action --- */
 
-/* A due time of a backfill, or of a job with `every_run_counts`, has a result of its own, and overwrites no other. */
+/* A due time of a backfill, or of a job with `every_run_counts`, has a result of its own, and overwrites no other. The
+ * same holds for a step that gathers new items. */
 static enum status judge_overwrites(struct survey *s, const struct resume_request *request, struct resume_plan *plan)
 {
     struct resume_step *const end = plan->steps + plan->count;
@@ -357,7 +370,11 @@ static enum status judge_overwrites(struct survey *s, const struct resume_reques
         if (!step->is_overtaken || (!may_run(step) && step->action != RESUME_ITEMS))
             continue;
         TRY(or_absent(state_get_spec(s->r->view, step->serial, &spec, s->r->err)));
-        step->is_overtaken = trigger == TRIGGER_CALL || (trigger != TRIGGER_BACKFILL && !spec.rules.every_run_counts);
+
+        bool has_own_result = spec.rules.every_run_counts != 0;
+        if (!has_own_result && step->action != RESUME_ITEMS)
+            TRY(step_follows_new_items(s->r->view, &s->r->round.id, step->serial, &has_own_result, s->r->err));
+        step->is_overtaken = trigger == TRIGGER_CALL || (trigger != TRIGGER_BACKFILL && !has_own_result);
         const bool may_overwrite = step->is_overtaken && step->has_newer_result && is_old;
         if (may_overwrite)
             s->p->overtaken = step->serial;

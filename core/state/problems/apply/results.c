@@ -359,6 +359,18 @@ static enum status judge_paused(struct apply *a, uint64_t serial, int64_t reason
     return job_work_counts(&a->view, serial, false, ret_is_owed, a->err);
 }
 
+/* A pause does not settle the work of a step that gathers new items either, because no later round has them. */
+static enum status judge_paused_gather(struct apply *a, uint64_t serial, const struct job_result *result,
+                                       bool *ret_is_owed)
+{
+    if (result->end.reason != REASON_PAUSED)
+        return STATUS_OK;
+
+    struct work work;
+    TRY(work_of(a, serial, &result->execution, &work));
+    return step_follows_new_items(&a->view, &work.round, serial, ret_is_owed, a->err);
+}
+
 /* Each such due time needs its own run. But any later success does the work of a job that has only one. */
 static enum status count_paused_times(struct apply *a, struct work *work)
 {
@@ -426,6 +438,8 @@ enum status problems_count_result(struct apply *a, uint64_t serial, struct job_m
     bool is_owed = false;
     if (result->end.status == RUN_SKIPPED)
         TRY(judge_paused(a, serial, result->end.reason, &is_owed));
+    if (result->end.status == RUN_SKIPPED && !is_owed)
+        TRY(judge_paused_gather(a, serial, result, &is_owed));
     is_owed |= result->end.reason == REASON_PAUSED && (result->flags & STEP_IS_OWED) != 0;
     const enum work_end end = is_owed ? WORK_MISSED : work_end_of(&result->end, result->attempts > 0);
     const bool is_failure = run_status_is_failure((enum run_status)result->end.status);

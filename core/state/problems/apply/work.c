@@ -5,6 +5,7 @@
 #include "state/hosts/match.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
+#include "state/problems/counting.h"
 #include "state/rounds/apply/owing_nodes.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/correction.h"
@@ -89,7 +90,9 @@ enum status work_of(struct apply *a, uint64_t serial, const struct id *execution
     ret->is_on_all_nodes = spec.placement == PLACEMENT_ALL;
     ret->counts_each_time = spec.rules.every_run_counts != 0;
     ret->has_hosts = job_tracks_hosts(&spec.rules) && ret->overrides == 0;
-    return STATUS_OK;
+    if (ret->counts_each_time || id_is_zero(&ret->round))
+        return STATUS_OK;
+    return step_follows_new_items(&a->view, &ret->round, serial, &ret->counts_each_time, a->err);
 }
 
 /* --- earlier runs --- */

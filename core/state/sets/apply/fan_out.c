@@ -5,6 +5,7 @@
 #include "lib/base/cleanup.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/new_items/apply_internal.h"
+#include "state/problems/apply/idle_lists.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rows/members.h"
 #include "state/sets/apply/items_internal.h"
@@ -371,6 +372,7 @@ enum status fan_out_begin(struct apply *a, const struct id *round, struct fan_ou
     TRY(open_summaries(a, fan_out, &jobs));
     if (row.is_filtered && count == 0) {
         fan_out->list = NO_BYTES;
+        TRY(problems_follow_idle_list(a, &fan_out->step));
         return settle_as_idle(a, round, &jobs);
     }
     TRY(note_newest_list(a, &fan_out->step, count));
