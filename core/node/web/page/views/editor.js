@@ -41,7 +41,7 @@ const OVERLAP = [
   ["queue", "Let the new run wait"],
   ["queue_all", "Let all new runs wait"],
 ];
-const WORK = {kubernetes: "A pod in Kubernetes", shell: "A command", http: "A web request", smtp: "An e-mail", ssh: "A command over SSH", systemd: "A systemd unit"};
+const WORK = {files: "A list of files", kubernetes: "A pod in Kubernetes", shell: "A command", http: "A web request", smtp: "An e-mail", ssh: "A command over SSH", systemd: "A systemd unit"};
 const PING = ""; // in place of an executor
 const MASK = "********";
 const PRESET = "0 4 * * *";
