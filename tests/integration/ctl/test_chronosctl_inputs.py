@@ -80,7 +80,8 @@ class Inputs(CtlCase):
         path = self.file("days.txt", "2090-12-31 New Year's Eve\n2091-01-01 New Year\n")
         self.addCleanup(self.node.delete, "/api/v1/calendars/days")
         for result in ("created", "unchanged"):
-            self.assertEqual(self.out("calendar", "set", "days", "-f", path, "--add"), f'calendar "days" {result}: 2 days\n')
+            *names, last = self.out("calendar", "set", "days", "-f", path, "--add").splitlines()
+            self.assertEqual((names[1:], last), (["2090-12-31  New Year's Eve  -", "2091-01-01  New Year        -"], f'calendar "days" {result}: 2 days'))
         self.node.create(name="a", schedule="0 9 * * *", command="a", exclude=["days"])
         upcoming = self.node.get("/api/v1/jobs/a/upcoming?from=2090-12-30T00:00:00Z").json
         self.assertEqual([one["time"][:10] for one in upcoming["excluded"]], ["2090-12-31", "2091-01-01"])

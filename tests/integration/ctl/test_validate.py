@@ -15,6 +15,7 @@ JOB = {"name": "a", "schedule": "@daily", "command": "true"}
 HOOK = {"name": "a", "schedule": "@daily", "webhook": "https://example.com/"}
 SQL = {"name": "a", "schedule": "@daily", "sql": "SELECT 1", "url": "postgresql://me@db/name"}
 ON_HOSTS = {**JOB, "placement": {"hosts": ["*"]}}
+HOLIDAYS = "BEGIN:VCALENDAR\nVERSION:2.0\nBEGIN:VEVENT\nDTSTART;VALUE=DATE:20900101\nSUMMARY:New Year\nCATEGORIES:Public holiday\nEND:VEVENT\nEND:VCALENDAR\n"
 ENTRY = "cron_01hzzzzzzzzzzzzzzzzzzzzzzz"
 RIGHT = [
     {**JOB, "name": 2024, "env": {"PORT": 8080}, "tags": {"version": 1.5}, "locks": "db", "skip_exit_codes": 3, "start_at": "2099-01-01 09:00"},
@@ -59,8 +60,13 @@ class Verdicts(CtlCase):
     def test_the_examples_of_the_manual(self):
         examples = manual_examples()
         self.assertGreater(len(examples), 25)
-        self.assertEqual({place: one for place, text in examples.items() for one in findings(text) if one["level"] == "error"}, {})
-        checked = {place: ctl("validate", "-", "--fail-on", "warning", stdin=text) for place, text in examples.items()}
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "holidays.ics").write_text(HOLIDAYS)
+
+        def check(text):
+            (folder / "jobs.yaml").write_text(text)
+            return ctl("validate", folder / "jobs.yaml", "--fail-on", "warning")
+        checked = {place: check(text) for place, text in examples.items()}
         self.assertEqual({place: done.stdout for place, done in checked.items() if done.returncode != 0}, {})
         values = [(place, value) for place, text in examples.items() for value in yaml.load_all(text, Loader)]
         self.assertEqual({place: error for (place, _), error in zip(values, schema_errors([value for _, value in values])) if error}, {})

@@ -44,7 +44,7 @@ class Advice(TestCase):
         for setting in settings:
             with self.subTest(setting.place):
                 text = setting.text if advice.is_whole_file(setting) else advice.PACKAGED + setting.text
-                (folder / "chronos.yaml").write_text(text.replace("/etc/chronos/", f"{folder}/"))
+                (folder / "chronos.yaml").write_text(text.replace("/etc/chronos/", f"{folder}/").replace(": SECRET", ": " + 64 * "b"))
                 done = subprocess.run([BUILD / "bin/chronos", "config", "validate", "-f", folder / "chronos.yaml"], capture_output=True, text=True,
                                       env={k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")})
                 self.assertIn(done.returncode, (0, 78), done)

@@ -121,7 +121,7 @@ class Parameters(CtlCase):
                 self.refused(self.send("wrong", "checked", **fields), field, contains)
         for contains, parents, fields in (("plain text", (), {"command": "echo ${param:region}"}),
                                           ("zone: has no default", ("checked",), {"params": ["region", "zone"]}),
-                                          ("own schedule", ("checked",), {"env": {"A": "${param:region}"}, "schedule": "@daily"})):
+                                          ("own schedule", ("checked",), {"env": {"A": "${param:region}"}, "schedule": "@daily", "start_when": "either"})):
             self.assertIn(contains, "".join(self.send("warned", *parents, query="?dry_run=true", **fields).json["warnings"]))
         self.assertNotIn("warnings", self.make("escaped", "checked", command="echo '$${param:zone}' ${param:-x} ${output:0:2}"))
 

@@ -289,8 +289,8 @@ class Jobs(SshCase):
             (target.home / "backup.sh").chmod(0o755)
 
         text = json.dumps([single, several]).replace('"backup"', '"remote"')
-        for number, target in enumerate(self.targets, 1):
-            text = re.sub(rf"ssh-ed25519 AAAAC3\S*db{number}\.\.\.", target.host_key, text).replace(f"db{number}.example.com", target.address)
+        for (host, key), target in zip(re.findall(r"(\S+) (.+)", several["ssh"]["host_key"]), self.targets, strict=True):
+            text = text.replace(key, target.host_key).replace(host, target.address)
         code, said = self.ctl("job", "apply", "-f", "-", stdin=text)
         self.assertEqual(code, 0, said)
         for name in single["name"], several["name"]:

@@ -406,7 +406,8 @@ static bool skip(struct state_view *view, const struct id *id, struct buffer *co
     if (state_get_round(view, id, &item.row, &stack_error) != STATUS_OK)
         return false;
 
-    const bool skips = id->bytes[sizeof id->bytes - 1] % SKIPS_ONE_IN == 0;
+    const bool has_level = state_feature_level(view->state) >= LEVEL_OWED_WORK;
+    const bool skips = has_level && id->bytes[sizeof id->bytes - 1] % SKIPS_ONE_IN == 0;
     if (skips && state_check_skip(view, &item, &stack_error) == STATUS_OK)
         item_skip_encode(id, "by hand", command);
     return item.row.is_left_out || command->size > 0;

@@ -204,6 +204,14 @@ static void pause_step(struct sim *sim, struct node *node, struct buffer *comman
                         command);
 }
 
+/* A node whose clock is ahead can create a pause that lasts for hours. */
+static void end_pause(struct state_view *view, struct buffer *command)
+{
+    struct resource_row pause;
+    if (state_get_resource(view, RESOURCE_PAUSE, "p", &pause, &stack_error) == STATUS_OK)
+        resource_put_encode(&(struct resource_put){.kind = RESOURCE_PAUSE, .name = "p"}, command);
+}
+
 static void set_enabled(struct sim *sim, struct node *node, const struct job_spec *job, bool is_enabled,
                         struct buffer *command)
 {
@@ -232,6 +240,8 @@ static void act_as_user(struct sim *sim, struct node *node, struct state_view *v
         set_enabled(sim, node, &jobs[IMPORT], true, command);
     if (command->size == 0)
         set_enabled(sim, node, &jobs[INBOX], !sim->calm || lacks_round(model), command);
+    if (command->size == 0 && sim->calm)
+        end_pause(view, command);
     if (command->size > 0 || way == 0)
         return;
 
