@@ -156,7 +156,8 @@ static void put_job(struct sim *sim, struct node *node, enum role role, const st
                           .document = {document, strlen(document)}};
     (void)snprintf(put.spec.name, sizeof put.spec.name, "%s", names[role]);
     put.spec.enabled = role == IMPORT;
-    put.spec.placement = PLACEMENT_ANY;
+    /* A simulated node that is no member registers too, and loses each run that it gets. */
+    put.spec.placement = sim->calm ? PLACEMENT_LEADER : PLACEMENT_ANY;
     put.spec.concurrency = CONCURRENCY_FORBID;
     put.spec.schedules[0] = role == INBOX ? "*/3 * * * * *" : "@manually";
     put.spec.rules = (struct job_rules){.outputs = texts_one("list")};
@@ -234,6 +235,11 @@ static void act_as_user(struct sim *sim, struct node *node, struct state_view *v
     for (int role = INBOX; role < ROLE_COUNT; role++)
         if (state_get_spec(view, model->serials[role], &jobs[role], &stack_error) != STATUS_OK)
             return;
+
+    if (sim->calm && jobs[INBOX].placement != PLACEMENT_LEADER) {
+        put_job(sim, node, INBOX, &jobs[INBOX], command);
+        return;
+    }
 
     const uint64_t way = sim->calm ? 0 : sim_below(sim, 20);
     if (way == 0)
