@@ -72,6 +72,7 @@ def loosen_job(types):
     fields["name"]["type"] = ["string", "number"]
     fields["description"]["type"] = SCALAR
     fields["params"]["additionalProperties"] = {"if": {"type": ["object", "array"]}, "then": ref("Param")}  # a default, or nothing
+    fields["params"] |= {"type": ["object", "array"], "items": {"type": "string"}}  # a list names required texts
     types["NewJob"]["patternProperties"].update(SHARED_PARTS)
 
 
