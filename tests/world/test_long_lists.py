@@ -163,7 +163,8 @@ class Entries(ListsCase):
         self.play()
         first = self.round
         self.lists("a\nb\nc")
-        self.play()
+        for _ in range(2):  # The items of the two newest lists stay.
+            self.play()
         self.round = first
         wait_for(lambda: self.api("GET", f"/rounds/{first}/items").get("deleted") == 6, "retention")
         self.assertEqual(self.counts("load"), {"success": 6})

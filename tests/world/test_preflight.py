@@ -349,7 +349,7 @@ class Trials(Hosts):
     def test_a_step_gets_the_values_of_earlier_steps(self):
         self.noting("top", params={"region": {"choices": ["eu", "us"]}, "days": {"type": "number", "default": 7}}, each=[{"region": "us"}, {"region": "eu"}])
         self.noting("dump", depends_on=["top"], outputs=["file", "note?"])
-        step = {"depends_on": ["dump"], "env": {"IN": "${output:dump.file} ${output:dump.note:-none} ${param:days}"}, **ON_HOST}
+        step = {"depends_on": ["dump"], "start_when": "either", "env": {"IN": "${output:dump.file} ${output:dump.note:-none} ${param:days}"}, **ON_HOST}
         self.assertEqual(self.api("POST", "/jobs:try?dry_run=true", self.definition(**step))["needs"], ["output.dump.file"])
         for query in ("", "output.dump.file=a&param.region=moon", "output.dump.file=a&param.typo=1", "output.dump.file=a&output.dump.typo=1"):
             self.api("POST", f"/jobs:try?{query}", self.definition(**step), 422)

@@ -229,7 +229,7 @@ class HealthTest(StageCase):
 
     def test_disabling_ends_the_runs_that_nobody_asked_for(self):
         self.job("parent")
-        self.job("a", "parent", schedule="0 2 * * *", concurrency="queue_all")
+        self.job("a", "parent", schedule="0 2 * * *", start_when="either", concurrency="queue_all")
         self.commands.hold("a")
         self.trigger("a")
         self.go_to(at(MONDAY, 2))

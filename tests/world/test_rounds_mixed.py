@@ -51,7 +51,7 @@ class JoinTest(StageCase):
 
     def test_a_parent_that_also_runs_after_a_failure_of_the_other(self):
         self.job("a", schedule="0 2 * * *")
-        self.job("b", {"job": "a", "on": "failed"}, schedule="30 2 * * *")
+        self.job("b", {"job": "a", "on": "failed"}, schedule="30 2 * * *", start_when="either")
         self.job("join", "a", "b")
         self.go_to(at(MONDAY, 2))
         self.go_to(at(MONDAY, 2, 30))

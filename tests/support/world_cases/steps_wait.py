@@ -177,7 +177,7 @@ class EarlierRun(Steps):
 
     def test_a_due_time_still_overlaps_a_step_that_has_waited(self):
         self.create("tick")
-        self.create("load", "tick", command="sleep 40", schedule="* * * * *")
+        self.create("load", "tick", command="sleep 40", schedule="* * * * *", start_when="either")
         self.trigger("tick", 2)
         self.wait(85)
         self.assertEqual(self.ends("load"), ["success", "success", "overlap"])
