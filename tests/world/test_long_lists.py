@@ -157,7 +157,7 @@ class Entries(ListsCase):
         self.check_store()
 
     def test_a_round_keeps_its_counts_after_retention(self):
-        self.node = self.enterContext(Node(listens() + "storage: {executions_per_job: 2}\n"))
+        self.node = self.enterContext(Node(listens() + "storage: {executions_per_job: 3}\n"))
         self.source(rows(6, 100_000))
         self.each()
         self.play()
