@@ -228,7 +228,8 @@ void forecast_await_parents(struct forecast_simulation *s, struct forecast_job *
     }
 
     forecast_add_waiting(s, job, round);
-    if (!job->keeps_held_runs && job->awaiting_count > REPLACEABLE_TIMES_MAX) {
+    const bool has_too_many = job->awaiting != NULL && job->awaiting_count > REPLACEABLE_TIMES_MAX;
+    if (!job->keeps_held_runs && has_too_many) {
         const struct forecast_round oldest = take_waiting(job, &job->awaiting);
         skip(s, job, &oldest);
     }

@@ -122,8 +122,7 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
     node_occupy(s, run);
     late_order_follow_run(s, run);
-    if (open.extras.parent_wait != PARENT_WAIT_NONE)
-        parent_waits_follow_run(s, run, &open);
+    parent_waits_follow_run(s, run, &open);
     run_classify(s, run);
     if (run->is_queued_step)
         hold_follow_step(s, run);

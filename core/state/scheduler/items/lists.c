@@ -257,7 +257,8 @@ static enum list_progress prepare_list(struct scheduler *s, struct state_view *v
         return status == STATUS_NOT_FOUND ? LIST_IS_READY : LIST_IS_UNREADABLE;
 
     struct list_reading **place = find_place(s, start);
-    if (place != NULL && (*place)->job_version != spec.version)
+    const struct list_reading *begun = place != NULL ? *place : NULL;
+    if (begun != NULL && begun->job_version != spec.version)
         free_place(place);
     if (place == NULL)
         place = find_place(s, NULL);

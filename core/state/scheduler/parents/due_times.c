@@ -130,7 +130,7 @@ static enum status add_latest_run(struct parent_search *search, uint64_t serial,
 /* The same for one that was missed or paused. */
 static enum status add_latest_range(struct parent_search *search, uint64_t serial, int64_t until_ms, int64_t *latest_ms)
 {
-    struct dropped_range range;
+    struct dropped_range range = {.reason = REASON_NONE};
     struct rows rows =
         rows_backward(search->view, KEY(&ranges_table, serial), KEY(&ranges_table, serial, until_ms), search->err);
     TRY(rows_first(&rows, &range));

@@ -39,6 +39,9 @@ struct parent_waits {
 
 void parent_waits_follow_run(struct scheduler *s, struct run *run, const struct open_run *row)
 {
+    if (row->extras.parent_wait == PARENT_WAIT_NONE)
+        return;
+
     run->is_blocked_by_parent = row->extras.parent_wait == PARENT_WAIT_BLOCKED;
     run->has_approval = row->extras.approval.state != APPROVAL_NONE;
     if (!run_awaits_parents(row)) {
