@@ -19,6 +19,9 @@ from support.other_team import OtherTeam
 from support.role_tokens import NodeWithTokens
 
 SECRET, OUTPUT = "0123456789abcdef0123456789secret", "output-of-the-first-team"
+HOLIDAYS = "BEGIN:VCALENDAR\nVERSION:2.0\n" + "".join(
+    f"BEGIN:VEVENT\nDTSTART;VALUE=DATE:{day}\nSUMMARY:{name}\nCATEGORIES:Public holiday\nEND:VEVENT\n"
+    for day, name in (("20900101", "New Year"), ("20900416", "Easter Sunday"))) + "END:VCALENDAR\n"
 STEP = re.compile(BLOCK.pattern + r"|`(chronosctl variable set [^`]*)`", BLOCK.flags)
 NAMED_FILE = re.compile(r"[Ss]ave [\w ]+ as `(\w[\w/-]*\.yaml)`[^`]*```yaml\n(.*?)```", re.S)
 # These need root, a terminal, an id from the screen, a release, more nodes, Kubernetes, systemd or a host's cron.
@@ -26,7 +29,8 @@ LEFT_OUT = re.compile(r"chronosctl top|node delete|\| install | ID\b|--install|m
 # The commands that show a failure or find nothing, with their exit codes.
 FAILURES = {"pipelines": {"region=us --wait": 4}, "getting-started": {"trigger backup --wait": 4}, "files": {"job diff": 6},
             "hooks": {"retry": 1}, "failures": {"trigger backup --wait": 4, "search": 5}, "preflight": {"job check": 1, "job create tidy": 1, "try -f backup.yaml": 4},
-            "fan-out": {"job diff": 6, "trigger customers --wait": 4, "retry customers --wait": 4},  # there is no database
+            "fan-out": {"job diff": 6, "trigger customers --wait": 4, "retry customers --wait": 4, "--skip": 2},  # there is no database
+            "ssh": {"job check": 1, "--wait": 4},  # the receiver is no SSH server
             "notifications": {"notifier test mail --all-nodes": 4}}  # the receiver is no mail server
 # The jobs that a guide takes for granted.
 GRANTED = {"notifications": ["backup"], "placement": ["backup", "report", "cleanup"]}
@@ -55,7 +59,7 @@ class Guides(TestCase):
             "clusters": [{"name": "test", "cluster": {"server": f"https://127.0.0.1:{refusing.getsockname()[1]}"}}],
             "users": [{"name": "test", "user": {"token": SECRET}}]}))
         node.config = LISTENS + "executors: " + json.dumps({
-            "sql": {}, "mqtt": {}, "container": {"socket": f"{node.work}/no-engine"},
+            "sql": {}, "mqtt": {}, "ssh": {}, "container": {"socket": f"{node.work}/no-engine"},
             "kubernetes": {"kubeconfig": kubeconfig, "namespaces": ["batch"], "service_accounts": ["default"]}}) + "\n"
         self.enterContext(node)
         node.put("/api/v1/teams/billing", {})
@@ -64,7 +68,7 @@ class Guides(TestCase):
         self.folder = node.work / "reader"
         for name in "jobs", "nightly":
             (self.folder / name).mkdir(parents=True)
-        files = {"password.txt": SECRET, "db": SECRET, "hook": SECRET, "slack-url.txt": f"http://{self.address}/{SECRET}",
+        files = {"holidays.ics": HOLIDAYS, "backup-key": SECRET, "password.txt": SECRET, "db": SECRET, "hook": SECRET, "slack-url.txt": f"http://{self.address}/{SECRET}",
                  "ann.crontab": f"PASSWORD={SECRET}\n0 4 * * * true\n", "backup.yaml": f"{{name: backup, schedule: '@daily', command: echo {OUTPUT}}}\n"}
         for name, text in files.items():
             (self.folder / name).write_text(text)
@@ -72,7 +76,8 @@ class Guides(TestCase):
     def localized(self, text):
         """No job may reach another machine or change this one, even if it becomes due during the test."""
         for example, here in (
-                (r"login\.microsoftonline\.com", self.address),
+                (r"db(\d)\.example\.com", r"127.0.0.\1"), (r"^  user: backup$", r"\g<0>\n  port: " + self.address.split(":")[1]),
+                (r"login\.microsoftonline\.com|(?<=token_url: https://)id\.example\.com", self.address),
                 (r'"host": "(mail\.example\.\w+|smtp\.office365\.com)"', '"host": "127.0.0.1", "port": ' + self.address.split(":")[1]),
                 (r"https://\w+\.example\.\w+", f"http://{self.address}"), (r"\w+\.example\.(com|org)(:587)?", self.address),
                 (r"--pagerduty ('.*?')", rf"""--webhook http://{self.address} --config '{{"form": "pagerduty", "routing_key": "'\1'"}}'"""),
@@ -144,7 +149,9 @@ class Guides(TestCase):
             for statement in statements(textwrap.dedent(body) if language == "sh" else in_prose):
                 self.type(guide, statement)
         for document in documents:
-            self.type(guide, f"chronosctl job apply -f - <<'END'\n{document}END")
+            self.prepare(document)
+            (self.folder / "document.yaml").write_text(document)
+            self.type(guide, "chronosctl job apply -f document.yaml")
 
         self.secrets += [path.read_text().strip() for path in (self.folder / "password.txt", *self.folder.glob("secret.txt"), *self.folder.glob("*.token"))]
         shared = [self.localized(reference) for reference in SHARED.get(guide, [])]
