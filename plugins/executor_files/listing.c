@@ -91,6 +91,10 @@ static enum status read_entry(struct scan *scan, int directory, const char *name
 
 static enum status read_entries(struct scan *scan, DIR *directory)
 {
+    const int fd = dirfd(directory);
+    if (fd < 0)
+        return error_set_errno(scan->err, STATUS_IO, errno, "cannot list %.160s", scan->directory);
+
     for (;;) {
         errno = 0;
         const struct dirent *entry = readdir(directory);
@@ -98,7 +102,7 @@ static enum status read_entries(struct scan *scan, DIR *directory)
             return error_set_errno(scan->err, STATUS_IO, errno, "cannot list %.160s", scan->directory);
         if (entry == NULL)
             return STATUS_OK;
-        TRY(read_entry(scan, dirfd(directory), entry->d_name));
+        TRY(read_entry(scan, fd, entry->d_name));
     }
 }
 

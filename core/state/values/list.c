@@ -298,13 +298,15 @@ static enum status add_text(struct list_reader *r, struct bytes text, struct err
 
 static enum status begin_reading(struct list_reader *r, bool is_possible, struct error *err)
 {
+    r->works = calloc(WORK_SLOTS, sizeof *r->works);
+    if (r->works == NULL)
+        return error_no_memory(err);
+
     if (r->params == NULL)
         return error_set(err, STATUS_INVALID, "needs a parameter for the items to fill, such as params: [customer]");
     if (!is_possible)
         return error_set(err, STATUS_INVALID, "the list is JSON, but no array");
-
-    r->works = calloc(WORK_SLOTS, sizeof *r->works);
-    return r->works != NULL ? STATUS_OK : error_no_memory(err);
+    return STATUS_OK;
 }
 
 enum status list_reader_init(struct list_reader *reader, const struct params *params, const struct value *output,
