@@ -16,6 +16,10 @@ from support.hosts import Hosts
 from support.shown_output import missing_line
 
 BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^\1```$", re.M | re.S)
+# The file holidays.ics that the guide on calendars names.
+HOLIDAYS = "BEGIN:VCALENDAR\nVERSION:2.0\n" + "".join(
+    f"BEGIN:VEVENT\nDTSTART;VALUE=DATE:{day}\nSUMMARY:{name}\nCATEGORIES:Public holiday\nEND:VEVENT\n"
+    for day, name in (("20900101", "New Year"), ("20900416", "Easter Sunday"))) + "END:VCALENDAR\n"
 COMMAND = re.compile(r"(chronos|chronosctl|chronos-setup|systemctl|journalctl|runuser|curl|openssl|chown|chmod|install|mkdir|cp|mv|rm|du|df|ss|/usr/\S+) .*|timedatectl")
 EXAMPLE = "/srv/backup/snapshot-2027-01-15"
 TICKS = "/var/lib/chronos-jobs/ticks"

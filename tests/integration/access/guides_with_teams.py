@@ -14,14 +14,11 @@ import unittest
 
 from support.agents import LISTENS, USER, Agent, token
 from support.harness import BUILD, DEADLINE_S, ROOT, Receiver, TestCase, wait_for
-from support.manual import BLOCK
+from support.manual import BLOCK, HOLIDAYS
 from support.other_team import OtherTeam
 from support.role_tokens import NodeWithTokens
 
 SECRET, OUTPUT = "0123456789abcdef0123456789secret", "output-of-the-first-team"
-HOLIDAYS = "BEGIN:VCALENDAR\nVERSION:2.0\n" + "".join(
-    f"BEGIN:VEVENT\nDTSTART;VALUE=DATE:{day}\nSUMMARY:{name}\nCATEGORIES:Public holiday\nEND:VEVENT\n"
-    for day, name in (("20900101", "New Year"), ("20900416", "Easter Sunday"))) + "END:VCALENDAR\n"
 STEP = re.compile(BLOCK.pattern + r"|`(chronosctl variable set [^`]*)`", BLOCK.flags)
 NAMED_FILE = re.compile(r"[Ss]ave [\w ]+ as `(\w[\w/-]*\.yaml)`[^`]*```yaml\n(.*?)```", re.S)
 # These need root, a terminal, an id from the screen, a release, more nodes, Kubernetes, systemd or a host's cron.

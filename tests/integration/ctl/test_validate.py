@@ -9,13 +9,13 @@ from support.ctl import REFUSED, USAGE, CtlCase
 from support.documents import Loader, manual_examples, schema_errors
 from support.harness import BUILD, Node
 from support.libraries import yaml
+from support.manual import HOLIDAYS
 from support.offline_ctl import ctl, findings
 
 JOB = {"name": "a", "schedule": "@daily", "command": "true"}
 HOOK = {"name": "a", "schedule": "@daily", "webhook": "https://example.com/"}
 SQL = {"name": "a", "schedule": "@daily", "sql": "SELECT 1", "url": "postgresql://me@db/name"}
 ON_HOSTS = {**JOB, "placement": {"hosts": ["*"]}}
-HOLIDAYS = "BEGIN:VCALENDAR\nVERSION:2.0\nBEGIN:VEVENT\nDTSTART;VALUE=DATE:20900101\nSUMMARY:New Year\nCATEGORIES:Public holiday\nEND:VEVENT\nEND:VCALENDAR\n"
 ENTRY = "cron_01hzzzzzzzzzzzzzzzzzzzzzzz"
 RIGHT = [
     {**JOB, "name": 2024, "env": {"PORT": 8080}, "tags": {"version": 1.5}, "locks": "db", "skip_exit_codes": 3, "start_at": "2099-01-01 09:00"},
