@@ -13,7 +13,7 @@ from support.installed import InstalledCase
 from support.manual import Page
 from support.networked_guests import line_of
 
-GUIDE = Page("guides/leaving-cron.md").between("Import the crontabs", "Choose a way")
+GUIDE = Page("guides/leaving-cron.md").between("Import the crontabs", "Paste a crontab")  # the tests of the page paste crontabs
 IMPORT = "sudo chronos-setup import-cron\n"
 OWNERS = (*USERS, None)  # None is the file in /etc/cron.d, whose lines run as ann
 PERIOD_S = 120  # of the everyday jobs
