@@ -1,8 +1,35 @@
-// Folds the successes and the equal failures of frequent jobs, so that they do not hide the other runs. Pure functions.
+// Lists of runs: names the customer of each run, and folds the successes and the equal failures of frequent jobs, so
+// that they do not hide the other runs. Pure functions.
 import {number, plain, value, when} from "./words.js";
 
 const HOUR = 3600000;
 const LEAST = 3; // runs of a folded row
+const [VALUES_SHOWN, VALUE_SHOWN] = [4, 32]; // in a name; characters of each
+
+const cut = (text) => (text.length > VALUE_SHOWN ? `${text.slice(0, VALUE_SHOWN - 1)}…` : text);
+
+/** Whether `other` has each parameter of `run`, with the same value. */
+export const hasSameParams = (other, run) =>
+  Object.entries(run.params ?? {}).every(([name, one]) => value(other.params?.[name]) === value(one));
+
+/**
+ * The parameters of a run or round on one short line, such as "customer=wonka, region=us". Empty if it has none.
+ * @param {any} run
+ * @param {any[]} [among] the list that shows it; the parameters that differ within its job come first
+ */
+export function customerOf({job_name: job, params = {}, item = null}, among = []) {
+  if (item) return item.name;
+
+  const differs = ([name, one]) =>
+    among.some((other) => other.job_name === job && value(other.params?.[name]) !== value(one));
+  const pairs = Object.entries(params);
+  const ordered = pairs.length > 1 ? [...pairs.filter(differs), ...pairs.filter((pair) => !differs(pair))] : pairs;
+  const words = ordered.map(([name, one]) => `${cut(name)}=${cut(value(one).replace(/\s+/g, " "))}`);
+  return [...words.slice(0, VALUES_SHOWN), ...(words.length > VALUES_SHOWN ? ["…"] : [])].join(", ");
+}
+
+/** "invoice for customer=wonka", or only the job. `among`: see customerOf. */
+export const runName = (run, among = []) => [run.job_name, customerOf(run, among)].filter(Boolean).join(" for ");
 
 /** Runs of a job with the same key may share a row. "": the run needs its own row. */
 export function foldKey(run) {
