@@ -2,7 +2,7 @@
 import {createElement, Fragment} from "react";
 import {visible} from "./ansi.js";
 
-export {Component, forwardRef, Fragment, memo, useEffect, useId, useLayoutEffect, useMemo, useRef, useState} from "react";
+export {Component, createContext, forwardRef, Fragment, memo, useContext, useEffect, useId, useLayoutEffect, useMemo, useRef, useState} from "react";
 export {createPortal} from "react-dom";
 export {createRoot} from "react-dom/client";
 
