@@ -17,9 +17,10 @@ export const hasSameParams = (other, run) =>
  * @param {any} run
  * @param {any[]} [among] the list that shows it; the parameters that differ within its job come first
  */
-export function customerOf({job_name: job, params = {}, item = null}, among = []) {
-  if (item) return item.name;
+export function customerOf(run, among = []) {
+  if ("item" in run) return run.item.name;
 
+  const {job_name: job, params = {}} = run;
   const differs = ([name, one]) =>
     among.some((other) => other.job_name === job && value(other.params?.[name]) !== value(one));
   const pairs = Object.entries(params);
