@@ -499,6 +499,39 @@ class Failures(ItemsCase):
         self.node.clock.step(1)
         self.assertEqual((self.end()[0], self.did()), ("success", ["extract-b", "load-b", "report"]))
 
+    def retry_beside_failed_gather(self):
+        """The retry of another step's problem must gather the list of its own round."""
+        self.did()
+        self.files()
+        self.assertIn("/force", str(self.api("POST", "/jobs/other/retry", {}, 409)))
+        self.api("POST", "/jobs/other/retry", {"force": True})
+        self.node.clock.step(1)
+        self.assertEqual((self.end()[0], self.did(), self.gathered()), ("success", ["other", "report"], [("a", "success", "na")]))
+
+    def test_the_gather_of_a_later_round_does_not_stand_for_an_older_list(self):
+        self.pipeline("a")
+        self.step("other", depends_on=["list"], every_run_counts=True)
+        self.play("bad-report", "bad-other")
+        older = self.round
+        self.lists("b")
+        self.play()
+        self.round = older
+        self.retry_beside_failed_gather()
+
+    def test_the_gather_of_a_replaced_list_does_not_stand_for_the_new_one(self):
+        self.pipeline("c")
+        self.step("other", depends_on=["list"], every_run_counts=True)
+        self.play()
+        older = self.round
+        self.lists("a")
+        self.files("bad-report", "bad-other")
+        self.resume(**{"from": ["list"]})
+        self.end()
+        self.lists("b")
+        self.play()
+        self.round = older
+        self.retry_beside_failed_gather()
+
     def test_the_problem_stays_if_its_item_leaves_the_list(self):
         self.pipeline()
         self.play("bad-load-b")

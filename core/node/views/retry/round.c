@@ -173,7 +173,18 @@ static enum status mark_late_successes(struct survey *s)
     return STATUS_OK;
 }
 
-/* A step that follows its parents counts as done only if another round has done this very time. */
+/* Whether the step works on the results of this round's items. */
+static enum status gathers_items(struct round_reader *r, uint64_t serial, bool *ret)
+{
+    struct job_spec spec;
+    TRY(state_get_spec(r->view, serial, &spec, r->err));
+    *ret = r->round.row.has_summaries && job_ends_items(&spec.rules);
+    return STATUS_OK;
+}
+
+/* Marks the step as done if another run has done its work. For a step that follows its parents, that must be another
+ * round for this very time. For a step that gathers, it must also be a newer round, because the runs for other times,
+ * and the earlier runs for this one, have gathered other lists. */
 static enum status mark_if_covered(struct survey *s, const struct resume_step *planned)
 {
     struct step_row step;
@@ -184,9 +195,15 @@ static enum status mark_if_covered(struct survey *s, const struct resume_step *p
     if (s->r->round.row.trigger == TRIGGER_CALL || !(is_run || was_skipped))
         return STATUS_OK;
 
+    bool gathers = false;
     struct id round;
-    TRY(find_covering_round(s->p, &key, is_run, &round));
-    if (id_is_zero(&round) || (!is_run && id_compare(&round, &s->r->round.id) == 0))
+    TRY(gathers_items(s->r, planned->serial, &gathers));
+    TRY(find_covering_round(s->p, &key, is_run && !gathers, &round));
+    if (id_is_zero(&round))
+        return STATUS_OK;
+
+    const int order = id_compare(&round, &s->r->round.id);
+    if (gathers ? order <= 0 : !is_run && order == 0)
         return STATUS_OK;
 
     /* An item of a replaced list has the same time, but its results come from the old source. */
