@@ -156,6 +156,19 @@ class Entries(ListsCase):
         self.assertEqual((self.did(), self.api("GET", "/executions?status=pending,running")["executions"]), (["list", "load-0"], []))
         self.check_store()
 
+    def test_the_leader_skips_the_waiting_runs_of_a_disabled_job(self):
+        self.source("\n".join(map(str, range(MANY))))
+        self.step("load", depends_on=["list"], params=["who"], each="${output:list.list}", max_concurrent=1)
+        self.files("slow-load")
+        self.start()
+        wait_for(lambda: "load-0" in (self.folder / "did").read_text(), "the first item")
+        self.api("POST", "/jobs/load/disable")
+        self.end()
+        self.assertEqual((self.did(), self.counts("load")), (["list", "load-0"], {"success": 1, "skipped": MANY - 1}))
+        runs = self.node.all_pages("/api/v1/jobs/load/executions", "executions", status="skipped")
+        self.assertEqual({run["reason"] for run in runs}, {"disabled"})
+        self.check_store()
+
     def test_a_round_keeps_its_counts_after_retention(self):
         self.node = self.enterContext(Node(listens() + "storage: {executions_per_job: 3}\n"))
         self.source(rows(6, 100_000))

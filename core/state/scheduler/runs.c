@@ -5,6 +5,7 @@
 #include "state/runs/recall.h"
 #include "state/scheduler/nodes/late_order.h"
 #include "state/scheduler/scheduler_internal.h"
+#include "state/sets/items.h"
 
 /* --- lists --- */
 
@@ -145,10 +146,10 @@ bool run_is_delayed(struct scheduler *s, struct run *run)
     return start_ms > s->wall_ms + s->now.stamp_ahead_ms && heap_set(&s->retries, &run->retry, start_ms) == STATUS_OK;
 }
 
-/* The deletion of a job ends only so many runs of its sets or items, and leaves the others to the leader. */
-static bool is_left_by_deletion(const struct run *run)
+/* The entry that deletes or disables a job ends only so many runs of its sets or items. The leader ends the others. */
+static bool is_left_over(const struct run *run)
 {
-    return run->job == NULL && run->is_of_set && run->phase == PHASE_WAITING;
+    return run->is_of_set && run->phase == PHASE_WAITING && (run->job == NULL || run->cancel != REASON_NONE);
 }
 
 /* Puts the run into the list for its phase; depends only on its current state. */
@@ -165,7 +166,7 @@ void run_classify(struct scheduler *s, struct run *run)
         return;
     if (run->is_detached)
         detached_watch(s, run, false);
-    else if (attempt_is_over(s, run, &reason) || run_is_stranded(s, run) || is_left_by_deletion(run))
+    else if (attempt_is_over(s, run, &reason) || run_is_stranded(s, run) || is_left_over(run))
         run_list_push(&s->orphans, run);
     else if (pause_recalls(s, run))
         run_list_push(&s->recalls, run);
@@ -196,15 +197,29 @@ void run_unlink(struct scheduler *s, struct run *run)
 
 /* --- closing attempts of ended sessions, and runs without their node --- */
 
+static bool is_closing(const struct scheduler *s)
+{
+    for (uint32_t i = 0; i < FLIGHTS_MAX; i++)
+        if (s->flights[i].used && s->flights[i].type == COMMAND_CLOSE)
+            return true;
+    return false;
+}
+
 static void propose_closes(struct scheduler *s)
 {
     while (s->orphans.head != NULL) {
+        /* Thousands of runs can be left over. With one entry at a time, other jobs do not wait behind all of them. */
+        const bool is_paced = is_left_over(s->orphans.head);
+        if (is_paced && is_closing(s))
+            return;
+
+        const uint32_t most = is_paced ? ITEMS_PER_ENTRY : DECISIONS_PER_ENTRY_MAX;
         struct close_attempt items[DECISIONS_PER_ENTRY_MAX];
         uint32_t count = 0;
         struct flight *flight = flight_begin(s, COMMAND_CLOSE);
         if (flight == NULL)
             return;
-        while (s->orphans.head != NULL && count < DECISIONS_PER_ENTRY_MAX) {
+        while (s->orphans.head != NULL && count < most) {
             struct run *run = s->orphans.head;
             enum reason reason = REASON_NODE_LOSS;
             if (!flight_add(flight, (union flight_item){.execution = run->execution}))
@@ -215,8 +230,8 @@ static void propose_closes(struct scheduler *s)
                 reason = REASON_APPROVAL_TIMEOUT;
             if (run->is_detached)
                 reason = REASON_NOT_ATTACHED;
-            if (is_left_by_deletion(run))
-                reason = REASON_JOB_DELETED;
+            if (is_left_over(run))
+                reason = run->job == NULL ? REASON_JOB_DELETED : (enum reason)run->cancel;
             /* Sets the reason if the attempt is over; otherwise the run waits in vain. */
             (void)attempt_is_over(s, run, &reason);
             items[count++] = (struct close_attempt){.execution = run->execution,

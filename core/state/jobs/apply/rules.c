@@ -10,6 +10,7 @@
 #include "state/rows/members.h"
 #include "state/runs/apply/runs_internal.h"
 #include "state/runs/recall.h"
+#include "state/sets/items.h"
 
 /* --- tallies --- */
 
@@ -127,6 +128,15 @@ static enum status skip_or_recall(struct apply *a, struct open_run *run, struct 
     return finish_run(a, run, true, marks, &end);
 }
 
+/* The end of a run costs far more than this mark. A marked run never starts, even if its job is enabled again. */
+static enum status leave_to_leader(struct apply *a, struct open_run *run, enum reason reason)
+{
+    if (run->cancel != REASON_NONE)
+        return STATUS_OK;
+    run->cancel = reason;
+    return save_open(a, run);
+}
+
 enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks, enum reason reason,
                               bool only_queued)
 {
@@ -139,7 +149,13 @@ enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks
         if (status || !is_skipped_for(a, &run, reason) ||
             (only_queued && run.phase != PHASE_WAITING && run.phase != PHASE_APPROVAL))
             continue;
-        status = skip_or_recall(a, &run, marks, reason);
+
+        const bool has_done_enough = i >= ITEMS_PER_ENTRY && has_rule(a, RULE_LONG_LISTS);
+        const bool is_waiting_item = run.phase == PHASE_WAITING && (run.extras.round_flags & ROUND_OF_SET) != 0;
+        if (has_done_enough && is_waiting_item)
+            status = leave_to_leader(a, &run, reason);
+        else
+            status = skip_or_recall(a, &run, marks, reason);
     }
     return status;
 }

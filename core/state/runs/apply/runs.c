@@ -427,10 +427,16 @@ enum status apply_node_gone(struct apply *a)
 /* --- ASSIGN --- */
 
 /* The run waits only for a node. */
+/* Whether skip_waiting_runs has left the end of this run to a CLOSE. */
+static bool is_to_be_skipped(const struct apply *a, const struct open_run *run)
+{
+    return run->phase == PHASE_WAITING && run->cancel != REASON_NONE && has_rule(a, RULE_LONG_LISTS);
+}
+
 static enum status awaits_node(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
 {
     *ret = run->phase == PHASE_READY || (run->phase == PHASE_BACKOFF && run->next_attempt_ms <= a->now_ms);
-    if (run->phase != PHASE_WAITING)
+    if (run->phase != PHASE_WAITING || is_to_be_skipped(a, run))
         return STATUS_OK;
 
     /* Only the leader knows which runs of sets wait for a retry, and have no place meanwhile. */
@@ -739,8 +745,10 @@ static enum status close_waiting(struct apply *a, const struct close_attempt *it
     bool expired = false;
     if (run_is_detached(run))
         return end_unattached(a, run, marks);
-    if (item->reason == REASON_JOB_DELETED && marks->deleted && has_rule(a, RULE_LONG_LISTS)) {
-        const struct run_end end = plain_end(a, RUN_CANCELLED, REASON_JOB_DELETED);
+    const bool is_deleted = item->reason == REASON_JOB_DELETED && marks->deleted && has_rule(a, RULE_LONG_LISTS);
+    if (is_deleted || is_to_be_skipped(a, run)) {
+        const struct run_end end =
+            is_deleted ? plain_end(a, RUN_CANCELLED, REASON_JOB_DELETED) : plain_end(a, RUN_SKIPPED, run->cancel);
         TRY(finish_run(a, run, true, marks, &end));
         return save_marks(a, run->serial, marks);
     }
