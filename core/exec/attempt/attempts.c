@@ -62,6 +62,7 @@ static void free_attempt(struct attempt *attempt)
     cJSON_Delete(attempt->command);
     buffer_deinit(&attempt->variables);
     buffer_deinit(&attempt->values);
+    buffer_deinit(&attempt->inputs);
     buffer_deinit(&attempt->outputs);
     buffer_deinit(&attempt->long_values);
     buffer_deinit(&attempt->found);

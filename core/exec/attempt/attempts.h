@@ -73,6 +73,7 @@ struct attempt {
     void *message_source;
     struct buffer variables;       /* rows of variables_take, until start() has returned */
     struct buffer values;          /* see run_values.h */
+    struct buffer inputs;          /* on a node: run_values.used, until the config is filled in */
     struct dispatcher *dispatcher; /* NULL: no dispatcher had it */
     struct job *job;               /* a reference until start() has returned; NULL: none */
     int64_t timeout_ms;            /* 0: none */

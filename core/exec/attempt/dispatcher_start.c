@@ -275,6 +275,7 @@ bool dispatcher_call_start(struct dispatcher *dispatcher, struct attempt *attemp
     if (unread != NULL && attempt->unread_file == NULL)
         attempt->unread_file = strdup(unread);
     config_files_deinit(&attempt->files);
+    buffer_deinit(&attempt->inputs);
     if (status != STATUS_OK && attempt->is_found) {
         run_message_deinit(&message);
         dispatcher_call_discard(dispatcher, attempt->found_version, buffer_bytes(&attempt->found));

@@ -225,6 +225,9 @@ enum status run_params(const struct plugin_instance *instance, struct attempt *a
     struct collecting c = {.variables = {.rows = buffer_bytes(&attempt->variables), .keys = keys},
                            .files = &attempt->files,
                            .values = run_values_of(buffer_bytes(&attempt->values))};
+    if (c.values.apart_size > 0)
+        c.values.used = buffer_bytes(&attempt->inputs);
+
     struct plugin_params params = {.count = 0};
     struct masker *masker = NULL;
     struct dotenv *env_file = NULL;

@@ -55,7 +55,7 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
             values_set_distinct(out, &value, false);
     }
     put_blob(out, values->used.data, values->used.size);
-    const bool has_words = values->accepted_warnings != NULL || values->lists != NULL;
+    const bool has_words = values->accepted_warnings != NULL || values->lists != NULL || values->apart_size > 0;
     const bool has_guards = values->is_guarded || values->observes_guards;
     const bool has_more = put_as_required(values->declared, out) || has_guards || has_words;
     put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);
@@ -76,6 +76,8 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
         put_u8(out, values->takes_long_lists);
         put_u8(out, values->repeats_lists);
     }
+    if (values->apart_size > 0)
+        put_u32(out, values->apart_size);
 }
 
 static const char *take_words(struct reader *r)
@@ -107,6 +109,7 @@ static bool decode(struct bytes encoded, struct run_values *ret)
     ret->lists = take_words(&r);
     ret->takes_long_lists = !reader_done(&r) && take_u8(&r) != 0;
     ret->repeats_lists = !reader_done(&r) && take_u8(&r) != 0;
+    ret->apart_size = reader_done(&r) ? 0 : take_u32(&r);
     return !r.failed;
 }
 
@@ -363,7 +366,7 @@ void taken_outputs_deinit(struct taken_outputs *taken)
 
 const char *run_values_warn_of_inputs(const struct run_values *values)
 {
-    if (!is_near(values->used.size, RUN_INPUTS_BYTES_MAX))
+    if (!is_near(values->used.size + values->apart_size, RUN_INPUTS_BYTES_MAX))
         return NULL;
     return "the outputs that this job reads have 80 % of their limit of 16 MiB or more; pass large results in files";
 }

@@ -31,6 +31,7 @@ struct run_values {
     const char *lists;             /* the job's outputs from which a step takes its items */
     bool takes_long_lists;         /* level 10: these may have RUN_LISTS_BYTES_MAX */
     bool repeats_lists;            /* a step has `only_new`, so even a short list is stored once, under its digest */
+    uint32_t apart_size;           /* of `used`, if attempt.inputs has it instead; 0: it is here */
 };
 
 void run_values_encode(const struct run_values *values, struct buffer *out); /* check out->failed */

@@ -23,6 +23,15 @@ void message_end(struct buffer *out, size_t position)
         store_le32(out->data + position, (uint32_t)(out->size - position - sizeof(uint32_t)));
 }
 
+bool messages_send_some(int socket, struct bytes messages, size_t *sent_bytes)
+{
+    const ssize_t sent = send(socket, messages.data, messages.size, MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (sent < 0)
+        return errno == EAGAIN || errno == EINTR || errno == ENOBUFS || errno == ENOMEM;
+    *sent_bytes += (size_t)sent;
+    return true;
+}
+
 bool messages_send(int socket, struct buffer *out)
 {
     if (out->failed != STATUS_OK)
@@ -30,10 +39,10 @@ bool messages_send(int socket, struct buffer *out)
     if (out->size == 0)
         return true;
 
-    const ssize_t sent = send(socket, out->data, out->size, MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (sent < 0)
-        return errno == EAGAIN || errno == EINTR || errno == ENOBUFS || errno == ENOMEM;
-    buffer_consume(out, (size_t)sent);
+    size_t sent = 0;
+    if (!messages_send_some(socket, buffer_bytes(out), &sent))
+        return false;
+    buffer_consume(out, sent);
     return true;
 }
 

@@ -38,6 +38,8 @@ size_t message_begin(struct buffer *out, enum supervisor_message kind);
 void message_end(struct buffer *out, size_t position);
 /* Sends what the socket takes without waiting, and removes it from `out`. False: the connection is broken. */
 must_use bool messages_send(int socket, struct buffer *out);
+/* The same, but it adds the number of sent bytes to *sent_bytes. */
+must_use bool messages_send_some(int socket, struct bytes messages, size_t *sent_bytes);
 
 void key_put(struct buffer *out, const struct attempt *attempt);
 /* NULL: the table does not have the attempt. */

@@ -115,7 +115,7 @@ static enum status add_texts(struct runner *runner, const struct job *job, const
 {
     const struct bytes overrides = run->overrides;
     auto_buffer struct buffer encoded = {.size = 0};
-    TRY(values_take(runner, job, run, &encoded, err));
+    TRY(values_take(runner, job, run, &encoded, NULL, err));
     const struct run_values values = run_values_of(buffer_bytes(&encoded));
     add_config(job, &values, memory);
     size_t config_size = memory->size;

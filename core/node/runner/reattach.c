@@ -95,7 +95,7 @@ static bool ask(struct asking *asking, struct instance *instance, const struct o
                                 (struct bytes){attempt->overrides, attempt->overrides_size},
                                 open->extras.approval.inputs, true, &attempt->variables, &err);
     if (status == STATUS_OK)
-        status = values_take(runner, attempt->job, open, &attempt->values, &err);
+        status = values_take(runner, attempt->job, open, &attempt->values, &attempt->inputs, &err);
     if (status == STATUS_OK)
         status = attempt_find_team(runner, attempt, &err);
     if (status == STATUS_OK && attempt->found.failed == STATUS_OK) {

@@ -89,7 +89,7 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
     struct error err;
     if (job_cache_get(&runner->jobs, cluster_state(runner->cluster), run->serial, attempt->job_version, &attempt->job,
                       &err) != STATUS_OK ||
-        values_take(runner, attempt->job, run, &attempt->values, &err) != STATUS_OK) {
+        values_take(runner, attempt->job, run, &attempt->values, &attempt->inputs, &err) != STATUS_OK) {
         cannot_start(runner, attempt, err.message);
         return;
     }

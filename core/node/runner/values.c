@@ -248,36 +248,79 @@ static enum status runs_after_failures(struct taking *t, bool *ret)
     return link_walk_end(&walk, STATUS_OK);
 }
 
+/* Appends the whole text of an output of the job `serial`, and sets its kind. `value` borrows from the view. */
+static enum status read_output(struct taking *t, uint64_t serial, struct value *value, struct buffer *out)
+{
+    struct long_value stored;
+    if (!long_value_parse_stub(serial, value->text, &stored)) {
+        buffer_append_string(out, value->text);
+        return STATUS_OK;
+    }
+
+    value->kind = stored.is_json ? VALUE_JSON : VALUE_TEXT;
+    buffer_expect(out, stored.size + 1);
+    return state_read_long_value(&t->view, &stored, 0, stored.size, out, t->err);
+}
+
+/* Hides the values of failed items in the array that `entry` has from the offset `at` on. */
+static void hide_failures(struct buffer *entry, size_t at)
+{
+    if (!list_has_failures(entry->data + at))
+        return;
+
+    struct buffer hidden = {.limit = entry->limit};
+    buffer_expect(&hidden, entry->size + 1);
+    buffer_append(&hidden, entry->data, at);
+    list_hide_failures(entry->data + at, &hidden);
+    buffer_deinit(entry);
+    *entry = hidden;
+}
+
+/* Joins two lists of values in `list`. It copies the smaller one, because the other may have many megabytes. */
+static void join_values(struct buffer *list, struct buffer *other)
+{
+    if (other->size > list->size) {
+        const struct buffer larger = *other;
+        *other = *list;
+        *list = larger;
+    }
+
+    if (other->failed)
+        list->failed = other->failed;
+    for (struct value value = {.name = NULL}; !list->failed && values_next(buffer_bytes(other), &value);)
+        values_add(list, value.name, value.kind, value.text);
+}
+
 /* Adds the output of the job `serial` under this key, with its whole text. `value` borrows from the view. */
 static enum status use_output(struct taking *t, const char *key, uint64_t serial, struct value value)
 {
-    auto_buffer struct buffer text = {.limit = LONG_VALUE_MAX};
-    struct long_value stored;
-    if (long_value_parse_stub(serial, value.text, &stored)) {
-        const enum status status = state_read_long_value(&t->view, &stored, 0, stored.size, &text, t->err);
-        if (status == STATUS_NOT_FOUND)
-            return error_set(t->err, STATUS_INVALID, "the output %s is no longer stored; repeat the job that gives it",
-                             strrchr(key, '.') + 1);
-        TRY(status);
-        value.kind = stored.is_json ? VALUE_JSON : VALUE_TEXT;
-    } else {
-        buffer_append_string(&text, value.text);
-    }
-    if (text.failed)
+    /* The text is read straight into a list of one value, in place of an empty text. */
+    auto_buffer struct buffer entry = {.limit = RUN_VALUES_MAX};
+    values_append(&entry, key, VALUE_TEXT, "");
+    if (entry.failed)
         return error_no_memory(t->err);
+    const size_t text_at = --entry.size;
+
+    const enum status status = read_output(t, serial, &value, &entry);
+    if (status == STATUS_NOT_FOUND)
+        return error_set(t->err, STATUS_INVALID, "the output %s is no longer stored; repeat the job that gives it",
+                         strrchr(key, '.') + 1);
+    TRY(status);
+    if (entry.failed)
+        return error_no_memory(t->err);
+    entry.data[text_at - 1] = (char)value.kind;
 
     bool is_as_stored = value.kind != VALUE_JSON;
     if (!is_as_stored)
         TRY(runs_after_failures(t, &is_as_stored));
-
-    auto_buffer struct buffer hidden = {.limit = 2 * (size_t)LONG_VALUE_MAX};
     if (!is_as_stored)
-        list_hide_failures(text.data, &hidden);
-    if (hidden.failed)
-        return error_no_memory(t->err);
+        hide_failures(&entry, text_at);
 
-    const struct buffer *shown = is_as_stored ? &text : &hidden;
-    values_add(&t->used, key, value.kind, shown->size > 0 ? shown->data : "");
+    buffer_append_char(&entry, '\0');
+    if (entry.failed)
+        t->used.failed = entry.failed;
+    else
+        join_values(&t->used, &entry);
     return STATUS_OK;
 }
 
@@ -406,7 +449,8 @@ static enum status encode(const struct run_values *values, enum status used, str
     if (values->params.size + values->declared.size + values->skip_exit_codes.size + values->expect.size > 0 ||
         has_flags || values->accepted_warnings != NULL)
         run_values_encode(values, out);
-    if (used == STATUS_TOO_LARGE || out->failed == STATUS_TOO_LARGE)
+    const bool is_too_large = out->failed == STATUS_TOO_LARGE || out->size + values->apart_size > RUN_VALUES_MAX;
+    if (used == STATUS_TOO_LARGE || is_too_large)
         return error_set(err, STATUS_TOO_LARGE,
                          "the parameters and the outputs that the job refers to are larger than %d MiB",
                          RUN_INPUTS_BYTES_MAX >> 20);
@@ -478,7 +522,7 @@ static enum status check_gather(const struct runner *runner, const struct job *j
 }
 
 enum status values_take(const struct runner *runner, const struct job *job, const struct open_run *run,
-                        struct buffer *out, struct error *err)
+                        struct buffer *out, struct buffer *inputs, struct error *err)
 {
     struct taking t = {.run = run, .err = err};
     struct buffer shared, accepted;
@@ -510,10 +554,17 @@ enum status values_take(const struct runner *runner, const struct job *job, cons
         status = find_lists(runner, job, run, &lists, &values.repeats_lists, err);
     values.lists = values_words(&lists);
     values.takes_long_lists = takes_long_lists(runner);
+    if (inputs != NULL) {
+        values.apart_size = (uint32_t)values.used.size;
+        values.used = (struct bytes){NULL, 0};
+    }
     if (status == STATUS_OK)
         status = encode(&values, t.used.failed, out, err);
     buffer_deinit(&shared);
     buffer_deinit(&accepted);
-    buffer_deinit(&t.used);
+    if (status == STATUS_OK && inputs != NULL)
+        *inputs = t.used;
+    else
+        buffer_deinit(&t.used);
     return status;
 }

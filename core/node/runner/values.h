@@ -17,8 +17,9 @@ static inline const char *values_words(const struct buffer *words)
 }
 
 /* Initialises `out`, and writes the values of the run to it (exec/attempt/run_values.h). INVALID names a parameter that
- * the job refuses or lacks, or an output that the round lacks; TOO_LARGE; errors of the state. */
+ * the job refuses or lacks, or an output that the round lacks; TOO_LARGE; errors of the state. The empty `inputs` gets
+ * run_values.used, which may be large and is needed only for the start; NULL: `out` has that too. */
 must_use enum status values_take(const struct runner *runner, const struct job *job, const struct open_run *run,
-                                 struct buffer *out, struct error *err);
+                                 struct buffer *out, struct buffer *inputs, struct error *err);
 
 #endif

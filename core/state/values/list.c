@@ -365,21 +365,34 @@ static const char *skip_member(const char *at, const char *word)
     return at != NULL && strncmp(at, word, strlen(word)) == 0 ? find_end_of_value(at + strlen(word)) : NULL;
 }
 
-void list_hide_failures(const char *array, struct buffer *out)
+/* Finds the member "value" of the next item that has not succeeded. False: there is none. */
+static bool next_failure(struct list_cursor *cursor, const char **ret_value, const char **ret_end)
 {
     static const char success[] = ",\"status\":\"success\"";
+    for (struct bytes item; cursor->is_array && list_next(cursor, &item);) {
+        const char *status = skip_member(item.data, "{\"params\":");
+        *ret_value = skip_member(status, ",\"status\":");
+        *ret_end = skip_member(*ret_value, ",\"value\":");
+        if (*ret_end != NULL && strncmp(status, success, strlen(success)) != 0)
+            return true;
+    }
+    return false;
+}
+
+bool list_has_failures(const char *array)
+{
+    struct list_cursor cursor = list_cursor_of(array);
+    const char *value, *end;
+    return next_failure(&cursor, &value, &end);
+}
+
+void list_hide_failures(const char *array, struct buffer *out)
+{
     const char *copied = array;
     struct list_cursor cursor = list_cursor_of(array);
-    for (struct bytes item; cursor.is_array && list_next(&cursor, &item);) {
-        const char *status = skip_member(item.data, "{\"params\":");
-        const char *value = skip_member(status, ",\"status\":");
-        const char *end = skip_member(value, ",\"value\":");
-        if (end == NULL || strncmp(status, success, strlen(success)) == 0)
-            continue;
-
+    for (const char *value, *end; next_failure(&cursor, &value, &end); copied = end) {
         buffer_append(out, copied, (size_t)(value - copied));
         buffer_append_string(out, ",\"value\":null");
-        copied = end;
     }
     buffer_append_string(out, copied);
 }

@@ -47,5 +47,6 @@ must_use enum status list_read_literal(const struct params *params, const cJSON 
 
 /* Appends a gathered array, with the value null for each item that has not succeeded. Any other JSON stays as it is. */
 void list_hide_failures(const char *array, struct buffer *out);
+bool list_has_failures(const char *array); /* false: list_hide_failures would change nothing */
 
 #endif

@@ -12,8 +12,7 @@ void supervised_start(struct runner *runner, struct attempt *attempt)
     if (is_wanted && supervisors_take(runner, attempt->dispatcher)) {
         struct supervisor_link *link = runner->supervisors->current;
         supervisor_share_lease(link);
-        buffer_append(supervisor_link_orders(link), attempt->order.data, attempt->order.size);
-        buffer_wipe(&attempt->order);
+        supervisor_link_take_order(link, &attempt->order);
         attempt->supervisor = link;
         link->attempts++;
         attempt_started(runner, attempt);

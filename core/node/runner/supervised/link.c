@@ -9,6 +9,7 @@
 
 enum {
     READS_PER_TURN = 16,
+    COPIED_ORDER_MAX = 256 * 1024, /* bytes */
     READY_WAIT_MS = 10 * 1000,
     HANG_UP_WAIT_MS = 5 * 1000,
 };
@@ -64,6 +65,80 @@ static bool receive(struct supervisor_link *link)
     return !is_broken;
 }
 
+/* --- writing --- */
+
+/* An order with a gathered array is sent from its own buffer. In `out` it would need a copy, each write would move its
+ * rest, and the link would keep that memory. */
+struct order_part {
+    struct order_part *next;
+    struct buffer data;
+    size_t sent;
+};
+
+/* Moves the buffer behind the other parts. False: out of memory. */
+static bool add_part(struct supervisor_link *link, struct buffer *data)
+{
+    struct order_part *part = malloc(sizeof *part);
+    if (part == NULL)
+        return false;
+    *part = (struct order_part){.data = *data};
+    buffer_init(data, part->data.limit);
+
+    struct order_part **end = &link->parts;
+    while (*end != NULL)
+        end = &(*end)->next;
+    *end = part;
+    return true;
+}
+
+static void drop_first_part(struct supervisor_link *link)
+{
+    struct order_part *part = link->parts;
+    link->parts = part->next;
+    buffer_wipe(&part->data);
+    free(part);
+}
+
+static void drop_orders(struct supervisor_link *link)
+{
+    while (link->parts != NULL)
+        drop_first_part(link);
+    buffer_wipe(&link->out);
+}
+
+void supervisor_link_take_order(struct supervisor_link *link, struct buffer *order)
+{
+    struct buffer *out = supervisor_link_orders(link);
+    bool is_moved = order->size > COPIED_ORDER_MAX && !out->failed;
+    if (is_moved && out->size > 0)
+        is_moved = add_part(link, out);
+    if (is_moved)
+        is_moved = add_part(link, order);
+    if (is_moved)
+        return;
+
+    buffer_append(out, order->data, order->size);
+    buffer_wipe(order);
+}
+
+bool supervisor_link_has_orders(const struct supervisor_link *link)
+{
+    return link->parts != NULL || link->out.size > 0;
+}
+
+/* Sends what the socket takes. False: the connection is broken. */
+static bool send_orders(struct supervisor_link *link)
+{
+    for (struct order_part *part; (part = link->parts) != NULL; drop_first_part(link)) {
+        const struct bytes rest = {part->data.data + part->sent, part->data.size - part->sent};
+        if (!messages_send_some(link->socket, rest, &part->sent))
+            return false;
+        if (part->sent < part->data.size)
+            return true;
+    }
+    return messages_send(link->socket, &link->out);
+}
+
 /* --- the loop --- */
 
 static void on_ready(uv_poll_t *poll, int status, int events);
@@ -72,14 +147,14 @@ static void flush(struct supervisor_link *link)
 {
     if (link->is_lost)
         return;
-    if (!messages_send(link->socket, &link->out)) {
+    if (!send_orders(link)) {
         while (receive(link)) /* results that it has sent before its end */
             continue;
         lose(link);
         return;
     }
 
-    const bool is_blocked = link->out.size > 0;
+    const bool is_blocked = supervisor_link_has_orders(link);
     if (is_blocked != link->is_blocked)
         (void)uv_poll_start(&link->poll, is_blocked ? UV_READABLE | UV_WRITABLE : UV_READABLE, on_ready);
     link->is_blocked = is_blocked;
@@ -153,7 +228,7 @@ static bool await(const struct supervisor_link *link, int64_t until_ms)
     if (left_ms <= 0)
         return false;
 
-    struct pollfd polled = {.fd = link->socket, .events = link->out.size > 0 ? POLLIN | POLLOUT : POLLIN};
+    struct pollfd polled = {.fd = link->socket, .events = supervisor_link_has_orders(link) ? POLLIN | POLLOUT : POLLIN};
     (void)clock_poll(&polled, 1, left_ms);
     return true;
 }
@@ -175,9 +250,9 @@ void supervisor_link_hang_up(struct supervisor_link *link)
 {
     const int64_t until_ms = clock_monotonic_ms() + HANG_UP_WAIT_MS;
     for (bool is_open = !link->is_lost; is_open;) {
-        if (!messages_send(link->socket, &link->out))
-            buffer_clear(&link->out);
-        if (link->out.size == 0)
+        if (!send_orders(link))
+            drop_orders(link);
+        if (!supervisor_link_has_orders(link))
             (void)shutdown(link->socket, SHUT_WR);
         if (!await(link, until_ms))
             return;
@@ -204,5 +279,5 @@ void supervisor_link_free(struct supervisor_link *link)
     uv_close((uv_handle_t *)&link->poll, on_closed);
     (void)close(link->socket);
     wire_stream_deinit(&link->in);
-    buffer_wipe(&link->out);
+    drop_orders(link);
 }

@@ -16,8 +16,9 @@ struct supervisor_link {
     int socket;
     uv_poll_t poll;
     struct wire_stream in;
+    struct order_part *parts; /* orders that are sent before `out`, the oldest first */
     struct buffer out;
-    bool is_blocked;       /* the socket has not taken all of `out` */
+    bool is_blocked;       /* the socket has not taken all orders */
     bool is_ready;         /* it has sent NEWS_READY */
     bool is_lost;          /* the connection has ended, and the supervisor with it */
     int64_t lost_ms;       /* monotonic */
@@ -45,6 +46,9 @@ struct supervisor_link *supervisor_link_new(struct runner *runner, const struct 
                                             int socket);
 /* Where to append orders; they are sent before the loop sleeps. */
 struct buffer *supervisor_link_orders(struct supervisor_link *link);
+/* Appends this order, and leaves its buffer empty. */
+void supervisor_link_take_order(struct supervisor_link *link, struct buffer *order);
+bool supervisor_link_has_orders(const struct supervisor_link *link); /* that are not sent yet */
 /* Blocks until the supervisor is ready. False: it is lost. */
 bool supervisor_link_await_ready(struct supervisor_link *link);
 /* Sends the remaining orders, and blocks until the supervisor has noticed the end of the connection. */

@@ -197,7 +197,7 @@ static void look_at(struct supervisor_link *link)
 {
     struct runner *runner = link->runner;
     if (!link->is_lost) {
-        const bool is_idle = link->attempts == 0 && link->out.size == 0;
+        const bool is_idle = link->attempts == 0 && !supervisor_link_has_orders(link);
         if (is_idle && link != runner->supervisors->current)
             let_go(link);
         return;
