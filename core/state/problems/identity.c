@@ -120,6 +120,27 @@ static bool find_listed(void *arg, const struct problem *problem)
     return !listing->is_found;
 }
 
+static enum status search_values(struct state_view *view, uint64_t values, struct listing *listing, struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&problems_table, listing->work->serial, values), err);
+    struct problem problem;
+    while (!listing->is_found && rows_next(&rows, &problem))
+        (void)find_listed(listing, &problem);
+    return rows_end(&rows, STATUS_OK);
+}
+
+/* A step can have a problem for each of thousands of items. Those that stand for any values have the key 0. */
+static enum status search_problems(struct state_view *view, struct listing *listing, struct error *err)
+{
+    struct health_row health;
+    TRY(state_get_health(view, listing->work->serial, &health, err));
+    if (health.summary.problems == 0) /* it may have those of feature level 3 */
+        return state_walk_problems(view, listing->work->serial, find_listed, listing, err);
+
+    TRY(search_values(view, listing->work->values, listing, err));
+    return listing->work->values != 0 ? search_values(view, 0, listing, err) : STATUS_OK;
+}
+
 enum status state_work_is_listed(struct state_view *view, const struct work_key *work, bool *ret, struct error *err)
 {
     struct row_key key;
@@ -129,7 +150,7 @@ enum status state_work_is_listed(struct state_view *view, const struct work_key 
 
     struct listing listing = {.work = work, .is_found = status == STATUS_OK};
     if (!listing.is_found)
-        TRY(state_walk_problems(view, work->serial, find_listed, &listing, err));
+        TRY(search_problems(view, &listing, err));
     *ret = listing.is_found;
     return STATUS_OK;
 }

@@ -293,14 +293,40 @@ static enum status check_readers_of_parent(struct round_reader *r, const struct 
     return below.status && below.status != STATUS_TOO_MANY ? lineage_error(&below, r->err) : STATUS_OK;
 }
 
+static enum status check_parent_once(struct round_reader *r, const struct resume_request *request,
+                                     struct list_verdict_cache *cache, char remedy[PROBLEM_REMEDY_SIZE])
+{
+    const struct round_row *item = &r->round.row;
+    if (id_compare(&cache->parent, &item->parent) != 0 || cache->fan_out != item->first) {
+        *cache = (struct list_verdict_cache){.parent = item->parent, .fan_out = item->first};
+        cache->status = check_readers_of_parent(r, request, cache->remedy);
+        if (cache->status)
+            cache->err = *r->err;
+    }
+
+    if (cache->status) {
+        *r->err = cache->err;
+        memcpy(remedy, cache->remedy, PROBLEM_REMEDY_SIZE);
+    }
+    return cache->status;
+}
+
 enum status retry_check_items(struct round_reader *r, const struct resume_request *request,
                               const struct resume_plan *plan, char ret_remedy[PROBLEM_REMEDY_SIZE])
+{
+    struct list_verdict_cache empty = {.fan_out = 0};
+    return retry_check_items_cached(r, request, plan, &empty, ret_remedy);
+}
+
+enum status retry_check_items_cached(struct round_reader *r, const struct resume_request *request,
+                                     const struct resume_plan *plan, struct list_verdict_cache *cache,
+                                     char ret_remedy[PROBLEM_REMEDY_SIZE])
 {
     ret_remedy[0] = '\0';
     if (r->round.row.has_summaries)
         TRY(check_readers(r, request, plan, ret_remedy));
     if (round_is_item(&r->round.row))
-        TRY(check_readers_of_parent(r, request, ret_remedy));
+        TRY(check_parent_once(r, request, cache, ret_remedy));
     if (request->mark_count == 0) /* a mark can supply another list */
         return check_list(r, plan, ret_remedy);
 

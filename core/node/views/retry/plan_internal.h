@@ -2,6 +2,7 @@
 #ifndef CHRONOS_NODE_VIEWS_RETRY_PLAN_INTERNAL_H
 #define CHRONOS_NODE_VIEWS_RETRY_PLAN_INTERNAL_H
 
+#include "node/views/retry/items.h"
 #include "node/views/retry/plan.h"
 #include "state/rounds/correction.h"
 #include "state/problems/identity.h"
@@ -22,6 +23,7 @@ struct retry_planner {
         struct id backfill;
         int64_t at_ms, count; /* its due times up to this one */
     } walk;                   /* where check_backfills goes on */
+    struct list_verdict_cache lists;
 };
 
 static inline enum repeat repeat_of(const struct retry_planner *p)
@@ -46,6 +48,9 @@ struct missing_work {
 /* These return CONFLICT or FORBIDDEN with a message if the work cannot be repeated. */
 must_use enum status plan_work(struct retry_planner *p, const struct missing_work *work);
 must_use enum status plan_round(struct retry_planner *p, struct round_reader *r);
+/* As retry_plan_resume, with the cache of retry_check_items_cached. */
+must_use enum status plan_resume(struct round_reader *r, const struct resume_request *request, bool is_preview,
+                                 struct graph *graph, struct list_verdict_cache *cache, struct resume_plan *ret);
 
 /* CONFLICT: the job is only a placeholder for its history (state/sources/jobs_file.h). */
 must_use enum status check_not_retired(struct state_view *view, const struct job_spec *spec, struct error *err);

@@ -228,7 +228,7 @@ static enum status leave_out_covered(struct survey *s, struct resume_request *re
     if (status || s->count == request->mark_count)
         return status;
     shorter.mark_count = s->count;
-    status = retry_plan_resume(s->r, &shorter, false, graph, &other);
+    status = plan_resume(s->r, &shorter, false, graph, &s->p->lists, &other);
     buffer_init(&names, ENTRY_SIZE_MAX);
     for (const struct resume_step *step = other.steps; step < other.steps + other.count && !status; step++)
         if (step->action == RESUME_FOLLOW)
@@ -490,7 +490,7 @@ static enum status plan_surveyed(struct survey *s, struct graph *graph)
 {
     struct resume_request request = {.marks = s->marks, .mark_count = s->count, .repeat = repeat_of(s->p)};
     struct resume_plan plan = {.count = 0};
-    enum status status = retry_plan_resume(s->r, &request, false, graph, &plan);
+    enum status status = plan_resume(s->r, &request, false, graph, &s->p->lists, &plan);
     const bool has_no_step = status == STATUS_CONFLICT && plan.count == 0 && s->r->err->field[0] == '\0' &&
                              s->r->round.row.active == 0 && !s->r->round.row.lost_parts;
     if (has_no_step && s->drained.code != STATUS_OK)
@@ -499,7 +499,8 @@ static enum status plan_surveyed(struct survey *s, struct graph *graph)
         return plan_completion(s->p, s->r, s->completed);
 
     char remedy[PROBLEM_REMEDY_SIZE];
-    if (status == STATUS_CONFLICT && retry_check_items(s->r, &request, &plan, remedy) && remedy[0] != '\0')
+    if (status == STATUS_CONFLICT && retry_check_items_cached(s->r, &request, &plan, &s->p->lists, remedy) &&
+        remedy[0] != '\0')
         plan_suggest(s->p, "%s", remedy);
     for (uint32_t i = 0; i < plan.count; i++)
         s->p->plan->needs_lost |= plan.steps[i].is_lost;

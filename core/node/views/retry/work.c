@@ -276,6 +276,13 @@ static enum status check_turn(struct round_reader *r)
 enum status retry_plan_resume(struct round_reader *r, const struct resume_request *request, bool is_preview,
                               struct graph *graph, struct resume_plan *ret)
 {
+    struct list_verdict_cache empty = {.fan_out = 0};
+    return plan_resume(r, request, is_preview, graph, &empty, ret);
+}
+
+enum status plan_resume(struct round_reader *r, const struct resume_request *request, bool is_preview,
+                        struct graph *graph, struct list_verdict_cache *cache, struct resume_plan *ret)
+{
     struct graph_node *ignored;
     const bool is_call = r->round.row.trigger == TRIGGER_CALL && !round_is_item(&r->round.row);
     if (is_call && (r->round.is_single || !r->round.row.is_listed))
@@ -291,7 +298,7 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
     if (!status)
         status = check_turn(r);
     if (!status)
-        status = retry_check_items(r, request, ret, remedy);
+        status = retry_check_items_cached(r, request, ret, cache, remedy);
     for (struct resume_step *step = ret->steps; step < ret->steps + ret->count && !status; step++)
         if (step->action == RESUME_RUN && !(status = check_job(r->view, step->serial, r->err)) &&
             !(status = check_earlier_run(r, step->serial)) && !(status = check_step_params(r, step->serial)) &&
