@@ -140,6 +140,18 @@ class Periods(PeriodCase):
         self.go_to("05-31")
         self.assert_periods(BOTH, "01-31 02-28", "02-28 03-31", "03-31 04-30", "04-30 05-31")
 
+    def test_a_backfill_repeats_a_covered_period_unless_each_time_counts(self):
+        self.jobs(["node"], schedule="0 7 * * *", missed_run_policy="ignore")
+        self.job("counting", schedule="0 7 * * *", missed_run_policy="ignore", every_run_counts=True)
+        self.go_to("01-01")
+        self.miss("01-02")
+        self.go_to("01-03")
+        for name in "node", "counting":
+            self.api("POST", f"/jobs/{name}/backfill", {"from": at("01-01", "00:00"), "to": at("01-03", "00:00")})
+        self.node.clock.step(15)
+        self.assert_periods(["node"], "12-31 01-01", "01-01 01-03", "01-01 01-02")
+        self.assert_periods(["counting"], "12-31 01-01", "01-02 01-03", "01-01 01-02")
+
     def test_an_edit_of_the_schedule_and_a_restart_leave_no_gap(self):
         self.jobs(BOTH, schedule="0 7 1 * *")
         self.go_to("01-01")
