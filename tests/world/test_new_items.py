@@ -241,6 +241,22 @@ class Memory(NewItemsCase):
         file.write_text(json.dumps([jobs[0], {**jobs[1], "only_new": False}]))
         self.assertIn("forgets", self.says("job", "diff", "-f", file, code=6))
 
+    def test_the_plan_counts_no_runs_for_new_items(self):
+        jobs = [{"name": "inbox", "schedule": "@hourly", "files": f"{self.inbox}/*"},
+                {"name": "import", "depends_on": ["inbox"], "params": ["path"], "each": "${output:inbox.list}", "only_new": True, "command": "true"},
+                {"name": "total", "depends_on": ["import"], "gather": True, "command": "true"}]
+        file = self.folder / "jobs.json"
+        file.write_text(json.dumps(jobs))
+        plan = self.says("job", "diff", "-f", file, code=6)
+        self.assertEqual(plan.count("runs a day"), 1, plan)
+        self.assertIn("It runs only if its list has new items.", plan)
+        self.assertIn("It runs only if import has new items.", plan)
+
+        self.says("job", "apply", "-f", file)
+        file.write_text(json.dumps([{**jobs[0], "schedule": "*/30 * * * *"}, *jobs[1:]]))
+        plan = self.says("job", "diff", "-f", file, code=6)
+        self.assertEqual(plan.count("runs a day"), 1, plan)
+
     def test_saving_refuses(self):
         self.pipeline()
         step = {"name": "other", "depends_on": ["inbox"], "params": ["path"], "only_new": True, "command": "true"}

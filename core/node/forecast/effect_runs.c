@@ -6,7 +6,7 @@
 #include "lib/schedule/count.h"
 #include "node/forecast/effects_internal.h"
 
-enum { SURPRISING_FACTOR = 10 /* between the runs before and after an edit */ };
+enum { SURPRISING_FACTOR = 10 /* between the runs before and after an edit */, PARENTS_SEARCHED_MAX = 100 };
 
 /* --- rates --- */
 
@@ -56,6 +56,29 @@ const char *words_when(struct forecast_words *out, const struct forecast_compari
                       forecast_job_zone(job, NULL), c->now_ms);
 }
 
+/* Searches the job and those above it for `only_new`. Joins multiply the ways up, so *left limits the search. */
+static const struct forecast_job *search_only_new(const struct forecast_job *job, uint32_t *left)
+{
+    if (job->remembers != 0)
+        return job;
+
+    const struct forecast_job *found = NULL;
+    const bool has_only_parents = job->is_ordered && !forecast_job_has_schedule(job);
+    for (uint32_t i = 0; has_only_parents && found == NULL && i<job->parent_count && * left> 0; i++) {
+        --*left;
+        found = search_only_new(job->parents[i].parent, left);
+    }
+    return found;
+}
+
+/* Returns the step with `only_new` whose items start this job, or NULL. The simulation gives each list one new item, so
+ * its count of the runs of such a job means nothing. */
+static const struct forecast_job *find_only_new(const struct forecast_job *job)
+{
+    uint32_t left = PARENTS_SEARCHED_MAX;
+    return search_only_new(job, &left);
+}
+
 /* --- the edited job --- */
 
 /* The first due time that bounds and calendars allow; NEVER: there is none. */
@@ -82,7 +105,7 @@ static void tell_no_runs(struct forecast_comparison *c, struct forecast_pair job
     const bool has_schedule = forecast_job_has_schedule(after);
     const int64_t first_ms = has_schedule ? find_allowed(after, c->now_ms) : NEVER;
     char was[PLACE_SIZE] = "";
-    if (lost > 0)
+    if (lost > 0 && find_only_new(job.before) == NULL)
         (void)snprintf(was, sizeof was, " It had %.100s.", WORDS(words_rate, c, lost, "run"));
     if (!after->is_enabled)
         forecast_effect_add(c->edits, edit, "runs", 0, "It is disabled, so it runs only when it is triggered.%s", was);
@@ -115,14 +138,22 @@ static const char *words_first(struct forecast_words *out, const struct forecast
 
 static void tell_rate(struct forecast_comparison *c, struct forecast_pair job)
 {
-    const uint64_t before = job.before->outcome.due, after = job.after->outcome.due;
+    const struct forecast_job *only_new = find_only_new(job.after);
+    if (only_new != NULL) {
+        forecast_effect_add(c->edits, job.after->member->edit, "runs", 0, "It runs only if %s has new items.",
+                            only_new == job.after ? "its list" : words_name(only_new));
+        return;
+    }
+
+    const bool had_rate = job.before->exists && find_only_new(job.before) == NULL;
+    const uint64_t before = had_rate ? job.before->outcome.due : 0, after = job.after->outcome.due;
     const struct rate_unit unit = unit_for(c, before, after);
     const bool is_surprising = differ_greatly(before, after);
     const bool counts_from_end = job.after->schedule != NULL && schedule_after_ms(job.after->schedule) > 0;
     const bool is_estimate = counts_from_end || !forecast_job_has_schedule(job.after);
     const bool is_rounded = counts_from_end || (unit.is_rounded && after % c->days != 0);
     char was[PLACE_SIZE] = "";
-    if (job.before->exists)
+    if (had_rate)
         (void)snprintf(was, sizeof was, before == after ? ", as before" : ", was %.50s",
                        WORDS(words_number, in_unit(c, unit, before)));
     forecast_effect_add(c->edits, job.after->member->edit, "runs",
@@ -180,7 +211,7 @@ void forecast_tell_runs(struct forecast_comparison *c, struct forecast_pair job,
 {
     const struct forecast_outcome *before = &job.before->outcome;
     const bool is_changed = has_new_times || before->due != job.after->outcome.due;
-    if (!job.after->exists && before->due > 0)
+    if (!job.after->exists && before->due > 0 && find_only_new(job.before) == NULL)
         forecast_effect_add(c->edits, job.after->member->edit, "runs", 0, "It has %s. The next would be %s.",
                             WORDS(words_rate, c, before->due, "run"),
                             WORDS(words_when, c, job.before, before->first_ms));
@@ -257,6 +288,9 @@ void forecast_note_reach(struct forecast_comparison *c, struct forecast_pair job
     uint64_t lost = 0, gained = 0;
     if (after->cause == NULL || !after->is_visible || !after->is_enabled)
         return;
+    if (after->cause->is_job && (find_only_new(job.before) != NULL || find_only_new(after) != NULL))
+        return;
+
     struct forecast_reach *reach = &after->cause->reach;
     if (after->cause->is_job || (!forecast_job_has_schedule(after) && after->uses_cause))
         *(had > has ? &lost : &gained) = had > has ? had - has : has - had;
