@@ -309,12 +309,17 @@ static enum status add_untested_nodes(struct survey *survey, const struct job_sp
     return STATUS_OK;
 }
 
-static bool needs_one_node(const struct job_spec *spec)
+static bool is_started_by_cluster(const struct job_spec *spec)
 {
     const bool is_started_elsewhere = spec->rules.ping_grace_ms > 0 || spec->rules.watched != 0;
     if (is_started_elsewhere || job_name_is_trial(spec->name))
         return false;
-    return spec->enabled && spec->placement != PLACEMENT_ALL;
+    return spec->enabled;
+}
+
+static bool needs_one_node(const struct job_spec *spec)
+{
+    return is_started_by_cluster(spec) && spec->placement != PLACEMENT_ALL;
 }
 
 static bool is_asked_for(const struct survey *survey, const char *node)
@@ -473,6 +478,103 @@ enum status failover_write(struct state_view *view, const char *node, struct buf
     const enum status status = write_survey(survey);
     buffer_deinit(&survey->undecided);
     buffer_deinit(&survey->moves);
+    buffer_deinit(&survey->lack);
+    teams_deinit(&survey->teams);
+    free(survey);
+    return status;
+}
+
+/* --- the dry run of a drain --- */
+
+struct candidates {
+    bool has_drained; /* the job may run on the node in question */
+    bool has_other;   /* and on another node that is not drained */
+};
+
+static struct candidates find_candidates(const struct survey *survey, const struct job_spec *spec)
+{
+    const struct team *team = teams_of_job(&survey->teams, survey->view, spec->serial);
+    struct candidates found = {.has_drained = false};
+    for (const struct node_row *node = survey->nodes; node < survey->nodes + survey->node_count; node++) {
+        if (!node_is_selected(node, spec, team) || !node_has_executor(node, spec->executor))
+            continue;
+        if (is_asked_for(survey, node->name))
+            found.has_drained = true;
+        else
+            found.has_other |= node->drained_ms == 0 && node->capacity > 0;
+    }
+    return found;
+}
+
+/* Finds what a drain does to a job that has another node. NOT_FOUND: nothing. */
+static enum status find_failover_effect(struct survey *survey, const struct job_spec *spec, enum job_effect *ret)
+{
+    struct obstacle obstacle = {.summary = {.limit = SUMMARY_BYTES_MAX}};
+    const enum status status = find_obstacle(survey, spec, &obstacle);
+    buffer_deinit(&obstacle.summary);
+    TRY(status);
+
+    const bool needs_node = obstacle.node != NULL && is_asked_for(survey, obstacle.node);
+    const bool leaves_home = obstacle.left_home != NULL && is_asked_for(survey, obstacle.left_home->name);
+    const bool has_no_fixed_node = obstacle.node == NULL && obstacle.left_home == NULL;
+    if (needs_node && obstacle.waits)
+        *ret = job_runs_on_hosts(&spec->rules) ? EFFECT_NEEDS_MACHINE : EFFECT_STOPS;
+    else if (obstacle.reason != NULL && (needs_node || leaves_home || has_no_fixed_node))
+        *ret = EFFECT_MAY_FAIL;
+    else if (leaves_home)
+        *ret = EFFECT_MOVES;
+    else
+        return STATUS_NOT_FOUND;
+    return STATUS_OK;
+}
+
+/* NOT_FOUND: the drain does nothing to the job. */
+static enum status find_drain_effect(struct survey *survey, const struct job_spec *spec, enum job_effect *ret)
+{
+    if (job_runs_on_hosts(&spec->rules))
+        return find_failover_effect(survey, spec, ret);
+
+    const struct candidates candidates = find_candidates(survey, spec);
+    if (!candidates.has_drained)
+        return STATUS_NOT_FOUND;
+    if (candidates.has_other && spec->placement != PLACEMENT_ALL)
+        return find_failover_effect(survey, spec, ret);
+
+    *ret = candidates.has_other ? EFFECT_SKIPS_MACHINE : EFFECT_STOPS;
+    return STATUS_OK;
+}
+
+static enum status add_affected(struct survey *survey, struct affected_jobs *affected)
+{
+    TRY(read_nodes(survey));
+    TRY(teams_load(&survey->teams, survey->view, survey->err));
+
+    struct rows rows = rows_of(survey->view, KEY(&sched_table), survey->err);
+    enum status status = STATUS_OK;
+    for (struct job_spec spec; status == STATUS_OK && rows_next(&rows, &spec);) {
+        const bool is_notifier = spec.rules.tells != 0;
+        if (is_notifier || !is_started_by_cluster(&spec))
+            continue;
+
+        enum job_effect effect = EFFECT_STOPS;
+        status = find_drain_effect(survey, &spec, &effect);
+        if (status == STATUS_OK)
+            affected_jobs_add(affected, survey->view, &spec, effect);
+        status = or_absent(status);
+    }
+    return rows_end(&rows, status);
+}
+
+enum status failover_find_affected(struct state_view *view, const char *node, struct affected_jobs *affected,
+                                   struct error *err)
+{
+    struct survey *survey = malloc(sizeof *survey);
+    if (survey == NULL)
+        return error_no_memory(err);
+
+    *survey = (struct survey){.view = view, .only_node = node, .err = err};
+    buffer_init(&survey->lack, SUMMARY_BYTES_MAX);
+    const enum status status = add_affected(survey, affected);
     buffer_deinit(&survey->lack);
     teams_deinit(&survey->teams);
     free(survey);

@@ -20,6 +20,7 @@
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
 #include "state/audit/rows.h"
+#include "state/jobs/selection.h"
 #include "state/tables.h"
 #include "lib/base/messages/cause.h"
 
@@ -33,6 +34,7 @@ struct audit_query {
     int64_t since_ms, until_ms;                                                        /* 0: any */
     /* written on the thread pool: */
     char since[TIME_TEXT_SIZE], until[TIME_TEXT_SIZE];
+    bool is_by_name;      /* no job has the name in `job` now */
     struct buffer needle; /* what the target of the job's rows has */
     struct buffer text;   /* the answer */
     struct json_writer w;
@@ -86,13 +88,20 @@ static bool is_of_job(const struct audit_query *query, struct bytes target)
             memmem(target.data, target.size, of_run, sizeof of_run - 1) != NULL);
 }
 
+/* The entry of a rename has the new name as its target. */
+static bool renames_job(const struct audit_query *query, struct bytes json)
+{
+    return is_action(audit_member(json, "action"), "job") &&
+           is_text(document_member(audit_member(json, "before"), "name"), query->job);
+}
+
 static bool wants(const struct audit_query *query, struct bytes json)
 {
     struct bytes target = audit_member(json, "target");
     return is_in_time(query, json) &&
            (query->principal[0] == '\0' || is_text(audit_member(json, "principal"), query->principal)) &&
            (query->action[0] == '\0' || is_action(audit_member(json, "action"), query->action)) &&
-           (query->needle.size == 0 || is_of_job(query, target));
+           (query->needle.size == 0 || is_of_job(query, target) || (query->is_by_name && renames_job(query, json)));
 }
 
 /* A job is found by its id, also under earlier names. One that was deleted is found by the name that it had. */
@@ -110,6 +119,7 @@ static enum status find_job(struct audit_query *query, struct state_view *view, 
         buffer_appendf(&query->needle, "id\":\"%s\"", job);
     } else if (status == STATUS_NOT_FOUND) {
         struct json_writer w = json_writer_on(&query->needle);
+        query->is_by_name = true;
         buffer_append_string(&query->needle, "name\":");
         json_string(&w, query->job);
     } else {

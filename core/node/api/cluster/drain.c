@@ -122,21 +122,13 @@ static void warn_of_quorum(struct change *change, const char *name)
                            others.sick, others.trouble);
 }
 
-/* The response to a drain has no body, so its dry run has the warnings. `node` NULL: the drain ends. */
-static enum status write_warnings(struct change *change, struct state_view *view, const struct node_row *node,
-                                  struct error *err)
+/* The response to a drain has no body, so its dry run has the warnings. */
+static enum status preview_drain(struct change *change, struct state_view *view, const struct node_row *node,
+                                 struct error *err)
 {
-    if (node != NULL) {
-        warn_of_quorum(change, node->name);
-        TRY(planned_stop_warn_of_node(change, view, node, err));
-    }
-
-    struct json_writer w = json_writer_on(change->out);
-    json_object_begin(&w);
-    warnings_write(&change->warnings, "", &w);
-    json_object_end(&w);
-    change->http_status = 200;
-    return STATUS_OK;
+    warn_of_quorum(change, node->name);
+    change_disrupts(change, DISRUPTION_NODE_DRAIN, (struct bytes){node->name, strlen(node->name) + 1});
+    return planned_stop_warn_of_node(change, view, node, err);
 }
 
 static enum status build_drain(struct change *change, struct state_view *view, struct error *err)
@@ -158,7 +150,7 @@ static enum status build_drain(struct change *change, struct state_view *view, s
     TRY(status);
 
     if (change->is_dry_run)
-        return write_warnings(change, view, cJSON_IsTrue(drained) ? &node : NULL, err);
+        return cJSON_IsTrue(drained) ? preview_drain(change, view, &node, err) : STATUS_OK;
 
     const char *after = cJSON_IsTrue(drained) ? "{\"drained\":true}" : "{\"drained\":false}";
     node_maintenance_encode(node.name, cJSON_IsTrue(drained), change->command);

@@ -288,6 +288,15 @@ static bool encode_patch(struct change *change, struct state_view *view, struct 
     return differs;
 }
 
+static void append_warnings(struct change *change, struct state_view *view, const struct host_row *host)
+{
+    if (host->is_draining && count_watched_lines(view, host->serial) > 0)
+        warnings_add(&change->warnings, "cron_keeps_running", "",
+                     "watched lines of cron keep running; systemctl stop cron on the host stops them");
+    if (!warnings_empty(&change->warnings))
+        warnings_append(&change->warnings, change->out);
+}
+
 static enum status build_patch(struct change *change, struct state_view *view, struct error *err)
 {
     const cJSON *body = change->body.object;
@@ -299,20 +308,17 @@ static enum status build_patch(struct change *change, struct state_view *view, s
         return error_set(err, STATUS_FORBIDDEN, "only an administrator may change \"tags\" and \"for\" of a host");
     TRY(find_wanted(change, view, &host, err));
 
-    if (!host.is_draining && json_has_true(body, "draining"))
+    if (!host.is_draining && json_has_true(body, "draining")) {
+        change_disrupts(change, DISRUPTION_HOST_DRAIN, (struct bytes){&host.serial, sizeof host.serial});
         TRY(planned_stop_warn_of_host(change, view, &host, err));
-    if (encode_patch(change, view, &host, changes) || change->is_dry_run || change->command->failed)
+    }
+
+    const bool differs = encode_patch(change, view, &host, changes);
+    if (change->is_dry_run)
+        append_warnings(change, view, &host);
+    if (differs || change->is_dry_run || change->command->failed)
         return STATUS_OK;
     return change_skip(change, (uint32_t)host.version);
-}
-
-static void append_warnings(struct change *change, struct state_view *view, const struct host_row *host)
-{
-    if (host->is_draining && count_watched_lines(view, host->serial) > 0)
-        warnings_add(&change->warnings, "cron_keeps_running", "",
-                     "watched lines of cron keep running; systemctl stop cron on the host stops them");
-    if (!warnings_empty(&change->warnings))
-        warnings_append(&change->warnings, change->out);
 }
 
 static enum status answer_host(struct change *change, struct state_view *view, struct error *err)
@@ -344,6 +350,7 @@ static enum status build_removal(struct change *change, struct state_view *view,
     describe(&host, &before);
     change_audit_texts(change, &(struct audit_target){.type = "host", .name = host.name}, &before, NULL);
     buffer_deinit(&before);
+    change_disrupts(change, DISRUPTION_HOST_LOSS, (struct bytes){&host.serial, sizeof host.serial});
     if (!change->lists_dropped)
         return STATUS_OK;
     return dropped_with_host(&(struct dropping){view, &change->caller->scope, &change->warnings, err}, host.serial,
@@ -370,6 +377,7 @@ static const struct change_type patch = {
 static const struct change_type removal = {
     .action = "host.delete",
     .noun = "host",
+    .query = CHANGE_NAMES("dry_run"),
     .http_status = 204,
     .build = build_removal,
     .refusal = "the host has changed meanwhile, or is removed already",

@@ -13,6 +13,8 @@
 #include "node/api/request/route.h"
 #include "node/views/dropped_work.h"
 #include "lib/base/cleanup.h"
+#include "lib/base/json_get.h"
+#include "lib/base/scalar.h"
 #include "lib/base/clock.h"
 #include "state/hosts/match.h"
 #include "model/tags.h"
@@ -199,6 +201,7 @@ static int64_t read_end(struct change *change)
 
 static int64_t read_uses(const struct fields *body)
 {
+    scalar_make_number(json_get(body->object, "uses"));
     const cJSON *uses = field_get(body, "uses");
     if (cJSON_IsNumber(uses) && uses->valuedouble >= 1 && uses->valuedouble <= USES_MAX &&
         uses->valuedouble == uses->valueint)
@@ -341,7 +344,9 @@ static enum status build_replacement(struct change *change, struct state_view *v
     struct host_token token = {.names = texts_one(host.name), .uses = 1, .replaces = host.serial};
     name_replacement(change, view);
     memcpy(token.name, name_of(change), sizeof token.name);
-    return encode_token(change, &token, &(struct audit_target){.type = "host", .name = host.name}, err);
+    change_disrupts(change, DISRUPTION_HOST_LOSS, (struct bytes){&host.serial, sizeof host.serial});
+    TRY(encode_token(change, &token, &(struct audit_target){.type = "host", .name = host.name}, err));
+    return change->is_dry_run ? warn_of_lines(change, view, &host, err) : STATUS_OK;
 }
 
 static enum status answer_token(struct change *change, struct state_view *view, struct error *err)
@@ -408,6 +413,8 @@ static enum status look_at_joined(struct token_change *revoking, struct state_vi
     const uint32_t count = (uint32_t)(serials.size / sizeof host->serial);
     revoking->removed = removes ? count : 0;
     revoking->kept = count - revoking->removed;
+    if (revoking->removed > 0)
+        change_disrupts(change, DISRUPTION_HOST_LOSS, buffer_bytes(&serials));
     const struct dropping dropping = {view, &change->caller->scope, &change->warnings, err};
     return dropped_with_hosts(&dropping, (const void *)serials.data, revoking->removed);
 }
@@ -498,6 +505,7 @@ static const struct change_type creation = {
 };
 static const struct change_type replacement = {
     .action = "host.replace",
+    .query = CHANGE_NAMES("dry_run"),
     .fields = CHANGE_NAMES("expires_in"),
     .http_status = 201,
     .build = build_replacement,

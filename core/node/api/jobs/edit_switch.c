@@ -169,7 +169,7 @@ static const struct change_type renewing = {EDIT_TYPE(EDIT_RENEW), SWITCH, .acti
 static const struct change_type renewing_hook = {EDIT_TYPE(EDIT_RENEW), SWITCH, .action = "job.renew_hook_url",
                                                  .data = "hook"};
 static const struct change_type deletion = {
-    EDIT_TYPE(EDIT_DELETE), .action = "job.delete",   .query = CHANGE_NAMES("cancel", "keep_cron_line"),
+    EDIT_TYPE(EDIT_DELETE), .action = "job.delete",   .query = CHANGE_NAMES("cancel", "keep_cron_line", "dry_run"),
     .http_status = 204,     .read = read_deletion,    .build = build,
     .takes_if_match = true, .may_list_dropped = true,
 };

@@ -382,12 +382,12 @@ routes:
   DELETE /api/v1/jobs/{job}:
     id: deleteJob
     summary: Delete a job
-    takes: If-Match Prefer
+    takes: dry_run If-Match Prefer
     query:
       cancel: boolean - true also cancels the runs in progress
       keep_cron_line: boolean - true leaves the crontab line of an adopted job commented out, so that cron does not run it again
     "204":
-    "200": DroppedWork - only with the header Prefer
+    "200": DroppedWork - only with dry_run or the header Prefer
     refuses: 409
   POST /api/v1/jobs/{job}/trigger:
     id: triggerJob
@@ -858,13 +858,15 @@ routes:
   DELETE /api/v1/hosts/{host}:
     id: removeHost
     summary: Remove a host
-    takes: If-Match Prefer
+    takes: dry_run If-Match Prefer
     "204":
-    "200": DroppedWork - only with the header Prefer
+    "200": DroppedWork - only with dry_run or the header Prefer
   POST /api/v1/hosts/{host}/replace:
     id: replaceHost
     summary: Create a token with which another machine takes over the name of this host
+    takes: dry_run
     body?: HostReplacement
+    "200": HostToken - with dry_run
     "201": HostToken
     refuses: 409
   GET /api/v1/hosts/{host}/runs:
@@ -1057,8 +1059,9 @@ routes:
   DELETE /api/v1/calendars/{calendar}:
     id: deleteCalendar
     summary: Delete a calendar. This fails while a job uses the calendar
-    takes: If-Match
+    takes: dry_run If-Match
     "204":
+    "200": DroppedWork - of a dry run
     refuses: 409
   GET /api/v1/locks:
     id: listLocks
@@ -1083,8 +1086,9 @@ routes:
   DELETE /api/v1/locks/{lock}:
     id: deleteLock
     summary: Delete a lock. Jobs that still use the lock's name run one at a time. If a lock has tags, you can delete it only when no job uses it
-    takes: If-Match
+    takes: dry_run If-Match
     "204":
+    "200": DroppedWork - of a dry run
     refuses: 409
   GET /api/v1/pauses:
     id: listPauses
@@ -1166,9 +1170,9 @@ routes:
   DELETE /api/v1/notifiers/{notifier}:
     id: deleteNotifier
     summary: Delete a notifier. This fails while a job uses the notifier
-    takes: If-Match Prefer
+    takes: dry_run If-Match Prefer
     "204":
-    "200": DroppedWork - only with the header Prefer
+    "200": DroppedWork - only with dry_run or the header Prefer
     refuses: 409
   POST /api/v1/notifiers/{notifier}/test:
     id: testNotifier
@@ -1223,8 +1227,9 @@ routes:
   DELETE /api/v1/variables/{variable}:
     id: deleteVariable
     summary: Delete a variable. This fails while a job uses the variable
-    takes: If-Match
+    takes: dry_run If-Match
     "204":
+    "200": DroppedWork - of a dry run
     refuses: 409
   GET /api/v1/teams:
     id: listTeams
@@ -1248,8 +1253,9 @@ routes:
   DELETE /api/v1/teams/{team}:
     id: deleteTeam
     summary: Delete a team. Its jobs remain, but the team's limits, system user and choice of nodes stop applying to them
-    takes: If-Match
+    takes: dry_run If-Match
     "204":
+    "200": DroppedWork - of a dry run
   GET /api/v1/tokens:
     id: listTokens
     summary: List the tokens that were made over the API
@@ -2034,6 +2040,11 @@ types:
   DroppedWork:
     warnings?: list of text
     warning_details?: list of Warning
+    affected_jobs?: list of AffectedJobs - only in a dry run
+  AffectedJobs:
+    effect: stops|loses_alerts|paused|needs_machine|may_fail|skips_machine|moves|runs_alone|leaves_team - the guide to clients explains each
+    count: integer - without the jobs that the caller may not see
+    jobs: list of text - up to 100 of their names
   CallCount:
     count: integer
     warnings?: list of text
@@ -2424,6 +2435,7 @@ types:
     watched_lines?: integer - the number of crontab lines that its agent runs in place of cron
     warnings?: list of text - only in the response to a drain
     warning_details?: list of Warning
+    affected_jobs?: list of AffectedJobs - only in a dry run
   HostCounts:
     all: integer
     up: integer
@@ -2512,6 +2524,7 @@ types:
     command?: text - likewise
     warnings?: list of text - if the token replaces a host, warnings about that host's adopted crontab lines
     warning_details?: list of Warning
+    affected_jobs?: list of AffectedJobs - only in a dry run
   HostTokenPage:
     host_tokens: list of HostToken
     next_cursor: text or null
@@ -2598,6 +2611,7 @@ types:
     hosts: integer - that stay
     warnings?: list of text
     warning_details?: list of Warning
+    affected_jobs?: list of AffectedJobs - only in a dry run
   HostInstaller:
     command: text or null - null if no node serves the agent
     reason: text or null - why no node serves the agent, and what to do
@@ -2837,6 +2851,7 @@ types:
     created_at?: time
     updated_at?: time
     updated_by?: text or null
+    affected_jobs?: list of AffectedJobs - only in a dry run
   PauseOwner:
     is_administrator: boolean
     team: text or null

@@ -11,6 +11,7 @@
 #include "node/api/request/idempotency.h"
 #include "node/api/request/plan_part.h"
 #include "node/api/request/route.h"
+#include "node/views/affected/find.h"
 #include "state/level.h"
 
 enum { NS_PER_MS = 1000000 };
@@ -370,6 +371,65 @@ void change_audit_new(struct change *change, const struct audit_target *target, 
     change->audit = audit_describe_new(change->api, change->action, target, after);
 }
 
+/* --- a dry run --- */
+
+void change_disrupts(struct change *change, enum disruption disruption, struct bytes subject)
+{
+    if (!change->is_dry_run || change->part != NULL)
+        return;
+
+    change->disruption = disruption;
+    buffer_deinit(&change->disrupted);
+    buffer_init(&change->disrupted, ENTRY_SIZE_MAX);
+    buffer_append(&change->disrupted, subject.data, subject.size);
+}
+
+static enum status add_affected_jobs(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct change *change = data;
+    (void)out;
+    if (change->disrupted.failed != STATUS_OK)
+        return error_no_memory(err);
+    return affected_jobs_append(view, change->disruption, buffer_bytes(&change->disrupted), &change->caller->scope,
+                                &change->preview, err);
+}
+
+static void on_affected_jobs_added(struct operation *operation, enum status status, const struct error *err)
+{
+    struct change *change = operation->data;
+    if (status != STATUS_OK) {
+        struct error failure = *err;
+        failure.code = status;
+        operation_refuse(operation, &failure);
+        return;
+    }
+
+    answer_json(change->api, operation->token, 200, &change->preview, NULL);
+    operation_end(operation);
+}
+
+/* Sends what `build` has written to change->out. */
+static void answer_dry_run(struct change *change)
+{
+    struct operation *operation = change->operation;
+    if (change->out->size == 0 && change->part == NULL) {
+        struct json_writer w = json_writer_on(change->out);
+        json_object_begin(&w);
+        warnings_write(&change->warnings, "", &w);
+        json_object_end(&w);
+    }
+
+    if (change->disruption == DISRUPTION_NONE) {
+        answer_json(change->api, operation->token, 200, change->out, change->headers);
+        operation_end(operation);
+        return;
+    }
+
+    change->preview = *change->out;
+    buffer_init(change->out, API_ANSWER_MAX);
+    scan_for(operation, add_affected_jobs, on_affected_jobs_added);
+}
+
 /* --- an attempt --- */
 
 /* Returns OK if the feature level that the change needs is in force on this node. Otherwise the change waits until the
@@ -412,6 +472,7 @@ static enum status call_build(struct change *change, struct error *err)
     warnings_deinit(&change->warnings);
     change->is_final = false;
     change->is_partial = false;
+    change->disruption = DISRUPTION_NONE;
     change_end_uses(change, share_release);
     TRY(await_level(change, err));
     enum status status = change_parse_body(change, err);
@@ -439,14 +500,12 @@ static void build_and_propose(struct change *change)
     change->headers = headers;
     change->out = &preview;
     const enum status status = call_build(change, &err);
-    struct operation *operation = change->operation;
     if (change->is_deferred) {
         run_deferred(change);
     } else if (merge_errors(status, &errors, &err) != STATUS_OK) {
         change_refuse(change, &err, &errors);
     } else if (change->is_dry_run) {
-        answer_json(change->api, operation->token, 200, &preview, headers);
-        operation_end(operation);
+        answer_dry_run(change);
     } else if (change->command->size == 0 && !change->command->failed) {
         finish(change);
     } else if (propose(change, on_applied, &err) != STATUS_OK && !insist(change, err.code)) {

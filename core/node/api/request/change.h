@@ -12,6 +12,7 @@
 #include "node/api/request/audit_entry.h"
 #include "node/api/request/plan_part.h"
 #include "node/api/request/scan.h"
+#include "node/views/affected/disruption.h"
 #include "model/read_member.h"
 
 enum {
@@ -42,7 +43,7 @@ struct change_type {
      * answers the request. */
     enum status (*read)(struct change *change, const struct http_request *request, struct error *err);
     /* Writes change->command and calls change_audit; no command: there is nothing to change. In a dry run it writes
-     * the answer. It may be called several times. */
+     * the answer, or else the driver sends `warnings`. It may be called several times. */
     change_step build;
     /* The message if apply refuses the command. */
     const char *refusal;
@@ -119,6 +120,8 @@ struct change {
     uint64_t computed_for;
     bool is_computed, lacks_budget;
     struct budget budget;
+    enum disruption disruption;
+    struct buffer disrupted, preview; /* the subject of the disruption; the answer of the dry run */
     uint32_t tries;
     uint64_t tries_until_ns; /* monotonic */
 };
@@ -153,6 +156,10 @@ must_use enum status change_check_result(const struct change *change, struct err
 /* For `build`: the command adds so much to a limit that scopes share, and the driver refuses it beyond the caller's
  * share. The driver itself counts new runs, the key and the audit entry. */
 void change_use(struct change *change, enum share_kind kind, int64_t amount);
+
+/* For `build`: the answer of a dry run gets the field `affected_jobs`. It copies the subject, and does nothing in a
+ * real change or a plan. */
+void change_disrupts(struct change *change, enum disruption disruption, struct bytes subject);
 
 /* These describe the command for the audit log. `before` or `after` NULL: there was or is nothing. */
 void change_audit(struct change *change, const struct audit_target *target, const struct audit_side *before,

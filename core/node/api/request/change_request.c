@@ -77,6 +77,8 @@ void change_free(void *data)
     change_drop_secret(change);
     budget_deinit(&change->budget);
     warnings_deinit(&change->warnings);
+    buffer_deinit(&change->disrupted);
+    buffer_deinit(&change->preview);
     free(change);
 }
 
@@ -266,8 +268,9 @@ static bool prefers_representation(const struct http_request *request)
 
 enum status change_read(struct change *change, const struct http_request *request, struct error *err)
 {
-    change->lists_dropped = change->type->may_list_dropped && prefers_representation(request);
     enum status status = read_query(change, request, err);
+    const bool is_own_dry_run = change->is_dry_run && change->part == NULL;
+    change->lists_dropped = change->type->may_list_dropped && (is_own_dry_run || prefers_representation(request));
     if (status == STATUS_OK)
         status = read_conditions(change, request, err);
     if (status == STATUS_OK)

@@ -153,8 +153,10 @@ static enum status preview(struct resource_edit *edit, const struct resource *pr
         plan_part_keep(change->part, document, NULL, document);
         change->part->is_read_only = edit->is_read_only;
     }
-    if (edit->action == RESOURCE_REMOVE) /* a plan asks */
+    if (edit->action == RESOURCE_REMOVE) {
+        change_disrupts(change, edit->type->deletion, (struct bytes){edit->name, strlen(edit->name) + 1});
         return STATUS_OK;
+    }
     if (edit->type->show != NULL)
         status = edit->type->show(change->api, document, PLUGIN_READER_KNOWN, change->out, err);
     else

@@ -160,6 +160,7 @@ static enum status build_new_pause(struct resource_edit *edit, struct state_view
                              &edit->warnings);
     if (edit->written.failed == STATUS_OK)
         TRY(planned_stop_warn_of_pause(&edit->change, view, buffer_bytes(&edit->written), &edit->warnings, err));
+    change_disrupts(&edit->change, DISRUPTION_PAUSE, buffer_bytes(&edit->written));
     resource_put_written(edit, RESOURCE_PAUSE, NULL);
     return STATUS_OK;
 }

@@ -69,6 +69,8 @@ struct resource_type {
     bool has_tags;
     enum resource_kind scoped_as;
     enum share_kind share; /* that a new one uses */
+    /* What its deletion does to jobs. NONE: nothing, or it is refused while a job uses the resource. */
+    enum disruption deletion;
 
     /* NOT_FOUND leaves err unchanged. Borrowed until the next read of the view. */
     enum status (*get)(struct state_view *view, const char *name, struct resource *ret, struct error *err);
@@ -174,5 +176,9 @@ void resource_deinit(struct change *change);
 #define RESOURCE_DELETE_TYPE(type, name)                                                                               \
     (&(const struct change_type){RESOURCE_STEPS(type, name, RESOURCE_REMOVE), .action = name ".delete",                \
                                  .http_status = 204, .takes_if_match = true})
+/* For a resource that jobs use: it also has a dry run. */
+#define RESOURCE_USED_DELETE_TYPE(type, name)                                                                          \
+    (&(const struct change_type){RESOURCE_STEPS(type, name, RESOURCE_REMOVE), .action = name ".delete",                \
+                                 .query = CHANGE_NAMES("dry_run"), .http_status = 204, .takes_if_match = true})
 
 #endif

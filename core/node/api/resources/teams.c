@@ -166,6 +166,7 @@ static const struct resource_type teams = {.noun = "team",
                                            .cursor = 'T',
                                            .kind = RESOURCE_TEAM,
                                            .most = TEAMS_MAX,
+                                           .deletion = DISRUPTION_TEAM,
                                            .get = get_team,
                                            .build = build_team,
                                            .exists_for = exists_for};
@@ -174,6 +175,7 @@ const struct route team_routes[] = {
     {METHOD_GET, "/api/v1/teams", resource_list, ROLE_VIEWER, &teams},
     {METHOD_GET, "/api/v1/teams/:team", resource_get, ROLE_VIEWER, &teams},
     {METHOD_PUT, "/api/v1/teams/:team", change_handle, ROLE_ADMINISTRATOR, RESOURCE_PUT_TYPE(&teams, "team")},
-    {METHOD_DELETE, "/api/v1/teams/:team", change_handle, ROLE_ADMINISTRATOR, RESOURCE_DELETE_TYPE(&teams, "team")},
+    {METHOD_DELETE, "/api/v1/teams/:team", change_handle, ROLE_ADMINISTRATOR,
+     RESOURCE_USED_DELETE_TYPE(&teams, "team")},
     {.pattern = NULL},
 };

@@ -382,6 +382,6 @@ const struct route variable_routes[] = {
     {METHOD_GET, "/api/v1/variables/:variable", resource_get, ROLE_VIEWER, &variables},
     {METHOD_PUT, "/api/v1/variables/:variable", change_handle, ROLE_EDITOR, RESOURCE_PUT_TYPE(&variables, "variable")},
     {METHOD_DELETE, "/api/v1/variables/:variable", change_handle, ROLE_EDITOR,
-     RESOURCE_DELETE_TYPE(&variables, "variable")},
+     RESOURCE_USED_DELETE_TYPE(&variables, "variable")},
     {.pattern = NULL},
 };
