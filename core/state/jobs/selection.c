@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "lib/base/text/json_scan.h"
+#include "lib/base/scalar.h"
 #include "state/health/cluster_tag.h"
 #include "state/rows/members.h"
 #include "state/problems/system.h"
@@ -72,7 +73,12 @@ enum status document_parse_members(struct bytes document, const char *const *key
 cJSON *document_member_parse(struct bytes document, const char *key)
 {
     const struct bytes value = document_member(document, key);
-    return value.size > 0 ? cJSON_ParseWithLength(value.data, value.size) : NULL;
+    cJSON *tree = value.size > 0 ? cJSON_ParseWithLength(value.data, value.size) : NULL;
+    if (tree == NULL || scalar_keep_numbers(tree, value.data, value.size))
+        return tree;
+
+    cJSON_Delete(tree);
+    return NULL;
 }
 
 struct bytes document_member_text(struct bytes document, const char *key)
