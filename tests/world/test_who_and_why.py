@@ -74,12 +74,14 @@ class Parameters(Case):
 
     def test_a_filter_reveals_no_private_parameter(self):
         self.node.create(name="theirs", schedule="@manually", params=["customer", "margin"], command="true", tags={"team": "b"})
-        self.node.create(name="ours", depends_on=["theirs"], params=["customer"], command="true", tags={"team": "a"})
+        self.node.create(name="ours", depends_on=["theirs"], params=["customer"], command="echo billed", tags={"team": "a"})
         self.run_with("theirs", customer="acme", margin="73")
         [run] = wait_for(lambda: self.node.executions("ours", status="success"), "the step")
         token = self.scoped(team="a")
 
         self.assertEqual([self.found(f"param={text}", token) for text in ("customer=acme", "margin=73", "73")], [[run["id"]], [], []])
+        for text, code in (("customer=acme", 0), ("customer=other", 5), ("margin=73", 5)):
+            self.assertEqual(run["id"] in self.out("search", "billed", "-p", text, environment={"CHRONOS_TOKEN": token}, code=code), code == 0)
         self.assertTrue(self.say("run", "list", "-o", "csv", "--wide", token=token).endswith(',"customer=acme"\r\n'))
 
 

@@ -210,6 +210,9 @@ static int search_path(struct invocation *invocation, struct buffer *path)
         if (arguments_has(arguments, same[i][0]))
             query_append(path, same[i][1], arguments_text(arguments, same[i][0]));
     selection_query(arguments, "hosts", "host", path);
+    size_t cursor = 0;
+    for (const char *param = NULL; (param = arguments_next(arguments, "param", &cursor)) != NULL;)
+        query_append(path, "param", param);
     selection_query(arguments, "status", "status", path);
     if (is_repeated(arguments, "job") || is_repeated(arguments, "node"))
         return complain_usage("search takes one --job and one --node; --tag selects several jobs");
@@ -265,6 +268,7 @@ static const struct flag search_flags[] = {
     {"tag", 0, FLAG_LIST, "KEY=VALUE", "only jobs with this tag; repeat it for several"},
     {"hosts", 0, FLAG_LIST, "HOSTS", "only output of these hosts, such as db-1,web-*"},
     {"node", 0, FLAG_TEXT, "NODE", "only attempts of this node"},
+    {"param", 'p', FLAG_LIST, "NAME=VALUE", "only runs with this parameter; repeatable, all must match"},
     {"status", 0, FLAG_LIST, "STATUS[,STATUS...]", "only runs with one of these statuses"},
     {"limit", 0, FLAG_NUMBER, "N", "stop after N matches (default 200)"},
     {"max-count", 'm', FLAG_NUMBER, "N", "show at most N matches of each output"},

@@ -7,6 +7,7 @@
 #define CHRONOS_NODE_SEARCH_SEARCH_H
 
 #include "lib/auth/caller.h"
+#include "node/job/param_match.h"
 #include "node/search/part.h"
 #include "state/hosts/read.h"
 
@@ -23,6 +24,7 @@ struct search_query {
     size_t hosts_size;             /* 0: any */
     char tags[SEARCH_TAGS_MAX];    /* texts "key=value" that the job must have */
     size_t tags_size;
+    struct param_query params;
     struct scope scope;
 
     const char *own_node; /* borrowed until search_free, as the clock */

@@ -2,10 +2,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/base/cleanup.h"
 #include "node/job/json_slice.h"
 #include "model/scope.h"
 #include "node/search/search_internal.h"
 #include "node/views/host_runs.h"
+#include "node/views/private_params.h"
+#include "node/views/run_json.h"
 #include "node/views/run_member.h"
 #include "state/hosts/match.h"
 #include "state/tables.h"
@@ -305,6 +308,22 @@ static bool wants_job(struct search *search, struct state_view *view, uint64_t s
     return known->is_wanted;
 }
 
+/* Whether the run search->at has the parameters of the query. Those that the caller may not see do not count. */
+static enum status match_params(const struct search *search, struct state_view *view, bool *ret, struct error *err)
+{
+    const struct search_query *query = &search->query;
+    *ret = query->params.count == 0;
+    if (*ret)
+        return STATUS_OK;
+
+    auto_buffer struct buffer run = {.limit = ENTRY_SIZE_MAX};
+    TRY(execution_write(view, &search->at, &run, err));
+    private_params_hide_in_run(view, &query->scope, &run, 0);
+    if (run.failed != STATUS_OK)
+        return error_no_memory(err);
+    return param_query_match(&query->params, buffer_bytes(&run), ret, err);
+}
+
 /* *ret_row is only set for a run that has ended. It is borrowed until the next read. */
 static enum status read_run(struct search *search, struct state_view *view, bool is_open, struct target *target,
                             struct execution_row *ret_row, struct error *err)
@@ -346,10 +365,13 @@ static enum status add_run(struct search *search, struct state_view *view, bool 
         add_open(search, &target);
     else if (!is_on_hosts)
         add_ended(search, &target, row.json);
-    if (!wants_row(&search->query, row.serial, row.scheduled_ms) || !wants_job(search, view, row.serial)) {
+    bool is_wanted = wants_row(&search->query, row.serial, row.scheduled_ms) && wants_job(search, view, row.serial);
+    if (is_wanted)
+        status = match_params(search, view, &is_wanted, err);
+    if (status != STATUS_OK || !is_wanted) {
         search->count = before;
         search->after_host = 0;
-        return STATUS_OK;
+        return status;
     }
     const struct search_query *query = &search->query;
     const bool was_counted = search->after_host != 0 && search->is_counted;

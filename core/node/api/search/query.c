@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "node/agent_server/server.h"
+#include "node/api/runs/param_query.h"
 #include "node/api/search/search.h"
 #include "node/runner/host_output_id.h"
 #include "state/hosts/match.h"
@@ -133,8 +134,8 @@ static enum status refuse_repeats(const struct http_request *request, struct err
 enum status search_query_parse(struct api *api, const struct http_request *request, struct search_query *ret,
                                struct error *err)
 {
-    static const char *const known[] = {"q",      "since",       "until", "job",        "tag.",       "node", "host",
-                                        "status", "ignore_case", "limit", "per_output", "consistent", NULL};
+    static const char *const known[] = {"q",      "since",       "until", "job",        "tag.",       "node",  "host",
+                                        "status", "ignore_case", "limit", "per_output", "consistent", "param", NULL};
     const struct clock *clock = api->config.clock;
     *ret = (struct search_query){.scope = api->caller.scope,
                                  .own_node = cluster_node_id(api->config.cluster),
@@ -152,5 +153,7 @@ enum status search_query_parse(struct api *api, const struct http_request *reque
         status = parse_statuses(request, &ret->statuses, err);
     if (status == STATUS_OK)
         status = parse_tags(request, ret, err);
+    if (status == STATUS_OK)
+        status = param_query_read(request, &ret->params, err);
     return status == STATUS_OK ? parse_job(api, request, ret, err) : status;
 }
