@@ -9,7 +9,7 @@
 enum { KEY_SIZE = 32, SENTENCE_MAX = 4 * JOB_SCHEDULE_TEXT_MAX };
 
 static const char *const schedule_keys[] = {"schedule", "timezone", "dst_gap", "dst_overlap", "day_match", NULL};
-static const char *const nothing[] = {NULL};
+static const char *const draft_keys[] = {"start_at", "end_at", "exclude", "only", "on_excluded", NULL};
 
 static void schedule_pointer(bool is_list, uint32_t i, char out[ERROR_FIELD_SIZE])
 {
@@ -155,8 +155,9 @@ struct schedule *job_document_schedule(const cJSON *object, const struct job_def
     struct fields fields = {.object = object, .prefix = "", .errors = errors};
     struct schedule_fields from;
     uint32_t before = errors->count;
-    fields_check_known(&fields, schedule_keys, nothing);
+    fields_check_known(&fields, schedule_keys, draft_keys);
     schedule_fields_read(&fields, defaults->settings->timezone, &from);
+    (void)json_get_time(object, "start_at", &from.start_ms); /* draft_rules_read reports its errors */
     from.options.allows_reboot = true;
     struct schedule *schedule = schedule_fields_compile(&fields, &from, defaults, true);
     if (errors->count == before) {
@@ -189,18 +190,6 @@ void schedule_warn(const struct schedule *schedule, const struct schedule_fields
     buffer_deinit(&days);
     schedule_lint(schedule, warnings);
     schedule_advise_on_weeks(schedule, from->start_ms > now_ms ? from->start_ms - 1 : now_ms, warnings);
-}
-
-void schedule_write_next(struct json_writer *w, const char *key, const struct schedule *schedule, int64_t from_ms,
-                         int64_t count)
-{
-    int64_t instants[UPCOMING_COUNT_MAX];
-    uint32_t found = 0;
-    count = count < UPCOMING_COUNT_MAX ? count : UPCOMING_COUNT_MAX;
-    struct schedule_cursor cursor = schedule_cursor_of(schedule);
-    for (int64_t at = from_ms; (int64_t)found < count && schedule_cursor_next(&cursor, at, &at);)
-        instants[found++] = at;
-    schedule_write_times(w, key, schedule, instants, found);
 }
 
 void schedule_write_times(struct json_writer *w, const char *key, const struct schedule *schedule,

@@ -28,9 +28,6 @@ void schedule_warn(const struct schedule *schedule, const struct schedule_fields
 /* Writes "<key>" with these times, and "<key>_local" with the same in the schedule's zone. */
 void schedule_write_times(struct json_writer *w, const char *key, const struct schedule *schedule,
                           const int64_t *instants, uint32_t count);
-/* Writes "<key>" with the next times after from_ms, and "<key>_local" with the same in the schedule's zone. */
-void schedule_write_next(struct json_writer *w, const char *key, const struct schedule *schedule, int64_t from_ms,
-                         int64_t count);
 
 /* Refuses the fields that a job with @after cannot have. */
 void schedule_check_after(const struct fields *document, const struct job_spec *spec);

@@ -25,6 +25,7 @@ endfunction()
 
 chronos_fuzz_target(fuzz_cron CORPUS cron USES chronos_schedule)
 chronos_fuzz_target(fuzz_when CORPUS when USES chronos_schedule)
+chronos_fuzz_target(fuzz_typed_lines CORPUS typed_lines RUNS 2000 USES chronos_model)
 chronos_fuzz_target(fuzz_crontab CORPUS crontab RUNS 1200 USES chronos_crontab)
 chronos_fuzz_target(fuzz_crontab_jobs CORPUS crontab_jobs RUNS 600 USES chronos_crontab)
 chronos_fuzz_target(fuzz_migrate CORPUS migrate RUNS 700 USES chronos_ctl)

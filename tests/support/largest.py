@@ -260,6 +260,7 @@ def reads_of_jobs(c, admin):
     c.get("job-fields", "jobs/busy-0/logs")
     c.ask("POST", "jobs:format", large_job("draft"))
     c.ask("POST", "files:read", {"text": "- {name: a, schedule: '@daily', command: ls}\n" * 10000})
+    c.ask("POST", "lines:read", {"kind": "calendar", "lines": [f"{year}-01-01" for year in range(2000, 4000)]})
     c.ask("POST", "crontabs:convert", {"text": f"A={'x' * 10000}\n" + "59 23 29 2 * /a\n" * 1000})
     c.ask("POST", "schedules/validate", {"schedule": large_job("")["schedule"], "timezone": "Europe/Berlin", "count": 100})
 

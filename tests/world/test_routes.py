@@ -21,6 +21,7 @@ OWN_HANDLER = {
     "POST /schedules/validate": "it changes nothing",
     "POST /jobs:format": "it changes nothing",
     "POST /files:read": "it changes nothing",
+    "POST /lines:read": "it changes nothing",
     "POST /crontabs:convert": "it changes nothing",
     "POST /jobs:import": "each line is a request of its own, with its own audit entry",
     "POST /plans": "it changes nothing",

@@ -6,6 +6,7 @@
 #include "ctl/manifest/manifest.h"
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
+#include "model/typed/pairs.h"
 
 static bool has_tags(const cJSON *job, const cJSON *tags)
 {
@@ -42,14 +43,12 @@ static int read_tags(struct plan *plan)
     cJSON *tags = cJSON_AddObjectToObject(plan->request, "prune_tags");
     size_t cursor = 0;
     for (const char *tag; (tag = arguments_next(&plan->invocation->arguments, "tag", &cursor)) != NULL;) {
-        const char *equals = strchr(tag, '=');
-        if (equals == NULL || equals == tag)
+        struct pair pair = {.value = NULL};
+        struct error err;
+        if (pair_split(tag, '=', &pair, &err) != STATUS_OK)
             return complain_usage("--tag %s: write --tag key=value", tag);
-        char *key = strndup(tag, (size_t)(equals - tag));
-        const bool is_added = key != NULL && cJSON_AddStringToObject(tags, key, equals + 1) != NULL;
-        free(key);
-        if (!is_added)
-            return complain_no_memory();
+        if (pair_add(tags, &pair, &err) != STATUS_OK)
+            return complain_usage("--tag: %s", err.message);
     }
     return check_files(plan, tags);
 }

@@ -6,6 +6,7 @@
 #include "lib/base/loop/budget.h"
 #include "lib/base/value_reference.h"
 #include "model/each/sets.h"
+#include "model/each/shapes.h"
 #include "model/lineage.h"
 #include "model/read_member.h"
 #include "model/scope.h"
@@ -384,6 +385,27 @@ static void write_outputs(struct taken *t, struct json_writer *w)
     json_array_end(w);
 }
 
+/* Names the job whose list has the items of this step, unless it is outside of the caller's scope. */
+static enum status write_list_job(const struct taken *t, struct json_writer *w, struct error *err)
+{
+    struct state_view *view = t->above.view;
+    const struct job_spec *step = t->fan_out == t->own.serial ? &t->own : &t->with_each;
+    if (t->fan_out == 0 || step->rules.list_output.size == 0)
+        return STATUS_OK;
+
+    struct job_row row;
+    const char *output = NULL;
+    const enum status status = fan_out_find_source(view, step, &row, &output, err);
+    if (status != STATUS_OK)
+        return or_absent(status);
+
+    struct job_spec source;
+    TRY(state_get_spec(view, row.serial, &source, err));
+    if (t->scope == NULL || scope_has_job(view, source.serial, t->scope))
+        json_member_string(w, "list_job", source.name);
+    return STATUS_OK;
+}
+
 enum status given_describe(struct state_view *view, uint64_t serial, const struct scope *scope, struct buffer *out,
                            struct error *err)
 {
@@ -397,6 +419,7 @@ enum status given_describe(struct state_view *view, uint64_t serial, const struc
         json_key(&w, "params");
         json_tree(&w, taken.declarations);
         write_outputs(&taken, &w);
+        status = write_list_job(&taken, &w, err);
         json_object_end(&w);
     }
     if (status == STATUS_OK && out->failed != STATUS_OK)

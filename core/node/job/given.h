@@ -28,8 +28,8 @@ must_use enum status given_read(struct state_view *view, uint64_t serial, const 
 must_use enum status given_read_taken(struct state_view *view, uint64_t serial, const struct scope *scope,
                                       const cJSON *params, struct buffer *ret, struct error *err);
 
-/* Writes {"params": the declarations that the job takes, "outputs": those that its config refers to}, and "each".
- * A declaration outside of `scope` has only its type. */
+/* Writes {"params": the declarations that the job takes, "outputs": those that its config refers to}, "each" and
+ * "list_job". A declaration outside of `scope` has only its type. */
 must_use enum status given_describe(struct state_view *view, uint64_t serial, const struct scope *scope,
                                     struct buffer *out, struct error *err);
 

@@ -29,7 +29,7 @@ TRUSTED = {"CHRONOS_SECURITY_TRUSTED_NETWORK": "true"}
 PROBES = {"GET /health", "GET /live", "GET /ready", "GET /version", "GET /metrics"}
 # They have a secret of their own, which the stranger must guess.
 WITH_SECRET = re.compile(r"\w+ /(ping|hook)/.*|POST /session|GET /session/(oidc.*|proxy)")
-CHANGE_NOTHING = {"PATCH /session", "DELETE /session", "POST /jobs:format", "POST /files:read", "POST /schedules/validate"}
+CHANGE_NOTHING = {"PATCH /session", "DELETE /session", "POST /jobs:format", "POST /files:read", "POST /lines:read", "POST /schedules/validate"}
 CLUSTER_CHANGES = {"POST /cluster/join", "POST /cluster/transfer-leadership", "DELETE /cluster/nodes/{node}", "POST /cluster/snapshot",
                    "POST /cluster/snapshots"}
 NGINX = """daemon off; user {user}; pid nginx.pid; error_log stderr; events {{}}

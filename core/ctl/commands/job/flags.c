@@ -11,6 +11,7 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "model/fields.h"
+#include "model/typed/pairs.h"
 #include "state/rows/rules.h"
 
 enum { KEY_SIZE = 256 };
@@ -66,27 +67,18 @@ static enum status put_schedule(const struct arguments *arguments, cJSON *job, s
 /* Adds a pair such as "key=value" or "Name: value", split at the separator. */
 static enum status put_pair(const char *flag, const char *text, char separator, cJSON *object, struct error *err)
 {
-    char key[KEY_SIZE];
-    const char *at = strchr(text, separator);
-    cJSON *item = NULL;
-    if (at == NULL || at == text)
-        return error_set(
-            err, STATUS_INVALID,
-            separator == '=' ? "--%s \"%s\": write --%s key=value" : "--%s \"%s\": write --%s \"Name: value\"", flag,
-            text, flag);
-    if ((size_t)(at - text) >= sizeof key)
-        return error_set(err, STATUS_INVALID, "--%s: the key is longer than %zu bytes", flag, sizeof key - 1);
-    memcpy(key, text, (size_t)(at - text));
-    key[at - text] = '\0';
-    at++;
-    while (separator == ':' && (*at == ' ' || *at == '\t'))
-        at++;
-    if (!utf8_valid(key, strlen(key), NULL))
+    if (!utf8_valid(text, strlen(text), NULL))
         return error_set(err, STATUS_INVALID, "--%s is not UTF-8", flag);
-    if (json_get(object, key) != NULL)
-        return error_set(err, STATUS_INVALID, "--%s: \"%s\" is given twice", flag, key);
-    enum status status = text_item(flag, at, &item, err);
-    return status == STATUS_OK ? put(object, key, item, err) : status;
+
+    struct pair pair = {.value = NULL};
+    enum status status = pair_split(text, separator, &pair, err);
+    if (status == STATUS_MALFORMED)
+        return error_set(err, STATUS_INVALID, "--%s \"%s\": write --%s %s", flag, text, flag,
+                         separator == '=' ? "key=value" : "\"Name: value\"");
+
+    if (status == STATUS_OK)
+        status = pair_add(object, &pair, err);
+    return status == STATUS_OK ? STATUS_OK : error_wrap(err, "--%s", flag);
 }
 
 static enum status put_pairs(const struct arguments *arguments, const char *flag, char separator, cJSON *parent,
@@ -138,10 +130,18 @@ static cJSON *make_dependency(const char *text)
     return NULL;
 }
 
+/* Text of another form stays text, which the server refuses with its position. */
+static cJSON *make_set(const char *text)
+{
+    struct error ignored;
+    cJSON *set = NULL;
+    return set_text_read(text, &set, &ignored) == STATUS_OK ? set : cJSON_CreateString(text);
+}
+
 cJSON *job_flag_item(const char *flag, const char *text)
 {
     if (strcmp(flag, "each") == 0)
-        return job_flag_set(text);
+        return make_set(text);
     return strcmp(flag, "depends-on") == 0 ? make_dependency(text) : cJSON_CreateString(text);
 }
 

@@ -35,9 +35,7 @@ must_use enum status job_flags_executor(const struct arguments *arguments, struc
 void executor_flags_keep_ssh(struct executor_flags *flags, const cJSON *present);
 void executor_flags_deinit(struct executor_flags *flags);
 
-/* pipeline_flags.c: the value of --each, "region=eu,tier=gold" or a JSON object. NULL: out of memory. */
-cJSON *job_flag_set(const char *text);
-/* For a set that the job gets from this text: "region=eu,us" may be meant as two. */
+/* pipeline_flags.c: for a set that the job gets from this text: "region=eu,us" may be meant as two. */
 void job_flag_warn_of_commas(const char *flag, const char *text);
 /* One value of a list flag, as an item of its field. NULL: out of memory. */
 cJSON *job_flag_item(const char *flag, const char *text);

@@ -13,6 +13,7 @@
 #include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "model/typed/pairs.h"
 
 enum { LONG_LIST = 10000 };
 
@@ -21,12 +22,14 @@ int append_tag_filters(struct invocation *invocation, struct buffer *path)
     size_t cursor = 0;
     const char *tag;
     while ((tag = arguments_next(&invocation->arguments, "tag", &cursor)) != NULL) {
-        char name[256];
-        const char *equals = strchr(tag, '=');
-        int size = equals != NULL ? snprintf(name, sizeof name, "tag.%.*s", (int)(equals - tag), tag) : -1;
-        if (equals == NULL || equals == tag || size < 0 || (size_t)size >= sizeof name)
+        struct pair pair = {.value = NULL};
+        struct error ignored;
+        if (pair_split(tag, '=', &pair, &ignored) != STATUS_OK)
             return complain_usage("--tag %s: write --tag key=value", tag);
-        query_append(path, name, equals + 1);
+
+        char name[sizeof "tag." + sizeof pair.key];
+        (void)snprintf(name, sizeof name, "tag.%s", pair.key); /* fits */
+        query_append(path, name, pair.value);
     }
     return EXIT_CODE_OK;
 }

@@ -8,6 +8,7 @@
 #include "lib/base/buffer.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "model/typed/pairs.h"
 
 enum { NAME_SIZE = 128 };
 
@@ -65,39 +66,13 @@ static enum status put_list(const struct arguments *arguments, const char *flag,
     return STATUS_OK;
 }
 
-/* A comma ends a value only if a name and "=" follow. */
-static size_t size_of_pair(const char *text)
-{
-    static const char name_chars[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
-    const char *end = text + strcspn(text, ",");
-    while (*end != '\0' && end[1 + strspn(end + 1, name_chars)] != '=')
-        end += 1 + strcspn(end + 1, ",");
-    return (size_t)(end - text);
-}
-
-/* Text of another form stays text, which the server refuses with its position. */
-cJSON *job_flag_set(const char *text)
-{
-    struct error ignored;
-    cJSON *set = NULL;
-    if (text[0] == '{' || strchr(text, '=') == NULL)
-        return json_parse(text, strlen(text), &set, &ignored) == STATUS_OK ? set : cJSON_CreateString(text);
-    set = cJSON_CreateObject();
-    for (size_t size; set != NULL && *text != '\0'; text += size + (text[size] == ',')) {
-        char name[NAME_SIZE], *pair = strndup(text, size = size_of_pair(text));
-        const char *value = pair != NULL ? split(pair, name) : NULL;
-        if (pair == NULL || cJSON_AddStringToObject(set, name, value != NULL ? value : "") == NULL) {
-            cJSON_Delete(set);
-            set = NULL;
-        }
-        free(pair);
-    }
-    return set;
-}
-
 void job_flag_warn_of_commas(const char *flag, const char *text)
 {
-    cJSON *set = text[0] != '{' && strchr(text, '=') != NULL ? job_flag_set(text) : NULL;
+    cJSON *set = NULL;
+    struct error ignored;
+    if (text[0] == '{' || set_text_read(text, &set, &ignored) != STATUS_OK)
+        return;
+
     const cJSON *value;
     cJSON_ArrayForEach(value, set)
         if (strchr(value->valuestring, ',') != NULL)
@@ -113,7 +88,7 @@ static enum status put_sets(const struct arguments *arguments, cJSON *job, struc
     if (text == NULL)
         return STATUS_OK;
 
-    if (strncmp(text, "${output:", strlen("${output:")) == 0) {
+    if (set_text_is_output(text)) {
         if (arguments_next(arguments, "each", &cursor) != NULL)
             return error_set(err, STATUS_INVALID, "--each with an output excludes another --each");
         return cJSON_AddStringToObject(job, "each", text) != NULL ? STATUS_OK : error_no_memory(err);
@@ -125,8 +100,15 @@ static enum status put_sets(const struct arguments *arguments, cJSON *job, struc
             return error_set(err, STATUS_INVALID, "--each is not UTF-8");
         if (sets != NULL && (text[0] == '\0') != cJSON_IsNull(sets))
             return error_set(err, STATUS_INVALID, "--each '' removes all sets, so it excludes another --each");
-        if (sets == NULL || (text[0] != '\0' && !cJSON_AddItemToArray(sets, job_flag_set(text))))
+        if (sets == NULL)
             return error_no_memory(err);
+        if (text[0] == '\0')
+            continue;
+
+        cJSON *set = NULL;
+        if (set_text_read(text, &set, err) != STATUS_OK)
+            return error_wrap(err, "--each");
+        (void)cJSON_AddItemToArray(sets, set); /* fails only for NULL */
         job_flag_warn_of_commas("each", text);
     }
     return STATUS_OK;

@@ -1,7 +1,8 @@
 /* The routes that spare clients their own copy of the job model: the fields of jobs, a job as a file has it, the
- * items of a file, and the jobs of a crontab. They change nothing. YAML of a large job takes too long for the loop, so
- * they run as scans. */
+ * items of a file, typed lines, and the jobs of a crontab. They change nothing. YAML of a large job takes too long for
+ * the loop, so they run as scans. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
@@ -15,6 +16,7 @@
 #include "model/files/json.h"
 #include "model/read_member.h"
 #include "model/scope.h"
+#include "model/typed/lines.h"
 #include "node/api/jobs/crontab.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/request/answer.h"
@@ -55,6 +57,16 @@ static void ask(struct api *api, const struct http_request *request, struct byte
         memcpy(question->text, text.data, text.size);
 
     scan_start(api, request, read, question, free);
+}
+
+static enum status first_field_error(const struct field_errors *errors, struct error *err)
+{
+    if (errors->count == 0)
+        return STATUS_OK;
+
+    (void)error_set_field(err, STATUS_INVALID, errors->items[0].field, "%s", errors->items[0].message);
+    err->cause = errors->items[0].cause;
+    return STATUS_INVALID;
 }
 
 /* --- GET /job-fields --- */
@@ -192,12 +204,7 @@ static enum status read_file_body(const cJSON *body, struct file_text *file, str
         field_refuse(&fields, "text", "is required");
     if (strlen(file->label) > FILE_NAME_MAX)
         field_refuse(&fields, "name", "has at most %d bytes", FILE_NAME_MAX);
-    if (errors.count == 0)
-        return STATUS_OK;
-
-    (void)error_set_field(err, STATUS_INVALID, errors.items[0].field, "%s", errors.items[0].message);
-    err->cause = errors.items[0].cause;
-    return STATUS_INVALID;
+    return first_field_error(&errors, err);
 }
 
 static enum status write_item(const struct api *api, const struct manifest_item *item, struct json_writer *w,
@@ -265,6 +272,69 @@ static void handle_file_read(void *arg, const struct http_request *request, cons
     ask(arg, request, request->body, read_file);
 }
 
+/* --- POST /lines:read --- */
+
+/* The lines borrow their list from `body`, and their zone from `zones`. */
+static enum status read_lines_body(const cJSON *body, struct zone_table *zones, struct typed_lines *lines,
+                                   struct error *err)
+{
+    static const char *const known[] = {"kind", "lines", "timezone", NULL}, *const nothing[] = {NULL};
+    if (!cJSON_IsObject(body))
+        return error_set(err, STATUS_MALFORMED, "send an object: {\"kind\": \"tags\", \"lines\": [\"team=ops\"]}");
+
+    struct field_errors errors = {.count = 0};
+    const struct fields fields = {.object = body, .prefix = "", .errors = &errors};
+    fields_check_known(&fields, known, nothing);
+    lines->list = field_get(&fields, "lines");
+
+    const char *kind = field_string(&fields, "kind", "");
+    while (lines->kind < LINES_KIND_COUNT && strcmp(lines_kind_names[lines->kind], kind) != 0)
+        lines->kind++;
+    if (lines->kind == LINES_KIND_COUNT)
+        field_refuse(&fields, "kind", "must be tags, sets or calendar");
+
+    /* As in GET /times, only a text that needs an unknown zone is refused. */
+    if (zone_table_get(zones, field_string(&fields, "timezone", "UTC"), &lines->zone, err) != STATUS_OK)
+        lines->zone = NULL;
+    return first_field_error(&errors, err);
+}
+
+static enum status write_lines(const struct question *question, struct zone_table *zones, struct buffer *out,
+                               struct error *err)
+{
+    auto_json cJSON *body = NULL;
+    TRY(json_parse_request(question->text, question->size, &body, err));
+
+    struct typed_lines lines = {.now_ms = question->now_ms};
+    TRY(read_lines_body(body, zones, &lines, err));
+
+    auto_json cJSON *document = cJSON_CreateObject();
+    if (document == NULL)
+        return error_no_memory(err);
+    TRY(typed_lines_read(&lines, document, err));
+
+    json_print(out, document);
+    return STATUS_OK;
+}
+
+static enum status read_lines(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    const struct question *question = data;
+    (void)view;
+
+    struct zone_table *zones = NULL;
+    TRY(zone_table_new(scheduler_zone_loader(question->api->config.scheduler), &zones, err));
+    const enum status status = write_lines(question, zones, out, err);
+    zone_table_free(zones);
+    return status;
+}
+
+static void handle_lines_read(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    (void)match;
+    ask(arg, request, request->body, read_lines);
+}
+
 /* --- POST /crontabs:convert --- */
 
 static enum status convert_crontab(void *data, struct state_view *view, struct buffer *out, struct error *err)
@@ -285,6 +355,7 @@ const struct route describe_routes[] = {
     {METHOD_GET, "/api/v1/jobs/:job/file", handle_job_file, ROLE_VIEWER, NULL},
     {METHOD_POST, "/api/v1/jobs:format", handle_job_format, ROLE_VIEWER, NULL},
     {METHOD_POST, "/api/v1/files:read", handle_file_read, ROLE_VIEWER, NULL},
+    {METHOD_POST, "/api/v1/lines:read", handle_lines_read, ROLE_VIEWER, NULL},
     {METHOD_POST, "/api/v1/crontabs:convert", handle_crontab_convert, ROLE_EDITOR, NULL},
     {.pattern = NULL},
 };

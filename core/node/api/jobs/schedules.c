@@ -10,25 +10,24 @@
 #include "model/document.h"
 #include "lib/base/messages/field_errors.h"
 #include "model/schedule.h"
+#include "model/typed/draft_times.h"
 
 enum { VALIDATE_MAX = 256 * 1024, NEXT_DEFAULT = 5 };
 
-static void write_answer(struct buffer *out, struct schedule *schedule, int64_t from_ms, int64_t count)
+static void write_answer(struct buffer *out, struct schedule **schedule, const struct draft_rules *rules,
+                         int64_t from_ms, int64_t count)
 {
     struct json_writer writer = json_writer_on(out), *w = &writer;
     struct buffer words;
     buffer_init(&words, VALIDATE_MAX);
-    schedule_describe(schedule, &words);
+    schedule_describe(*schedule, &words);
     json_object_begin(w);
     json_member_bool(w, "valid", true);
     json_key(w, "description");
     json_string_bytes(w, words.data, words.size);
-    json_member_string(w, "timezone", zone_name(schedule_zone(schedule)));
-    if (schedule_after_ms(schedule) > 0 && count > 0) { /* later times depend on the runs */
-        schedule_count_from(schedule, from_ms, 0, &(struct calendar_rules){.exclude_count = 0});
-        count = 1;
-    }
-    schedule_write_next(w, "next", schedule, from_ms, count);
+    json_member_string(w, "timezone", zone_name(schedule_zone(*schedule)));
+    if (!draft_times_write(w, schedule, rules, from_ms, count))
+        out->failed = STATUS_NO_MEMORY;
     json_object_end(w);
     buffer_deinit(&words);
 }
@@ -95,7 +94,9 @@ static void handle_schedule_validate(void *arg, const struct http_request *reque
     struct job_defaults defaults = {.settings = &config_in_force(api->config.config)->scheduler,
                                     .scheduler = api->config.scheduler,
                                     .feature_level = cluster_feature_level(api->config.cluster),
-                                    .now_ms = cluster_wall_ms(api->config.cluster)};
+                                    .now_ms = cluster_wall_ms(api->config.cluster),
+                                    .scope = &api->caller.scope,
+                                    .state = cluster_state(api->config.cluster)};
     struct id job;
     bool has_job;
     (void)match;
@@ -110,7 +111,10 @@ static void handle_schedule_validate(void *arg, const struct http_request *reque
         return;
     }
     int64_t count = take_count(json, &errors), from_ms = take_from(json, defaults.now_ms, &errors);
-    if (!take_job(api, json, &job, &has_job, &errors) && api_confirm(api, request)) {
+    const bool lacks_job = !take_job(api, json, &job, &has_job, &errors);
+    struct draft_rules rules;
+    draft_rules_read(json, &defaults, &rules, &errors);
+    if ((lacks_job || errors.is_of_state) && api_confirm(api, request)) {
         cJSON_Delete(json);
         return;
     }
@@ -128,7 +132,7 @@ static void handle_schedule_validate(void *arg, const struct http_request *reque
         warnings_add(&warnings, "hash_needs_job", "",
                      "each job gets its own value for H; name one in \"job\" to see its times");
     buffer_init(&body, VALIDATE_MAX);
-    write_answer(&body, schedule, from_ms, count);
+    write_answer(&body, &schedule, &rules, from_ms, count);
     warnings_append(&warnings, &body);
     warnings_deinit(&warnings);
     schedule_free(schedule);

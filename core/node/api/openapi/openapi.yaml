@@ -498,6 +498,11 @@ routes:
     summary: Convert the text of a job file to JSON, without validating the jobs
     body: FileText
     "200": FileItems
+  POST /api/v1/lines:read:
+    id: readLines
+    summary: Convert tags, sets or the entries of a calendar, as people type them for `chronosctl`, to the fields of a document
+    body: TypedLines
+    "200": ReadLines
   POST /api/v1/crontabs:convert:
     id: convertCrontab
     summary: Convert the text of a crontab to jobs, without validating or storing them
@@ -699,6 +704,7 @@ routes:
       job: text - id or name
       tag: list of text - a current tag of the job as KEY=VALUE; repeatable, and all must match
       tag.KEY: map of text - another form of tag, such as tag.team=backend
+      param: list 0..8 of text - a parameter of the run as NAME=VALUE, or a VALUE of any parameter; repeatable, and all must match
       node: text
       host: text - names or patterns, separated by commas
       status: text - one or more statuses, separated by commas
@@ -1764,6 +1770,7 @@ types:
     each?: list of map of any - the job's sets of parameter values
     params: map of TakenParam
     outputs: list of text - JOB.NAME of each output that the config refers to
+    list_job?: text - if the job runs for each item of a list, the job that gives the list. A trigger of that job runs all items
   Parent: text or ParentRule
   ParentRule:
     job: text - name or id
@@ -2075,6 +2082,7 @@ types:
     next_attempt_at?: time or null - while the run waits for its next attempt, or for the end of excluded hours
     moved_from?: time - the time from which `on_excluded` has moved the due time
     detached?: boolean - true while no node watches the attempt
+    stopping?: boolean - true once the open run was asked to end
     awaited_node?: text - the node that is down, drained or removed, and for which the run waits
     waits_until?: time or null - with awaited_node, when the run moves or is left out; null if no other node can take it
     waiting_for?: text - why the run waits for its node, why the attempt waits in its executor, or why no node can take over a detached attempt
@@ -2106,6 +2114,7 @@ types:
     last_error?: text or null - with overview=true in a list, if the status is `failed`; as in a Problem
     attempt_descriptions?: list of ResultDescription - with overview=true on one run; in the order of `attempts`
     has_overrides?: boolean - with overview=true on one run; true if its trigger changed `config`
+    warning_lines?: list of text - with overview=true on one run with a warning; the first five lines of `output` that have an error word
     expected_at?: time - the expected end of an open run, based on its usual duration
     deadline?: Deadline - the deadline of its job, or else that of the first job of its round
     context?: any - events of a notification
@@ -3084,6 +3093,11 @@ types:
     dst_gap?: job field
     dst_overlap?: job field
     day_match?: job field
+    start_at?: job field
+    end_at?: job field
+    exclude?: job field
+    only?: job field
+    on_excluded?: job field
     count?: integer 0..UPCOMING_COUNT_MAX - default 5
     from?: time - default the current time
     job?: text - use the values that H has in the schedule of this job
@@ -3123,6 +3137,16 @@ types:
     output_bytes: integer
     error: text or null
     result_description?: ResultDescription
+  TypedLines:
+    kind: tags|sets|calendar
+    lines: list of text - each is like a value of `--tag` or `--each`, or an operand of `chronosctl calendar set`
+    timezone?: text - the time zone of a calendar's periods; default UTC
+  ReadLines:
+    tags?: map of text
+    each?: job field
+    days?: list of text
+    weekly?: list of Weekly
+    periods?: list of Period
   ReadTime:
     time: time
   ExecutorPage:
@@ -3810,6 +3834,7 @@ examples:
   NewVariable: {value: db.example.com}
   TokenRenewal: {overlap: 1h}
   NewToken: {name: ci, role: editor, expires_in: 90d}
+  TypedLines: {kind: tags, lines: [team=backend]}
   ScheduleQuestion: {schedule: "30 2 * * 1-5", timezone: Europe/Berlin, count: 1}
   Run: {id: exec_01m83ng0j3c155rprp6sy45kcd, job_id: job_01m83nfykj065bdd188gn904xm, job_name: hello, job_version: 1,
     scheduled_time: "2026-12-24T08:00:00.000Z", trigger: schedule, status: success, reason: null, node_id: chronos-1,

@@ -159,6 +159,7 @@ static const struct sample {
     {"/api/v1/teams/:team", METHOD_DELETE, "/api/v1/teams/t", NULL, "team.delete"},
     {"/api/v1/schedules/validate", METHOD_POST, "/api/v1/schedules/validate", "{\"schedule\":\"@hourly\"}", NULL},
     {"/api/v1/jobs:format", METHOD_POST, "/api/v1/jobs:format", "{}", NULL},
+    {"/api/v1/lines:read", METHOD_POST, "/api/v1/lines:read", "{\"kind\":\"tags\",\"lines\":[]}", NULL},
     {"/api/v1/files:read", METHOD_POST, "/api/v1/files:read", "{\"text\":\"name: a\"}", NULL},
     {"/api/v1/crontabs:convert", METHOD_POST, "/api/v1/crontabs:convert", "{\"text\":\"@daily a\"}", NULL},
     /* tests/integration/access/test_audit.py asks real nodes for these */

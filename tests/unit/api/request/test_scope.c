@@ -238,7 +238,7 @@ static void what_concerns_all_jobs_needs_no_scope(void **state)
             strstr(route->pattern, "/rounds") != NULL;      /* test_pipelines.py has their scopes */
         const bool is_own = strstr(route->pattern, "/session") != NULL ||
                             strcmp(route->pattern, "/api/v1/files:read") == 0 || /* reads only its body */
-
+                            strcmp(route->pattern, "/api/v1/lines:read") == 0 ||
                             strcmp(route->pattern, "/api/v1/executors/:executor/test") == 0;
         const bool has_tags =
             strstr(route->pattern, "/calendars") != NULL || strstr(route->pattern, "/locks") != NULL ||
