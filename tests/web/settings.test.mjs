@@ -4,24 +4,21 @@ import {describe} from "../../core/node/web/page/audit-entries.js";
 import {differences, labelLines, parentLines, readLabels, readParents, readPlacement, writePlacement} from "../../core/node/web/page/document.js";
 import {notifierType, receiver, TYPES, typesWith} from "../../core/node/web/page/notifier-types.js";
 import {chooseZone, editable, stamp} from "../../core/node/web/page/words.js";
-import {fromLines, lastDate, toLines} from "../../core/node/web/page/calendar.js";
+import {lastDate, toLines} from "../../core/node/web/page/calendar.js";
 
 chooseZone("UTC");
 
-const readUtc = (text) => new Date(`${text}Z`).toISOString();
-
-test("a calendar as lines", async () => {
-  const lines = ["12-25", "2027-12-24/2028-01-02", "SAT,SUN", "MON-FRI 22:00-06:00", "22:00-06:00", "2027-01-10 22:00/2027-01-11 04:00"];
-  const calendar = await fromLines(["", ...lines, " "], readUtc);
-  assert.deepEqual(calendar, {
+test("a calendar as lines, with periods in its own zone", () => {
+  const calendar = {
     days: ["12-25", "2027-12-24/2028-01-02"],
     weekly: [{days: "SAT,SUN", from: "00:00", to: "24:00"}, {days: "MON-FRI", from: "22:00", to: "06:00"}, {from: "22:00", to: "06:00"}],
     periods: [{from: "2027-01-10T22:00:00.000Z", to: "2027-01-11T04:00:00.000Z"}],
-  });
-  assert.deepEqual(toLines(calendar), lines);
-  const exact = {periods: [{from: "2027-01-10T22:00:07.000Z", to: "2027-01-11T04:00:00.000Z"}]};
-  assert.deepEqual((await fromLines(toLines(exact), assert.fail, exact.periods)).periods, exact.periods);
-  for (const line of ["24.12.", "2027-01-10 22:00", "22:00", "a/b"]) await assert.rejects(fromLines([line], readUtc), {errors: [{field: "/days", message: `"${line}" is no day, no hours and no period`}]});
+  };
+  assert.deepEqual(toLines(calendar), ["12-25", "2027-12-24/2028-01-02", "SAT,SUN", "MON-FRI 22:00-06:00", "22:00-06:00", "2027-01-10 22:00/2027-01-11 04:00"]);
+  const period = (from, to, timezone) => toLines({periods: [{from, to}], timezone})[0];
+  assert.equal(period("2027-01-10T13:00:00.000Z", "2027-01-10T19:00:07.000Z", "Asia/Tokyo"), "2027-01-10 22:00/2027-01-10T19:00:07.000Z");
+  assert.equal(period("2027-10-31T00:30:00.000Z", "2027-10-31T01:30:00.000Z", "Europe/Berlin"), "2027-10-31 02:30/2027-10-31T01:30:00.000Z");
+  assert.equal(period("2027-01-10T13:00:00.000Z", "2027-01-10T19:00:00.000Z", "Only/OnTheNode"), "2027-01-10T13:00:00.000Z/2027-01-10T19:00:00.000Z");
 });
 
 test("the last date of a calendar", () => {

@@ -161,7 +161,7 @@ class Settings(PageCase):
             page.write("Name", "holidays")
             page.write("Days and hours", "24.12.")
             page.press("Save")
-            page.sees("is no day, no hours and no period")
+            page.sees('"24.12.": must be a day')
             page.write("Days and hours", "12-25")
             page.keys("Enter", *"MON-FRI 22:00-06:00")
             page.press("Save")

@@ -3,21 +3,38 @@ import {READ_ONLY} from "./fields.js";
 
 const SERVER_ONLY = new Set(READ_ONLY);
 
+const EXACT_DIGITS = 15;
+const VALUES = ["params", "outputs", "each"];
+const MAY_CHANGE = /[\d.]{16}|[:,[]\s*-?\d+(\.\d*0|[\d.]*[eE][-+]?\d+)\s*[,}\]]/; // other texts take the quick way
+
 const isEmpty = (value) =>
   value === undefined || value === null || value === "" || (typeof value === "object" && Object.keys(value).length === 0);
 
-/** Numbers of users can have more digits than JavaScript's. They become objects that JSON.stringify writes as they came. */
-function keepDigits(name, value, context) {
-  if (typeof value !== "number" || !context || name === "fencing_number") return value;
-  const isLong = Math.abs(value) > Number.MAX_SAFE_INTEGER;
-  return isLong ? /** @type {any} */ (JSON).rawJSON(context.source) : value;
-}
-
-/** As JSON.parse, but large numbers keep their digits. */
-export const parseExact = (text) => JSON.parse(text, /\d{16}/.test(text) ? /** @type {any} */ (keepDigits) : undefined);
-
 const isKeptNumber = (value) => /** @type {any} */ (JSON).isRawJSON?.(value);
 const isMap = (value) => Boolean(value) && typeof value === "object" && !Array.isArray(value) && !isKeptNumber(value);
+
+/** A number that JavaScript would write in another way becomes an object that JSON.stringify writes as it came. */
+function keepSpelling(_name, value, context) {
+  const wouldChange = typeof value === "number" && context && (context.source !== String(value) || isLarge(value));
+  return wouldChange ? /** @type {any} */ (JSON).rawJSON(context.source) : value;
+}
+
+const isLarge = (number) => Math.abs(number) > Number.MAX_SAFE_INTEGER;
+
+/** Makes numbers of the kept ones again, unless they are in the values of users or would lose digits. */
+function withPlainNumbers(value, name = "") {
+  if (VALUES.includes(name)) return value;
+  if (Array.isArray(value)) return value.map((one) => withPlainNumbers(one));
+  if (isMap(value)) return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, withPlainNumbers(one, key)]));
+  if (!isKeptNumber(value)) return value;
+
+  const number = Number(value.rawJSON);
+  const fits = value.rawJSON.length <= EXACT_DIGITS || value.rawJSON === number.toPrecision(17); // as the node prints a fraction
+  return (fits && !isLarge(number)) || name === "fencing_number" ? number : value;
+}
+
+/** As JSON.parse, but long numbers keep their digits, and parameters and outputs their spelling: a run gets 1.10, not 1.1. */
+export const parseExact = (text) => (MAY_CHANGE.test(text) ? withPlainNumbers(JSON.parse(text, /** @type {any} */ (keepSpelling))) : JSON.parse(text));
 
 /** A job without what the server adds. */
 export const ownFields = (job) => Object.fromEntries(Object.entries(job).filter(([field]) => !SERVER_ONLY.has(field)));
@@ -74,7 +91,7 @@ export function differences(before, after) {
 }
 
 /** An error at a field, as the API reports them. */
-export const refusal = (field, message) => Object.assign(new Error(message), {errors: [{field, message}]});
+export const refusal = (field, message) => Object.assign(new Error(message), {status: 422, errors: [{field, message}]});
 
 /**
  * Where a job runs, as the form has it: on "any" or "all" of the nodes with these tags, on the "leader", or on one "host" or all "hosts" that match.

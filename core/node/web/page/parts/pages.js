@@ -2,7 +2,7 @@
 import {h, useEffect, useState} from "../h.js";
 import {call, useApi} from "../api.js";
 import {Button, Fold, REFUSAL, say, useRested} from "./parts.js";
-import {TimeInput, usePastTime} from "./times.js";
+import {TimeInput, useTimeFilter} from "./times.js";
 
 const given = (values) => new URLSearchParams(Object.entries(values).filter(([, value]) => value)).toString();
 
@@ -39,10 +39,8 @@ export const Filters = ({filter, setFilter, fields, now}) =>
  */
 export function usePages(list, values, now, topics, options = {}) {
   const {before, ...filter} = values;
-  const since = usePastTime(filter.since, now);
-  const until = usePastTime(before, now);
-  const isKnown = since.isCurrent && until.isCurrent;
-  const asked = useRested(isKnown ? given({limit: "50", ...filter, since: since.data, until: until.data}) : null, 300);
+  const range = useTimeFilter({since: filter.since, before}, now);
+  const asked = useRested(range.isReady ? given({limit: "50", ...filter, ...range.times}) : null, 300);
   const path = asked && `${list}?${asked}`;
   const {data, error} = useApi(path, {topics, everyMs: options.everyMs});
   const [further, setFurther] = useState({path: "", pages: []});
@@ -51,5 +49,6 @@ export function usePages(list, values, now, topics, options = {}) {
   const furtherPath = () => (options.furtherLimit ? path.replace(/limit=\d+/, `limit=${options.furtherLimit(pages)}`) : path);
   const read = () =>
     call("GET", `${furtherPath()}&cursor=${encodeURIComponent(cursor)}`).then((page) => setFurther({path, pages: [...pages, page]}), (reason) => say(`Not loaded: ${reason.message}`, null, REFUSAL));
+  if (range.error && !path) return {pages: [], error: range.error, older: null};
   return {pages, error, older: cursor && h("p", {className: "further"}, h(Button, {onClick: read}, options.further || "Show older"))};
 }

@@ -12,12 +12,8 @@ const RESULTS = [["", "any"], ["failed,timeout,lost", "any failure"], ...["faile
 
 export const useJobs = () => useApi(`jobs?fields=name,tags&limit=${OFFERED}`, {topics: [], everyMs: 600000}).data?.jobs || [];
 
-/** The parameters of the API for a filter. Its times stay as they were typed. */
-export function toParameters(all) {
-  const {tag, ...filter} = all;
-  const [, key, value] = /^([^=]+)=(.*)$/.exec(tag) || [];
-  return {...filter, ...(key && {[`tag.${key}`]: value})};
-}
+/** The filter without the blanks that a paste leaves around its texts. */
+export const trimmed = (filter) => Object.fromEntries(Object.entries(filter).map(([name, text]) => [name, text.trim()]));
 
 function offeredParams(runs) {
   const pairs = runs.flatMap((run) => Object.entries(run.params ?? {}).map(([name, one]) => `${name}=${valueWords(one)}`));

@@ -2,10 +2,10 @@
 import {Fragment, h} from "../h.js";
 import {useApi} from "../api.js";
 import {count, zoneName} from "../words.js";
-import {fromLines, lastDate, toLines} from "../calendar.js";
+import {lastDate, periodZone, toLines} from "../calendar.js";
 import {changed, DocumentForm, Field, Lines} from "../parts/form.js";
 import {List, LISTED, served} from "../parts/lists.js";
-import {readComingTime} from "../parts/times.js";
+import {readCalendar} from "../parts/typed.js";
 
 const SHOWN = 3;
 
@@ -29,7 +29,7 @@ export const Calendars = ({now}) =>
         h("a", {href: `#/settings/calendars/${encodeURIComponent(one.name)}`}, one.name),
         summary(one),
         lastDate(one, now),
-        one.timezone ? zoneName(one.timezone) : "that of each job",
+        one.timezone ? zoneName(one.timezone) : `that of each job${one.periods.length > 0 ? `; periods in ${zoneName()}` : ""}`,
         served(one),
         changed(one, now),
       ],
@@ -43,9 +43,9 @@ export const Calendar = ({name}) =>
     name,
     fresh: {name: "", days: [], weekly: [], periods: [], timezone: null},
     toDraft: (one) => ({...one, lines: toLines(one), timezone: one.timezone || ""}),
-    toBody: async ({lines, periods, timezone, dismissed_end: dismissed}) => ({
-      ...(await fromLines(lines, readComingTime, periods)),
-      ...(timezone && {timezone}),
+    toBody: async ({lines, timezone, dismissed_end: dismissed}) => ({
+      ...(await readCalendar(lines, periodZone({timezone}))),
+      ...(timezone.trim() && {timezone: timezone.trim()}),
       ...(dismissed && {dismissed_end: dismissed}),
     }),
     losing: ["While a job names it, it is not deleted."],
@@ -53,12 +53,12 @@ export const Calendar = ({name}) =>
       h(Fragment, null,
         h(Lines, {
           label: "Days and hours, one per line",
-          help: `12-25 or 12-24/01-02 (each year), 2027-12-24, 2027-12-24/2028-01-02, SAT,SUN, MON-FRI 22:00-06:00, or once: 2027-01-10 22:00/2027-01-11 04:00 (${zoneName()})`,
+          help: `12-25 or 12-24/01-02 (each year), 2027-12-24, 2027-12-24/2028-01-02, SAT,SUN, MON-FRI 22:00-06:00, or once: 2027-01-10 22:00/04:00. Such a period is in ${zoneName(periodZone(draft))}.`,
           error: errorOf("days") || errorOf("weekly") || errorOf("periods"),
           value: draft.lines,
           onChange: (lines) => set({lines}),
         }),
         h("p", {className: "quiet"}, "To import holidays from an iCalendar file, run ", h("code", null, `chronosctl calendar set ${draft.name || "NAME"} -f holidays.ics`), "."),
-        h(Field, {label: "Time zone", help: "Empty: the one of each job.", value: draft.timezone, error: errorOf("timezone"), placeholder: "Europe/Berlin", onChange: (event) => set({timezone: event.target.value})}),
+        h(Field, {label: "Time zone", help: `Empty: that of each job, and ${zoneName()} for the periods that you write here.`, value: draft.timezone, error: errorOf("timezone"), placeholder: "Europe/Berlin", onChange: (event) => set({timezone: event.target.value})}),
       ),
   });

@@ -4,7 +4,7 @@ import {useApi} from "../api.js";
 import {about, clock, count, day, dayStart, number, when, zone} from "../words.js";
 import {bounds, daysOf, HOUR, lanesOf, workOf} from "../forecast.js";
 import {useFilter} from "../parts/pages.js";
-import {Button, Fold, Mark, Title, useRested, Waiting} from "../parts/parts.js";
+import {Button, explain, Fold, Mark, Title, useRested, Waiting} from "../parts/parts.js";
 
 const DAY = 24 * HOUR;
 const SPANS = ["7", "30", "90"];
@@ -281,7 +281,7 @@ export function Forecast({query, now: exactNow}) {
   return h(Fragment, null,
     h(Title, {lead: data && h(Summary, {data, days: days.length, now, open})}, "Forecast"),
     h(Filters, {filter: typed, setFilter, days: span}),
-    error && error.status < 500 ? h("p", {className: "quiet", role: "alert"}, error.message) : !data && h(Waiting, {what: "the forecast", error}),
+    error && error.status < 500 ? h("p", {className: "quiet", role: "alert"}, explain(error)) : !data && h(Waiting, {what: "the forecast", error}),
     data && data.conflicts.length > 0 && h(Conflicts, {data, now, open}),
     data?.totals.runs > 0 && h(NextDay, {now, filter}),
     calendar,

@@ -5,7 +5,14 @@ import {mergePatch} from "../document.js";
 import {errorAt, Names} from "../parts/form.js";
 import {ExecutorOptions} from "../parts/executor-options.js";
 import {useValues} from "../parts/params.js";
-import {Action, Check, explain, sayStarted, Waiting} from "../parts/parts.js";
+import {Action, Check, explain, JobLink, runNow, sayStarted, Waiting} from "../parts/parts.js";
+
+/** A step runs for all items only after the job that gives their list. */
+const AllItems = ({name, listJob}) =>
+  h("div", {className: "notice"},
+    h("p", null, `${name} runs once for each item that `, h(JobLink, {name: listJob}), ` lists. For all items, run ${listJob}, which lists them anew. The form below runs one item.`),
+    h("div", {className: "actions"}, h(Action, {onClick: () => runNow(listJob)}, `Run ${listJob}, and then all items`)),
+  );
 
 /** `first`, `firstHosts`: the parameters and hosts that the form begins with. `isPlain`: only values can be given. */
 export function Once({name, first = undefined, firstHosts = [], isPlain = false}) {
@@ -33,6 +40,7 @@ export function Once({name, first = undefined, firstHosts = [], isPlain = false}
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href: `#/jobs/${name}`}, name)),
     h("h1", null, isPlain ? `Run ${name}` : "Run it once with changes"),
     h("p", {className: "lead"}, isPlain ? "The values count for this run, and for the jobs that depend on it." : `${name} itself stays as it is.`),
+    isPlain && values.listJob && h(AllItems, {name, listJob: values.listJob}),
     h("form", {className: "form", onSubmit: start},
       values.fields,
       !isPlain && may("editor") && h(ExecutorOptions, {executor: job.executor, config, isStored: true, errorOf: (path) => errorAt(problem, path), onChange: (next) => setEdit({base, config: next})}),

@@ -5,7 +5,7 @@ import {foldRuns, foldWords, paramWords, sharedError} from "../run-list.js";
 import {useFilter, usePages} from "../parts/pages.js";
 import {Table} from "../parts/table.js";
 import {Button, JobLink, Mark, Title, Waiting} from "../parts/parts.js";
-import {NoSuchJob, RunFilters, toParameters, useJobs} from "../parts/run-filters.js";
+import {NoSuchJob, RunFilters, trimmed, useJobs} from "../parts/run-filters.js";
 
 const FIELDS = ["job", "tag", "status", "param", "node", "since", "before"];
 const FOLDED = {first: 250, further: 1000}; // runs of a page, if frequent jobs take only a row each
@@ -60,10 +60,10 @@ function toFoldedRow(runs, {param, since, before}, paramsOf, now) {
 const runsOf = (pages) => pages.flatMap((page) => page.executions).filter(isOfJob);
 
 /** Leads to the search, with the filter of the list. */
-function ToSearch({filter: {job, tag, status, since}}) {
+function ToSearch({filter}) {
   const submit = (event) => {
     event.preventDefault();
-    location.hash = `#/search?${new URLSearchParams(Object.entries({q: event.target.q.value, job, tag, status, since}).filter(([, value]) => value))}`;
+    location.hash = `#/search?${new URLSearchParams(Object.entries({q: event.target.q.value, ...filter}).filter(([, value]) => value))}`;
   };
   return h("form", {className: "finder", role: "search", onSubmit: submit},
     h("input", {name: "q", type: "search", "aria-label": "Text in the output", placeholder: "Text in output", spellCheck: false}),
@@ -78,7 +78,7 @@ export function Runs({name, query, now}) {
   const folds = !name && !filter.job && !filter.round;
   const fold = (all) => (folds ? foldRuns(all) : all.map((run) => [run]));
   const furtherLimit = (read) => (fold(runsOf(read)).some((alike) => alike.length > 1) ? FOLDED.further : PAGE);
-  const asked = {...toParameters(filter), job: name || filter.job, overview: "true", limit: String(folds ? FOLDED.first : PAGE)};
+  const asked = {...trimmed(filter), ...(name && {job: name}), overview: "true", limit: String(folds ? FOLDED.first : PAGE)};
   const {pages, error, older} = usePages("executions", asked, now, ["run"], {furtherLimit});
   const runs = runsOf(pages);
   const paramsOf = runs.some((run) => Object.keys(run.params ?? {}).length > 0) ? paramWords(runs) : null;

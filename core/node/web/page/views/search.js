@@ -2,16 +2,18 @@
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {send, useAccess, useApi} from "../api.js";
 import {capital, count, kind, size, told, when} from "../words.js";
+import {parseExact} from "../document.js";
 import {useFilter} from "../parts/pages.js";
 import {Button, Check, explain, Mark, useRested} from "../parts/parts.js";
-import {NoSuchJob, RunFilters, toParameters, useJobs} from "../parts/run-filters.js";
-import {usePastTime} from "../parts/times.js";
+import {runName} from "../parts/run-name.js";
+import {NoSuchJob, RunFilters, trimmed, useJobs} from "../parts/run-filters.js";
+import {useTimeFilter} from "../parts/times.js";
 import {stateWord} from "../graph/steps.js";
 
 const LIMIT = "500"; // matches
 const PER_OUTPUT = "5";
-const FIELDS = ["job", "tag", "status", "host", "since"];
-const NONE = {q: "", job: "", tag: "", status: "", host: "", since: "", case: ""};
+const FIELDS = ["job", "tag", "status", "param", "node", "host", "since", "before"];
+const NONE = {q: "", job: "", tag: "", status: "", param: "", node: "", host: "", since: "", before: "", case: ""};
 const NOTHING = {matches: [], progress: null, end: null, error: null, isOver: false};
 
 /** Gives the items of the stream to `onItems`, as many at once as have come. */
@@ -22,7 +24,7 @@ async function readItems(path, signal, onItems) {
     if (done) return;
     const lines = (rest + value).split("\n");
     rest = lines.pop();
-    onItems(lines.filter((line) => line.startsWith("data: ")).map((line) => JSON.parse(line.slice(6))));
+    onItems(lines.filter((line) => line.startsWith("data: ")).map((line) => parseExact(line.slice(6))));
   }
 }
 
@@ -67,11 +69,12 @@ function Line({match, text}) {
   return h("li", null, h("a", {href: link(match, text)}, h("code", {className: "quiet"}, match.in_error ? "error" : match.line), h("code", null, part(0, from), h("mark", null, part(from, to)), part(to))));
 }
 
-function Found({matches, text, now}) {
-  const [{job_name: name, status, time, host, node, attempt}] = matches;
+/** `among`: the first match of each output. */
+function Found({matches, among, text, now}) {
+  const [{status, time, host, node, attempt}] = matches;
   const facts = [when(Date.parse(time), now), status === "unknown" ? status : stateWord({status}), host || node, attempt > 1 && `attempt ${attempt}`];
   return h("li", null,
-    h("p", null, h(Mark, {of: kind({status})}), h("a", {href: link(matches[0], text)}, name), h("span", {className: "quiet"}, facts.filter(Boolean).join(", "))),
+    h("p", null, h(Mark, {of: kind({status})}), h("a", {href: link(matches[0], text)}, runName(matches[0], among)), h("span", {className: "quiet"}, facts.filter(Boolean).join(", "))),
     h("ul", null, matches.map((match) => h(Line, {key: match.in_error ? "error" : match.line, match, text}))),
   );
 }
@@ -85,12 +88,13 @@ function summary({matches, progress, end, isOver}, outputs, now) {
 
 function Results({search, text, now}) {
   const groups = byOutput(search.matches);
+  const among = groups.map(([, [first]]) => first);
   const gaps = search.end?.gaps || [];
   const isSerious = gaps.some(({reason}) => reason === "node_away" || reason === "error") || groups.length === 0;
   return h(Fragment, null,
     h("p", {role: "status"}, summary(search, groups.length, now), " ", !search.isOver && h("button", {type: "button", onClick: search.stop}, "Stop")),
     gaps.length > 0 && h("ul", {className: isSerious ? "gaps notice" : "gaps quiet"}, gaps.map(({reason, message}) => h("li", {key: message}, reason === "limit" ? `These are the newest ${LIMIT} lines. Narrow the search to see others.` : reason === "per_output" ? `Of each output, the first ${PER_OUTPUT} lines are here. Choose one to see all.` : capital(told(message))))),
-    h("ul", {className: "found"}, groups.map(([key, matches]) => h(Found, {key, matches, text, now}))),
+    h("ul", {className: "found"}, groups.map(([key, matches]) => h(Found, {key, matches, among, text, now}))),
   );
 }
 
@@ -101,11 +105,12 @@ export function Search({name: job, query, now}) {
   const [asked, setAsked] = useState(now); // times such as "1 hour ago" count from here
   const jobs = useJobs();
   const hasHosts = useApi("hosts?limit=1", {topics: []}).data?.counts.all > 0;
-  const {case: hasCase, ...others} = filter;
-  const since = usePastTime(filter.since, now, asked);
-  const parameters = {...toParameters(others), job: job || filter.job, since: since.data};
+  const [wider] = useState(() => (query.get("round") ? "all rounds" : query.get("unusual") && "usual runs, too")); // filters that only the list of runs has
+  const {case: hasCase, ...others} = trimmed(filter);
+  const range = useTimeFilter(filter, now, asked);
+  const parameters = {...others, before: "", ...range.times, ...(job && {job})};
   const all = Object.entries({...parameters, ignore_case: hasCase ? "" : "true", limit: LIMIT, per_output: PER_OUTPUT}).filter(([, value]) => value);
-  const wanted = filter.q && since.isCurrent ? `${asked} search?${new URLSearchParams(all)}` : "";
+  const wanted = others.q && range.isReady ? `${asked} search?${new URLSearchParams(all)}` : "";
   const [turn, path] = useRested(wanted, 300).split(" ");
   const search = useSearch(path, turn);
   const submit = (event) => {
@@ -123,9 +128,11 @@ export function Search({name: job, query, now}) {
       h(Check, {text: "Match case", checked: Boolean(hasCase), onChange: (isOn) => setFilter({...filter, case: isOn ? "true" : ""})}),
     ),
     h(RunFilters, {names: FIELDS.slice(job ? 2 : 0).filter((name) => name !== "host" || hasHosts || filter.host), filter, setFilter, jobs, now}),
-    !path && h("p", {className: "quiet"}, "Finds plain text in the kept output and the errors of all runs, the newest first."),
+    wider && h("p", {className: "quiet"}, `The search covers ${wider}.`),
+    !path && range.error && h("p", {className: "problem", role: "alert"}, `Not searched. ${explain(range.error)}`),
+    !path && !range.error && h("p", {className: "quiet"}, "Finds plain text in the kept output and the errors of all runs, the newest first."),
     path && refusal === 404 && filter.job && search.error.subject?.kind === "job"
       ? h(NoSuchJob, {name: filter.job, jobs, onChoose: (job) => setFilter({...filter, job})})
-      : path && (refusal ? h("p", {className: "problem", role: "alert"}, `Not searched: ${explain(search.error)}`) : h(Results, {search, text: filter.q, now})),
+      : path && (refusal ? h("p", {className: "problem", role: "alert"}, `Not searched: ${explain(search.error)}`) : h(Results, {search, text: others.q, now})),
   );
 }

@@ -9,6 +9,7 @@ import {Table} from "../parts/table.js";
 
 const RANGES = ["30", "90", "400"]; // days
 const RESULTS = {success: "succeeded", timeout: "timed out"};
+const COUNTING = "A run counts on the day (UTC) on which it was due. A backfill or a repetition of an earlier time counts on the day on which somebody started it.";
 const CHARTS = [
   ["Duration", "The median of the successes, and from the shortest to the longest. A diamond is a day with an unusual run.",
     {unit: "ms", value: (row) => row.duration_ms?.median, low: (row) => row.duration_ms.min, high: (row) => row.duration_ms?.max, hasNotes: true}],
@@ -53,15 +54,19 @@ function Readout({name, day: {t, row}}) {
     row.cpu_ms && `CPU ${duration(row.cpu_ms.median)}`,
     row.peak_memory_bytes && `memory ${size(row.peak_memory_bytes.max)}`,
   ];
-  return h("p", {className: "readout", role: "status"}, h("strong", null, row ? h("a", {href: runsOf(name, t)}, dayName(t)) : dayName(t)), `: ${facts ? facts.filter(Boolean).join(" · ") : "no runs"}`);
+  return h("p", {className: "readout", role: "status"},
+    h("strong", null, dayName(t)),
+    `: ${facts ? facts.filter(Boolean).join(" · ") : "no runs"}`,
+    row && h(Fragment, null, " · ", h("a", {href: runsOf(name, t)}, "Runs that were due on this day")),
+  );
 }
 
 function Days({name, days}) {
   const [isOpen, setOpen] = useState(false);
-  const toRow = ({t, row}) => ({key: t, values: {Duration: row.duration_ms?.median, Lateness: row.late_ms?.median}, cells: [h("a", {href: runsOf(name, t)}, row.day), results(row), took(row), row.late_ms ? duration(row.late_ms.median) : ""]});
+  const toRow = ({t, row}) => ({key: t, values: {Duration: row.duration_ms?.median, Lateness: row.late_ms?.median}, cells: [row.day, results(row), took(row), row.late_ms ? duration(row.late_ms.median) : "", h("a", {href: runsOf(name, t), "aria-label": `Runs due on ${row.day}`}, "Runs due")]});
   return h("details", {onToggle: ({target}) => setOpen(target.open)},
     h("summary", null, "The days as a table"),
-    isOpen && h(Table, {columns: ["Day (UTC)", "Results", "Duration", "Lateness"], rows: days.filter(({row}) => row).reverse().map(toRow)}),
+    isOpen && h(Table, {columns: ["Day (UTC)", "Results", "Duration", "Lateness", ""], rows: days.filter(({row}) => row).reverse().map(toRow)}),
   );
 }
 
@@ -81,6 +86,7 @@ function Charts({name, data, now}) {
   return h("div", {className: "trends"},
     h(Readout, {name, day: days[chosen]}),
     chart(first, 260),
+    h("p", {className: "quiet caption"}, COUNTING),
     h("div", {className: "two"}, others.map((one) => chart(one, 160))),
     edits.length > 0 && h(EditList, {name, edits, now}),
     h(Days, {name, days}),
