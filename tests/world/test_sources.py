@@ -152,6 +152,19 @@ class Record(SourceCase):
         self.deploy(job("a", tags=WEB))
         self.assertEqual((self.names(), self.drift()), (["a"], []))
 
+    def test_drift_ends_when_the_edits_are_undone(self):
+        self.deploy(job("a"))
+        self.call("PATCH", "jobs/a", {"timeout": "7m"})
+        self.call("PATCH", "jobs/a", {"name": "b"})
+        self.call("POST", "jobs/b/rollback/2")
+        self.assertEqual([name for _, name, _ in self.drift()], ["a"])
+        self.call("POST", "jobs/a/rollback/1")
+        self.assertEqual(self.drift(), [])
+
+        self.deploy(job("a", description="new"))
+        self.call("POST", "jobs/a/rollback/1")
+        self.assertEqual([name for _, name, _ in self.drift()], ["a"])
+
     def test_a_finished_job(self):
         once = job("once", schedule="@every 10s", max_runs=1, after_last="delete")
         timed = job("timed", schedule="@at 2035-01-01T00:36:00Z", after_last="delete")

@@ -274,12 +274,42 @@ struct source_row source_of_job_put(const struct apply *a)
     return source;
 }
 
+/* Returns a positive hash of the stored document, or 0 if this command brings dependencies that the document lacks. */
+static enum status hash_stored(struct apply *a, struct place place, int64_t *ret)
+{
+    struct stored stored;
+    TRY(read_stored(a, place, &stored));
+
+    const bool has_list = a->own.values[COMMAND_FIELD_DEPENDS - COMMAND_FIELD_OWN].data != NULL;
+    const uint64_t hash = hash64(0, stored.document.data, stored.document.size);
+    *ret = place.kind == MANAGED_JOB && has_list ? 0 : (int64_t)(hash >> 1) | 1;
+    return STATUS_OK;
+}
+
+/* Remembers the document before its first edit by hand. */
+static enum status note_deployed(struct apply *a, struct place place)
+{
+    struct source_row source;
+    bool has_drift = false;
+    TRY(apply_get_or_zeros(a, KEY_AT(&sources_table, place), &source));
+    if (source.source[0] == '\0')
+        return STATUS_OK;
+    TRY(apply_exists(a, KEY_AT(&drift_table, place), &has_drift));
+    if (has_drift)
+        return STATUS_OK;
+
+    TRY(hash_stored(a, place, &source.deployed));
+    return apply_put(a, KEY_AT(&sources_table, place), &source);
+}
+
 enum status source_prepare_put(struct apply *a, unsigned kind, const char *name, struct bytes document, bool *is_edit)
 {
     const struct place place = place_of(kind, name);
     const struct deployment deployment = deployment_of(a);
     if (deployment.source[0] != '\0' && source_field(a, kind).data != NULL)
         return note_move(a, place, deployment.source);
+    if (*is_edit && has_rule(a, RULE_DISABLED_BY))
+        TRY(note_deployed(a, place));
     if (!has_rule(a, RULE_SOURCE_RECORDS) || kind != MANAGED_RESOURCE(RESOURCE_VARIABLE))
         return STATUS_OK;
 
@@ -304,10 +334,21 @@ enum status source_follow_put(struct apply *a, unsigned kind, const char *name, 
         take_source(a, &r, &source);
         return reader_done(&r) ? record(a, place, source) : apply_malformed(a);
     }
+
+    struct source_row source;
+    const enum status status = apply_get(a, KEY_AT(&sources_table, place), &source);
+    if (status)
+        return or_absent(status);
+
+    int64_t hash = 0;
+    if (source.deployed != 0)
+        TRY(hash_stored(a, place, &hash));
+    if (hash != 0 && hash == source.deployed)
+        return apply_drop(a, KEY_AT(&drift_table, place));
+
     struct drift_row row = {.at_ms = a->wall_ms};
     memcpy(row.by, a->origin.principal, sizeof row.by);
-    const enum status status = apply_find(a, KEY_AT(&sources_table, place));
-    return status ? or_absent(status) : apply_put(a, KEY_AT(&drift_table, place), &row);
+    return apply_put(a, KEY_AT(&drift_table, place), &row);
 }
 
 enum status source_follow_rename(struct apply *a, const char *before, const char *after)

@@ -6,7 +6,8 @@
 /* Tags are on disk: append only. */
 static const struct member_field source_fields[] = {STRING(1, source_row, source),   STRING(2, source_row, revision),
                                                     INT(3, source_row, disables),    INT(4, source_row, declares),
-                                                    INT(5, source_row, fingerprint), INT(6, source_row, writer)};
+                                                    INT(5, source_row, fingerprint), INT(6, source_row, writer),
+                                                    INT(7, source_row, deployed)};
 static const struct member_field drift_fields[] = {STRING(1, drift_row, by), INT(2, drift_row, at_ms)};
 
 /* Key: MANAGED_JOB or MANAGED_RESOURCE, name. */

@@ -1,5 +1,6 @@
 /* The source of a job or resource: the set of files that manages it (docs/guides/files.md). An edit that does not
- * come from a source is drift, until the next apply of one. Feature level 4. */
+ * come from a source is drift, until the next apply of one, or until an edit brings back the deployed document.
+ * Feature level 4. */
 #ifndef CHRONOS_STATE_SOURCES_SOURCES_H
 #define CHRONOS_STATE_SOURCES_SOURCES_H
 
@@ -23,6 +24,8 @@ struct source_row {
     /* Level 10, only in a SOURCE: a file without a source has `enabled: false`. The job's row gets DISABLED_BY_FILE,
      * and its source stays. */
     bool keeps_source;
+    /* Level 10, never in a command: the hash of the stored document before its first drift; 0: unknown. */
+    int64_t deployed;
 };
 /* Flags in commands. */
 enum {
