@@ -18,7 +18,7 @@
 #include "lib/base/messages/cause.h"
 #include "lib/base/messages/released.h"
 
-enum { OPEN_RUNS_READ_MAX = 32, DERIVED = 1 /* a variant */ };
+enum { OPEN_RUNS_READ_MAX = 32, FAILED_CALLS_READ_MAX = 1000, DERIVED = 1 /* a variant */ };
 
 /* --- the job --- */
 
@@ -183,6 +183,44 @@ static bool awaits_end_of_pause(const struct walk *w, const struct problem *prob
     return is_in_pause && has_only_paused_times(w, problem);
 }
 
+/* The stored problem describes the call that failed last, even if that call was repeated or deleted since. Then this
+ * puts the newest of the remaining failed calls in its place. */
+static enum status show_remaining_call(struct state_view *view, struct problem *problem, struct error *err)
+{
+    const uint64_t serial = problem->key.serial;
+    bool is_still_failed = false;
+    TRY(row_exists(view, KEY(&failed_call_runs_table, &problem->failed.execution), &is_still_failed, err));
+    if (is_still_failed)
+        return STATUS_OK;
+
+    struct call_counts counts;
+    TRY(row_get_or_zeros(view, KEY(&call_counts_table, serial), &counts, err));
+
+    struct rows rows = rows_of(view, KEY(&failed_calls_table, serial), err);
+    struct call call;
+    int64_t newest_ms = -1;
+    for (int left = FAILED_CALLS_READ_MAX; left > 0 && rows_next(&rows, &call); left--) {
+        if (call.failed_ms <= newest_ms || call_is_dismissed(&counts, &call))
+            continue;
+
+        const char *error = texts_next(call.error, NULL);
+        newest_ms = call.failed_ms;
+        problem->failed.execution = problem->failed.round = call.execution;
+        problem->failed.due_ms = call.at_ms;
+        problem->failed.attempts = call.attempts;
+        (void)snprintf(problem->failed.error, sizeof problem->failed.error, "%s", error != NULL ? error : "");
+    }
+    return rows_end(&rows, STATUS_OK);
+}
+
+static bool visit_calls(const struct walk *w, const struct problem *stored)
+{
+    struct problem shown = *stored;
+    struct error ignored; /* the stored problem is still true of its count */
+    const enum status status = show_remaining_call(w->view, &shown, &ignored);
+    return w->visit(w->arg, status == STATUS_OK ? &shown : stored);
+}
+
 /* The failure that has disabled a job comes before that condition, and says so. */
 static bool visit_row(void *arg, const struct problem *problem)
 {
@@ -201,7 +239,7 @@ static bool visit_row(void *arg, const struct problem *problem)
     if ((kind == PROBLEM_STOPPED && problem->failed.reason == REASON_FAILURES && w->has_failure) ||
         is_unblocked(w, problem))
         return true;
-    w->is_over = !w->visit(w->arg, problem);
+    w->is_over = kind == PROBLEM_CALLS ? !visit_calls(w, problem) : !w->visit(w->arg, problem);
     return !w->is_over;
 }
 
