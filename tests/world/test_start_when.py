@@ -188,8 +188,8 @@ class Waiting(BothCase):
         waits = "its parent load has not ended yet (due 2035-01-02 02:00:00 UTC)"
         for words in ("job", "explain", "bill"), ("run", "get", self.node.executions("bill")[0]["id"]):
             self.assertIn(waits, " ".join(self.say(*words).split()), words)
-        self.assertRegex(self.say("job", "get", "bill"), r"(?s)Waits +for its parents.*5 2 2 \* \*, but only after load")
-        self.assertIn("1 waiting for its parents", self.say("status"))
+        self.assertRegex(self.say("job", "get", "bill"), r"(?s)Waits +for parent jobs.*5 2 2 \* \*, but only after load")
+        self.assertIn("1 waiting for parent jobs", self.say("status"))
         self.assertEqual(self.node.get("/api/v1/approvals").json["approvals"], [])
         self.assertEqual(self.node.post(f"/api/v1/executions/{self.node.executions('bill')[0]['id']}/approve").status, 409)
 

@@ -2,9 +2,13 @@
 
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/messages/released.h"
 #include "lib/base/text/error_line.h"
+#include "lib/base/text/error_words.h"
 #include "node/job/json_slice.h"
+
+enum { WARNING_LINES_MAX = 5 };
 
 const char *error_without_progress(const char *error)
 {
@@ -69,5 +73,30 @@ void last_error_add(struct buffer *json, struct bytes run, const char *executor)
     buffer_append_string(json, ",\"last_error\":");
     struct json_writer w = json_writer_on(json);
     write_value(&w, run, executor, NULL);
+    buffer_append_char(json, '}');
+}
+
+void warning_lines_add(struct buffer *json)
+{
+    if (json->failed != STATUS_OK || !is_string(json_member_text(buffer_bytes(json), "warning")))
+        return;
+
+    const struct bytes quoted = json_member_text(buffer_bytes(json), "output");
+    auto_json cJSON *output = is_string(quoted) ? cJSON_ParseWithLength(quoted.data, quoted.size) : NULL;
+    if (output == NULL)
+        return;
+
+    json->size--; /* the closing brace */
+    buffer_append_string(json, ",\"warning_lines\":");
+    struct json_writer w = json_writer_on(json);
+    struct output_lines lines = {.rest = {output->valuestring, strlen(output->valuestring)}};
+    json_array_begin(&w);
+    for (int count = 0; count < WARNING_LINES_MAX && output_lines_next(&lines);) {
+        if (!error_words_are_in(lines.text))
+            continue;
+        json_string(&w, lines.text);
+        count++;
+    }
+    json_array_end(&w);
     buffer_append_char(json, '}');
 }

@@ -12,6 +12,10 @@ void last_error_write(struct json_writer *w, struct bytes run, const char *execu
 /* Adds that member to the JSON object that ends `json`. */
 void last_error_add(struct buffer *json, struct bytes run, const char *executor);
 
+/* Adds "warning_lines" to the run that is all of `json`, if that run has a warning: the first lines of its stored
+ * output that have an error word. */
+void warning_lines_add(struct buffer *json);
+
 /* Returns the text after "[progress: ...] ", which only the next attempt needs; or else `error`. */
 const char *error_without_progress(const char *error);
 

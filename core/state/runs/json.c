@@ -256,6 +256,8 @@ void open_run_json(const struct open_run *run, int64_t clock_behind_ms, struct b
                          run->next_attempt_ms - clock_behind_ms); /* the state has stamps; users see wall-clock time */
     if (run->extras.attachment.detached_ms != 0)
         json_member_bool(&w, "detached", true);
+    if (run->cancel != REASON_NONE)
+        json_member_bool(&w, "stopping", true);
     if (run->extras.attachment.waiting_for.size > 0)
         json_member_string(&w, "waiting_for", run->extras.attachment.waiting_for.data);
     else if (run->extras.wait.node.size > 0)

@@ -72,7 +72,7 @@ static const struct reason_words {
     [REASON_NO_PING] = {.clause = "no ping came in time"},
     [REASON_PING] = {.clause = "no ping has come yet", .awaited = "for a ping"},
     [REASON_QUARANTINED] = {.clause = "the job crashed its executor"},
-    [REASON_PARENT] = {.clause = "because of a parent job", .awaited = "for its parents"},
+    [REASON_PARENT] = {.clause = "because of a parent job", .awaited = "for parent jobs"},
     [REASON_DISABLED] = {.clause = "the job was disabled"},
     [REASON_CONNECTION] = {.clause = "no connection is free, or the circuit breaker is open",
                            .awaited = "for a free connection or the circuit breaker's probe"},

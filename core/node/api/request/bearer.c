@@ -259,20 +259,21 @@ enum status bearer_check_role(const struct api *api, const struct route *route, 
     char scope[SCOPE_TEXT_SIZE];
     const bool is_anonymous = caller->name[0] == '\0' && caller->role != ROLE_ADMINISTRATOR;
     const bool needs_name = is_anonymous && (route->flags & ROUTE_NOT_ANONYMOUS) != 0;
+    const char *noun = caller->is_session ? "user" : "token";
     if (needed != ROLE_NONE && caller->role >= needed && !needs_name) {
         if ((route->flags & ROUTE_CLUSTER) == 0 || scope_is_all(&caller->scope))
             return STATUS_OK;
-        return error_set(err, STATUS_FORBIDDEN, "%s; the scope of the token \"%s\" is %s",
+        return error_set(err, STATUS_FORBIDDEN, "%s; the scope of the %s \"%s\" is %s",
                          strstr(route->pattern, "/hosts/") != NULL
-                             ? "a host can serve other scopes too, so only a token without a scope may change it"
+                             ? "a host can serve other scopes too, so only somebody without a scope may change it"
                              : "this request concerns all jobs",
-                         caller->name, scope_text(&caller->scope, scope));
+                         noun, caller->name, scope_text(&caller->scope, scope));
     }
     if (caller->name[0] == '\0' && api->tokens == NULL)
         return check_stranger(caller, route, err);
     if (caller->name[0] == '\0')
         return error_set(err, STATUS_UNAUTHENTICATED, "%s", needs_token);
-    return error_set(err, STATUS_FORBIDDEN, "the token \"%s\" has the role %s; this request needs the role %s",
+    return error_set(err, STATUS_FORBIDDEN, "the %s \"%s\" has the role %s; this request needs the role %s", noun,
                      caller->name, role_name(caller->role), role_name(needed));
 }
 

@@ -12,6 +12,7 @@
 #include "node/api/runs/runs.h"
 #include "node/api/runs/wait.h"
 #include "node/views/deadlines.h"
+#include "node/views/last_error.h"
 #include "node/views/lock_users.h"
 #include "node/views/private_params.h"
 #include "node/views/result_description.h"
@@ -83,6 +84,7 @@ static enum status add_overview(struct state_view *view, const struct id *execut
     buffer_append_char(out, '}');
     result_description_add(out, 0);
     attempt_descriptions_add(out, 0);
+    warning_lines_add(out);
     return status;
 }
 
