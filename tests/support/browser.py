@@ -27,13 +27,21 @@ ARGUMENTS = ["--disable-gpu", "--disable-quic", "--disable-dev-shm-usage", "--no
 FIND = """
 const [name, selector] = arguments;
 if ([...document.querySelectorAll("[aria-busy=true]")].some((e) => e.checkVisibility())) return null; // controls are about to move
+if (document.querySelector("dialog[open] [aria-disabled=true]")) return null; // the dialog waits for a response
 const text = (e) => (e.getAttribute("aria-label") || e.innerText || e.value || "").trim();
 const all = [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility() && text(e) === name);
-all[0]?.scrollIntoView({block: "center"}); // a message at the lower edge may cover it
-return all[0] || null;
+if (!all[0] || all[0].ariaDisabled === "true") return null;
+all[0].scrollIntoView({block: "center"}); // a message at the lower edge may cover it
+// So may a message beside another button, which gives way to the focus.
+if (document.querySelector(".said.anchored")) {
+  dispatchEvent(new Event("scroll"));
+  all[0].dispatchEvent(new FocusEvent("focusin", {bubbles: true}));
+}
+return all[0];
 """
 FIELD = """
 const [name] = arguments;
+if (document.querySelector("dialog[open] [aria-disabled=true]")) return null;
 const label = [...document.querySelectorAll("label")].find((e) => e.innerText.trim().startsWith(name));
 const field = label ? label.control : [...document.querySelectorAll("input, textarea, select")].find((e) => e.placeholder === name || e.getAttribute("aria-label") === name);
 return field || null;

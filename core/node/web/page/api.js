@@ -1,7 +1,11 @@
 // Requests to the daemon that served this page, the hook that keeps their answers fresh, and the stream of what changes.
 import {useEffect, useState} from "./h.js";
 import {hear} from "./clock.js";
+import {currentDecision, hold} from "./decision.js";
 import {parseExact} from "./document.js";
+import {inPageWords, reworded, withPageWords} from "./wording.js";
+
+export {currentDecision, inPageWords};
 
 const KEY = "chronos.token";
 const LOST_MS = 5000; // without a word from a leader for so long, a node has lost it
@@ -10,10 +14,10 @@ const ROLES = ["viewer", "operator", "editor", "administrator"];
 export class ApiError extends Error {
   /** @param {{status: number, code: string, detail?: string, errors?: {field: string, message: string}[], cause?: string, subject?: {kind: string, name: string}, plan?: any}} problem */
   constructor(problem) {
-    super(problem.detail || problem.code);
+    super(inPageWords(problem.detail || problem.code));
     this.status = problem.status;
     this.code = problem.code;
-    this.errors = problem.errors || [];
+    this.errors = (problem.errors || []).map(reworded);
     this.cause = problem.cause;
     this.subject = problem.subject;
     this.plan = problem.plan;
@@ -113,19 +117,53 @@ export async function send(method, path, options = {}) {
   throw new ApiError({status: response.status, code: "", ...problem});
 }
 
-/** A POST is sent again while its result is not known: the Idempotency-Key lets it take effect once. */
+const QUESTIONS = ["schedules/validate", "jobs:format", "jobs:check", "files:read", "lines:read", "crontabs:convert"]; // POSTs that change nothing
+
+const isChange = (method, path) => method !== "GET" && !QUESTIONS.includes(path.split("?")[0]) && !/[?&]dry_run=true/.test(path);
+
+/** Whether the server may have made the change, although the request has failed. */
+const isInDoubt = ({status}) => !status || [502, 503, 504].includes(status);
+
+/** Sends a request again while its result is not known: the Idempotency-Key lets it take effect once. */
 async function sendSurely(method, path, options) {
-  for (let left = method === "POST" ? 2 : 0; ; left--) {
+  const canRepeat = method === "POST" || (method !== "GET" && !path.startsWith("cluster/")); // these routes take no key
+  for (let left = canRepeat ? 2 : 0; ; left--) {
     try {
       return await send(method, path, options);
     } catch (error) {
-      if (left === 0 || options.signal?.aborted || (error.status && error.status !== 503 && error.status !== 504)) throw error;
+      if (left === 0 || options.signal?.aborted || !isInDoubt(error)) throw error;
     }
     await later(1000);
   }
 }
 
-const QUESTIONS = ["schedules/validate", "jobs:format", "jobs:check", "files:read", "crontabs:convert"]; // POSTs that change nothing
+const DOUBT_MS = 10 * 60000; // later, the same request is a new decision
+
+/** The keys of changes without a known result, by request. Whoever presses the button again still means the same decision. */
+const keysInDoubt = new Map();
+
+async function sendChange(method, path, options) {
+  const decision = currentDecision() ?? {hasChanged: false, wasRepeated: false};
+  decision.hasChanged = true;
+
+  const request = JSON.stringify([method, path, options.body, options.headers]);
+  const earlier = keysInDoubt.get(request);
+  const key = earlier ?? newKey();
+  keysInDoubt.delete(request);
+  try {
+    const response = await sendSurely(method, path, {...options, headers: {...options.headers, "Idempotency-Key": key}});
+    if (earlier && response.headers.has("Idempotency-Replayed")) decision.wasRepeated = true;
+    return response;
+  } catch (error) {
+    error.isInDoubt = isInDoubt(error) && error.status !== 503; // a node that responds with 503 has changed nothing
+    if (isInDoubt(error)) {
+      tell("all"); // the views may show that it was done
+      keysInDoubt.set(request, key);
+      later(DOUBT_MS).then(() => keysInDoubt.get(request) === key && keysInDoubt.delete(request));
+    }
+    throw error;
+  }
+}
 
 const MAKES_SECRET = /^(tokens|node-tokens|host-tokens|hosts\/[^/]+\/replace)$/;
 
@@ -138,7 +176,7 @@ function keepSpelling(_name, value, context) {
 }
 
 function parse(text, path) {
-  if (path === "files:read" || path === "jobs:format") return JSON.parse(text, /** @type {any} */ (keepSpelling));
+  if (path === "files:read" || path === "jobs:format" || /^jobs\/[^/]+\/params$/.test(path)) return JSON.parse(text, /** @type {any} */ (keepSpelling));
   return WITH_VALUES.test(path) ? parseExact(text) : JSON.parse(text);
 }
 
@@ -148,7 +186,7 @@ let batches = 0;
 export async function together(work) {
   batches++;
   try {
-    return await work();
+    return await hold(work());
   } finally {
     batches--;
     tell("all");
@@ -156,22 +194,25 @@ export async function together(work) {
 }
 
 /**
- * One request with JSON.
+ * One request with JSON. The button that has caused it is disabled until the response has come, unless the request has a `signal`.
  * @param {string} method
  * @param {string} path
  * @param {object | string} [body] a text is JSON already
  * @param {{headers?: Record<string, string>, signal?: AbortSignal}} [options]
  */
-export async function call(method, path, body, options = {}) {
-  const {headers, signal} = options;
+export function call(method, path, body, options = {}) {
+  const answer = exchange(method, path, body, options);
+  return options.signal ? answer : hold(answer);
+}
+
+async function exchange(method, path, body, {headers = {}, signal = undefined}) {
   const all = {...headers};
   if (body) all["Content-Type"] = "application/json";
   if (method === "DELETE") all.Prefer = "return=representation";
-  if (method === "POST") all["Idempotency-Key"] = newKey();
-  const response = await sendSurely(method, path, {body: typeof body === "string" ? body : body && JSON.stringify(body), headers: all, signal});
-  const answer = response.status === 204 ? null : parse(await response.text(), path);
-  const isQuestion = method === "GET" || QUESTIONS.includes(path.split("?")[0]) || path.endsWith("?dry_run=true");
-  if (!isQuestion && batches === 0) tell("all");
+  const options = {body: typeof body === "string" ? body : body && JSON.stringify(body), headers: all, signal};
+  const response = await (isChange(method, path) ? sendChange : sendSurely)(method, path, options);
+  const answer = response.status === 204 ? null : withPageWords(parse(await response.text(), path));
+  if (isChange(method, path) && batches === 0) tell("all");
   if (MAKES_SECRET.test(path) && response.headers.has("Idempotency-Replayed"))
     throw new ApiError({status: 409, code: "CONFLICT", detail: `The token ${answer.name ?? answer.id} was created, but the answer with its secret was lost. Revoke it, and create another one.`});
   return answer;

@@ -1,9 +1,11 @@
 // What a problem leads with, and which problems have the same cause. The groups only arrange the list.
 // Pure functions.
+import {inPageWords} from "./wording.js";
 import {plain, told} from "./words.js";
 
 const lastLine = (output) => plain(output.trimEnd().split("\n").at(-1)).trim();
 
+const QUOTING = ["work", "times", "rest", "calls"]; // kinds of problems whose cause can have a text of the job
 const DISTINCT = 16; // characters; a shorter line can be within an error by chance
 const DUE = /due (\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC(?:, )?/;
 
@@ -21,8 +23,8 @@ export function subjectOf({subject, job_name: job}) {
 }
 
 /** `lead` says best what went wrong, and `rest` is what the cause adds. `isLine`: the lead is the run's `last_error`. */
-export function leadOf({cause, since = null, last_error: lastError = null}) {
-  const sentence = told(cause, since);
+export function leadOf({kind = "work", cause, since = null, last_error: lastError = null}) {
+  const sentence = told(QUOTING.includes(kind) ? cause : inPageWords(cause), since);
   const line = plain(lastError ?? "").trim();
   if (!line) return {lead: sentence.replace(/^failed: /, ""), rest: "", isLine: false};
 

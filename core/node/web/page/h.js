@@ -1,6 +1,8 @@
 // React's names, in one place. All text of the page passes through `h`, which makes control and direction characters visible.
+// So do all buttons and forms, which `h` guards against a second press: see decision.js.
 import {createElement, Fragment} from "react";
 import {visible} from "./ansi.js";
+import {deciding} from "./decision.js";
 
 export {Component, createContext, forwardRef, Fragment, memo, useContext, useEffect, useId, useLayoutEffect, useMemo, useRef, useState} from "react";
 export {createPortal} from "react-dom";
@@ -13,6 +15,8 @@ const shown = (child) => (typeof child === "string" ? visible(child) : Array.isA
 function shownProps(type, props) {
   const result = {...props};
   for (const name of TEXT_PROPS) if (name in result) result[name] = shown(result[name]);
+  if (type === "button" && props.onClick) result.onClick = deciding(props.onClick);
+  if (type === "form" && props.onSubmit) result.onSubmit = deciding(props.onSubmit);
   // A field must keep its value, so it gets a mark.
   const isField = type === "textarea" || (type === "input" && props.type !== "password");
   if (isField && typeof props.value === "string" && visible(props.value) !== props.value)

@@ -1,5 +1,6 @@
 // Times, durations and results in words. Pure functions: tests call them without a browser.
 import {strip} from "./ansi.js";
+import {inPageWords} from "./wording.js";
 
 const SECOND = 1000,
   MINUTE = 60 * SECOND,
@@ -93,6 +94,9 @@ export function distance(t, now) {
   return ms > 0 ? `in ${far}` : `${far} ago`;
 }
 
+/** As `distance`, for what has happened: the page's clock ticks only once a second, and can be behind. */
+export const ago = (t, now) => distance(Math.min(t, now - 1), now);
+
 /** The time on another clock than the page's: "02:00 Tokyo time". Empty if the clocks are the same, or the browser does not know the zone. */
 export function elsewhere(t, name) {
   if (!name || zoneName(name) === zoneName()) return "";
@@ -179,9 +183,35 @@ export function setAway(nodes) {
 /** Whether a run was going on at a node that cannot be reached: nobody knows what became of it. */
 export const isAway = (run) => away.size > 0 && run.status === "running" && run.reason !== "detached" && "node_id" in run && away.has(run.node_id);
 
+const AWAITED = {
+  waiting: "for an earlier run",
+  parent: "for a parent job",
+  lock: "for a lock",
+  retry: "for the next attempt",
+  paused: "for the end of a pause",
+  ping: "for a ping",
+  connection: "for a connection",
+  no_node: "for a matching node",
+  node_absent: "for a node that is away",
+  no_host: "for a matching host",
+  host_absent: "for a host that is away",
+  team_limit: "for other runs of the team",
+  team_nodes: "for a node of the team",
+  superseded: "for a newer run",
+  booting: "for a machine that boots",
+  late_order: "for earlier late commands",
+  excluded_hours: "for the end of excluded hours",
+  max_concurrent: "for other runs of the job",
+};
+
 /** "4 running, 186 waiting (180 for capacity)" */
-export const openRuns = ({running, waiting, reason, with_reason: some, detached = 0}) =>
-  `${running} running${detached ? ` (${detached} detached)` : ""}, ${waiting} waiting${reason ? ` (${some < waiting ? `${some} for ` : ""}${reason})` : ""}`;
+export function openRuns({running, waiting, reason, with_reason: some, detached = 0}) {
+  const why = reason && ` (${some < waiting ? `${some} ` : ""}${AWAITED[reason] ?? `for ${reason.replaceAll("_", " ")}`})`;
+  return `${running} running${detached ? ` (${detached} detached)` : ""}, ${waiting} waiting${why || ""}`;
+}
+
+/** Whether a run was asked to end, and has not ended yet. */
+export const isStopping = (run) => run.status === "running" && "stopping" in run && run.stopping;
 
 /**
  * What became of a run, in the node's words: "failed: exit code 1". The page adds only durations, and nodes that it cannot reach.
@@ -190,6 +220,7 @@ export const openRuns = ({running, waiting, reason, with_reason: some, detached 
 export function result(run, now) {
   const {text = run.status, detail = ""} = run.result_description || {};
   if (isAway(run)) return `running on ${run.node_id}, which cannot be reached`;
+  if (isStopping(run)) return "asked to end";
   if (detail) return text;
   if (run.status === "running" && run.started_at) return `${text} for ${about(now - Date.parse(run.started_at))}`;
   if (run.status === "timeout" && "duration_ms" in run && run.duration_ms) return `${text} after ${about(run.duration_ms)}`;
@@ -200,6 +231,7 @@ export function result(run, now) {
 export function sentence(run, now) {
   const {verb = "", detail = ""} = run.result_description || {};
   if (isAway(run)) return `${run.job_name} runs on ${run.node_id}, which cannot be reached`;
+  if (isStopping(run)) return `${run.job_name} was asked to end`;
   if (run.status === "running" && run.started_at && !detail) return `${run.job_name} has run for ${about(now - Date.parse(run.started_at))}`;
   return [run.job_name, verb, result(run, now)].filter(Boolean).join(" ");
 }
@@ -248,7 +280,7 @@ export function standingOf(job) {
 }
 
 /** The reason, without what the state says already. */
-export const healthReason = ({state, reason, since = null}) => (state === "paused" ? "" : told(reason || "", since).replace(/^failed: /, ""));
+export const healthReason = ({state, reason, since = null}) => (state === "paused" ? "" : told(state === "failing" ? reason || "" : inPageWords(reason || ""), since).replace(/^failed: /, "")); // a failure quotes the job
 
 /** "06:00" on the clock of another zone, around the time `t`, as the page's clock shows it. */
 function ownClock(text, name, t) {

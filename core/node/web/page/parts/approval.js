@@ -1,6 +1,7 @@
 // A run that waits for approval: what is asked, and the decision.
 import {Fragment, h, useState} from "../h.js";
 import {may, server, useApi} from "../api.js";
+import {runName} from "../run-list.js";
 import {capital, distance, when} from "../words.js";
 import {Later} from "./later.js";
 import {Action, Mark} from "./parts.js";
@@ -19,7 +20,7 @@ export function Approval({run, head = null, isNamed = false, isMain = true, now}
   if (approval?.state === "approved" && run.status === "pending" && run.attempts.length === 0) return h(Later, {part: "Paused", job: run.job_id, now});
   if (approval?.state !== "waiting") return null;
   const values = Object.entries(run.params || {}).map(([key, value]) => `${key}=${typeof value === "string" ? value : JSON.stringify(value)}`.slice(0, 80));
-  const button = (one, more) => h(Action, {needs: approval.role, "aria-label": `${capital(one)} ${name}`, onClick: () => setVerb(one), ...more}, capital(one));
+  const button = (one, more) => h(Action, {needs: approval.role, "aria-label": `${capital(one)} ${runName(run)}`, onClick: () => setVerb(one), ...more}, capital(one));
   return h("div", {className: "notice title"},
     h("p", null,
       h(Mark, {of: head ? "unusual" : "slow"}),

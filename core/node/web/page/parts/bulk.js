@@ -14,6 +14,12 @@ import {PauseDialog} from "./pauses.js";
 
 const namesOf = (jobs) => jobs.map((job) => job.name);
 
+/** Why a settled request has not done its work; empty if it has. A trigger can be accepted, and its run skipped. */
+function whyNot({reason = null, value = null}) {
+  if (reason) return explain(reason);
+  return value && "status" in value && value.status === "skipped" ? "its run was skipped" : "";
+}
+
 /** Does the same to many jobs, one wave after the other, and says how many took it and which did not. */
 async function toAll(waves, method, path, done, link, tell = say, body = undefined) {
   const jobs = waves.flat();
@@ -21,7 +27,7 @@ async function toAll(waves, method, path, done, link, tell = say, body = undefin
   await together(async () => {
     for (const wave of waves) answers.push(...(await Promise.allSettled(wave.map((job) => call(method, `jobs/${job.id}${path}`, body)))));
   });
-  const refused = answers.flatMap((answer, i) => (answer.status === "rejected" ? [{name: jobs[i].name, why: explain(answer.reason)}] : []));
+  const refused = answers.flatMap((answer, i) => (whyNot(answer) ? [{name: jobs[i].name, why: whyNot(answer)}] : []));
   if (refused.length === 0) return tell(`${count(jobs.length, "job")} ${jobs.length === 1 ? "is" : "are"} ${done}.`, link);
   const good = jobs.length - refused.length;
   return tell(`${good} of ${count(jobs.length, "job")} ${good === 1 ? "is" : "are"} ${done}. Not ${some(namesOf(refused))}. ${refused[0].name}: ${refused[0].why}`, null, REFUSAL);
@@ -50,23 +56,18 @@ function TagDialog({jobs, onDone, onClose}) {
 
 function Dialog({action, jobs, problems, onDone, onClose}) {
   const many = count(jobs.length, "job");
-  const confirmed = (work) => () => {
-    onDone();
-    work(jobs);
-  };
   if (action === "pause") return h(PauseDialog, {which: {jobs: namesOf(jobs)}, onBegin: onDone, onClose});
   if (problems) return h(ManyProblems, {verb: action, problems, onDone, onClose});
   if (action === "mute") return h(MuteDialog, {targets: jobs.map(({name}) => ({job: name})), onDone, onClose});
   if (action === "tag") return h(TagDialog, {jobs, onDone, onClose});
   if (action === "start")
-    return h(Confirm, {title: `Start ${many} now?`, action: `Start ${many}`, otherwise: "Not now", onConfirm: confirmed(startAll), onClose},
+    return h(Confirm, {title: `Start ${many} now?`, action: `Start ${many}`, otherwise: "Not now", onConfirm: () => startAll(jobs).then(onDone), onClose},
       h(Names, {jobs}),
       h("p", null, "They begin at the same time, also if they are disabled or paused."),
     );
   const remove = (waves) => {
-    onDone();
     const back = jobs.length === 1 ? createAgain(jobs[0].id, jobs[0]) : may("administrator") && {href: DELETED_JOBS, text: "See deleted jobs"};
-    toAll(waves, "DELETE", "", "deleted", back);
+    return toAll(waves, "DELETE", "", "deleted", back).then(onDone);
   };
   return h(DeleteJobs, {jobs, onConfirm: remove, onClose});
 }
@@ -78,10 +79,7 @@ export function Bulk({jobs: chosen, hidden, more, onClear}) {
   const [asked, setAsked] = useState(null); // with its own jobs: the list can change below a dialog
   const ask = (action, which = jobs) => () => setAsked({action, jobs: which});
   const askProblems = (action, which) => () => problemsOf(which).then((problems) => setAsked({action, jobs: which, problems}), (error) => say(explain(error), null, REFUSAL));
-  const run = (work) => () => {
-    onClear();
-    work(jobs);
-  };
+  const run = (work) => () => work(jobs).then(onClear);
   const disabled = jobs.length === 0;
   const mayHaveProblems = chosen.some((job) => job.health?.state !== "ok");
   return h("div", {className: "bulk", role: "group", "aria-label": "Chosen jobs"},

@@ -1,9 +1,10 @@
 // The dialog that approves or refuses a run, and the pause that holds an approved run back.
-import {h, useState} from "../h.js";
+import {h, useEffect, useRef, useState} from "../h.js";
 import {call, useApi} from "../api.js";
+import {runName} from "../run-list.js";
 import {capital, when} from "../words.js";
 import {outputsAbove} from "../graph/steps.js";
-import {Ask, noted, say} from "./parts.js";
+import {Ask, noted, REFUSAL, say} from "./parts.js";
 import {pauseTerms, usePauses} from "./pauses.js";
 import {Inputs, Values} from "./values.js";
 
@@ -16,9 +17,21 @@ export function Paused({job: id, now}) {
   return pause ? h("p", {className: "notice"}, h("strong", null, `${job.name} is paused`), ` ${pauseTerms(pause, now)}. An approved run starts when the pause ends.`) : null;
 }
 
+/** Says why the dialog has closed by itself, if the run no longer waits. */
+async function sayOvertaken(id) {
+  const run = await call("GET", `executions/${id}`).catch(() => null);
+  if (!run || run.approval.state === "waiting") return;
+
+  const {state, by} = run.approval;
+  const what = ["approved", "refused"].includes(state) ? `${by || "Somebody"} has ${state} ${runName(run)}` : `${runName(run)} has stopped waiting`;
+  say(`${what} meanwhile. Your decision was not sent.`, {href: `#/runs/${id}`, text: "See the run"}, REFUSAL);
+}
+
 export function Decide({run: live, verb, now, onClose}) {
   const [run] = useState(live); // the decision is about what the person has read
   const [comment, setComment] = useState("");
+  const isUndecided = useRef(true);
+  useEffect(() => () => isUndecided.current && sayOvertaken(run.id), [run]);
   const {data: job} = useApi(`jobs/${run.job_id}`, {topics: ["job"]});
   const {data: round} = useApi(run.round ? `rounds/${run.round}` : null, {topics: []});
   const {data: whole} = useApi(run.config ? null : `executions/${run.id}`, {topics: []}); // a list of runs lacks the config
@@ -26,10 +39,15 @@ export function Decide({run: live, verb, now, onClose}) {
   const outputs = round ? outputsAbove(round.steps, run.job_id).filter(([name]) => !isUsed(name)) : [];
   const isYes = verb === "approve";
   const send = async () => {
+    isUndecided.current = false;
     const answer = await call("POST", `executions/${run.id}/${verb}`, {comment: comment || undefined, revision: run.approval.revision ?? 0});
-    say(`${run.job_name} is ${verb}d.`, {href: `#/runs/${run.id}`, text: "See the run"}, isYes ? noted(answer) : {});
+    say(`${runName(run)} is ${verb}d.`, {href: `#/runs/${run.id}`, text: "See the run"}, isYes ? noted(answer) : {});
   };
-  return h(Ask, {title: `${capital(verb)} ${run.job_name}?`, action: `${capital(verb)} it`, onConfirm: send, onClose},
+  const close = () => {
+    isUndecided.current = false;
+    onClose();
+  };
+  return h(Ask, {title: `${capital(verb)} ${runName(run)}?`, action: `${capital(verb)} it`, onConfirm: send, onClose: close},
     h("p", null, `The run of ${when(Date.parse(run.scheduled_time), now)} ${isYes ? "may start" : round?.steps.length > 1 ? "is cancelled, and the steps below it are skipped" : "is cancelled"}. The audit log records your decision.`),
     isYes && h(Paused, {job: run.job_id, now}),
     job?.version > run.job_version && h("p", {className: "notice"}, h("strong", null, "The job has changed since."), ` This run keeps version ${run.job_version}; the job has version ${job.version}.`),

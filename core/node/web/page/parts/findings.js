@@ -1,10 +1,11 @@
 // Shows findings. The node decides what is in the list and writes each sentence; the page adds only links and buttons.
 import {Fragment, h, useState} from "../h.js";
-import {useApi} from "../api.js";
+import {call, inPageWords, useApi} from "../api.js";
 import {capital, number, plain, told, when} from "../words.js";
+import {Accept, LinesOfWarning} from "./accept.js";
 import {Approval} from "./approval.js";
 import {Unalerted} from "./alerts.js";
-import {act, Action, Button, Mark, say} from "./parts.js";
+import {act, Action, Button, Mark, Risky, say} from "./parts.js";
 
 const FIRST = 5; // rows of one kind before "Show more"
 const MARKS = {problem: "bad", warning: "unusual", note: "open"};
@@ -14,7 +15,7 @@ const withCode = (text) => text.split(/`([^`]+)`/).map((part, i) => (i % 2 ? h("
 
 function Sentence({finding, now}) {
   const {subject = "", job_name: job, execution_id: run, link, time, time_label: label, remark} = finding;
-  const text = run ? plain(finding.text) : told(finding.text); // the text of a run can quote its output
+  const text = run ? plain(finding.text) : told(inPageWords(finding.text)); // the text of a run can quote its output
   const whole = job && text.startsWith(job) ? text : capital(text);
   const size = text.startsWith(subject) ? subject.length : 0;
   const head = whole.slice(0, size);
@@ -25,7 +26,7 @@ function Sentence({finding, now}) {
     withCode(whole.slice(size).replace(/\.$/, "")),
     time && h("span", {className: "quiet"}, `, ${label ? `${label} ` : ""}${when(Date.parse(time), now)}`),
     ". ",
-    remark && `${capital(remark)}. `,
+    remark && `${capital(inPageWords(remark))}. `,
     link && !head && h("a", {href: link, "aria-label": `Details: ${text}`}, "Details"),
   );
 }
@@ -36,34 +37,36 @@ function Resume({finding: {kind, subject, details}}) {
   return h(Action, {everywhere: kind === "all_paused", onClick: resume, "aria-label": `Resume ${subject}`}, "Resume");
 }
 
-/** Only the view of the job has these buttons. */
-function Accept({finding: {details}, job}) {
-  const accept = (id) => act("PATCH", `jobs/${job.id}`, {accepted_warnings: [...(job.accepted_warnings ?? []), id]});
-  const button = (text, id) => h(Action, {needs: "editor", onClick: () => accept(id)}, text);
-  return h(
-    Fragment,
-    null,
-    button("Accept as harmless", details.warning_id),
-    details.warning_kind === "error_word" && button("Accept all error words", details.warning_kind),
-  );
+/** Ends the warning that a calendar runs out. */
+function DismissEnd({calendar: name}) {
+  const path = `calendars/${encodeURIComponent(name)}`;
+  const onConfirm = async () => {
+    const calendar = await call("GET", path);
+    const saved = await call("PUT", path, {...calendar, dismissed_end: calendar.last_date}, {headers: {"If-Match": `"${calendar.version}"`}});
+    say(`${name} ends on ${saved.dismissed_end} without a warning.`);
+  };
+  const text = "The warning ends for all jobs with this calendar. It returns when the calendar has another last date.";
+  return h(Risky, {needs: "editor", title: `Does ${name} have all its dates?`, text, action: "End the warning", onConfirm}, "No date is missing");
 }
 
-function Row({finding, job, now}) {
+function Row({finding, now}) {
   const [isOpen, setOpen] = useState(false);
-  const {kind, severity} = finding;
+  const {kind, severity, details} = finding;
   const actions = {
     pause: () => h(Resume, {finding}),
     all_paused: () => h(Resume, {finding}),
-    run_warning: () => job && h(Accept, {finding, job}),
+    run_warning: () => h(Accept, {warning: details}),
+    calendar_ends: () => h(DismissEnd, {calendar: details.calendar}),
     alerts_nobody: () => !isOpen && h(Button, {onClick: () => setOpen(true)}, "See which"),
   }[kind]?.();
+  const sentence = h("p", null, h(Mark, {of: MARKS[severity]}), h(Sentence, {finding, now}));
   return h(
     Fragment,
     null,
     h(
       "div",
       {className: "notice title"},
-      h("p", null, h(Mark, {of: MARKS[severity]}), h(Sentence, {finding, now})),
+      kind === "run_warning" ? h("div", null, sentence, h(LinesOfWarning, {warning: details})) : sentence,
       actions && h("div", {className: "actions"}, actions),
     ),
     isOpen && h(Unalerted, {version: finding.text}),
@@ -75,13 +78,13 @@ function ApprovalRows({findings, isMain, now}) {
   const runs = useApi(`approvals?limit=${findings.length}`, {topics: ["run"]}).data?.approvals ?? [];
   return findings.map((finding, i) => {
     const run = runs.find(({id}) => id === finding.execution_id);
-    if (!run) return h(Row, {key: finding.execution_id, finding, job: null, now});
+    if (!run) return h(Row, {key: finding.execution_id, finding, now});
     const head = h(Sentence, {finding, now});
     return h(Approval, {key: run.id, run, head, isNamed: true, isMain: isMain && i === 0, now});
   });
 }
 
-function Kind({findings, job, isMain, now}) {
+function Kind({findings, isMain, now}) {
   const [isWhole, setWhole] = useState(false);
   const shown = isWhole ? findings : findings.slice(0, FIRST);
   const {more} = shown.at(-1);
@@ -91,18 +94,18 @@ function Kind({findings, job, isMain, now}) {
     null,
     findings[0].kind === "approval"
       ? h(ApprovalRows, {findings: shown, isMain, now})
-      : shown.map((finding, i) => h(Row, {key: i, finding, job, now})),
+      : shown.map((finding, i) => h(Row, {key: i, finding, now})),
     hidden > 0 &&
       h("p", {className: "further"}, h(Button, {onClick: () => setWhole(true)}, `Show ${number(hidden)} more`)),
     more && h("p", {className: "further"}, more.link ? h("a", {href: more.link}, more.text) : more.text),
   );
 }
 
-/** A box with these findings. `job`: the view is that of this job. `isMain`: "Approve" is the main action of the view. */
-export function Findings({findings, title = "", job = null, isMain = false, now}) {
+/** A box with these findings. `isMain`: "Approve" is the main action of the view. */
+export function Findings({findings, title = "", isMain = false, now}) {
   const kinds = [...new Set(findings.map(({kind}) => kind))];
   const rowsOf = (kind) =>
-    h(Kind, {key: kind, findings: findings.filter((one) => one.kind === kind), job, isMain, now});
+    h(Kind, {key: kind, findings: findings.filter((one) => one.kind === kind), isMain, now});
   return h(
     "section",
     {className: "findings"},

@@ -1,8 +1,11 @@
 // Small pieces that every view uses.
-import {Component, forwardRef, Fragment, h, useEffect, useRef, useState} from "../h.js";
-import {call, isLost, may, server, useApi} from "../api.js";
+import {Component, forwardRef, Fragment, h, useEffect, useLayoutEffect, useRef, useState} from "../h.js";
+import {call, currentDecision, isLost, may, server, useApi} from "../api.js";
+import {beside} from "../beside.js";
 import {now} from "../clock.js";
-import {coming, count, day, elsewhere, exactly, field, result} from "../words.js";
+import {runName} from "../run-list.js";
+import {coming, count, day, elsewhere, exactly, field, isStopping, result} from "../words.js";
+import {Form} from "./save.js";
 
 /** A coloured mark. The words beside it say the same. */
 export const Mark = ({of}) => h("span", {className: `mark ${of}`, "aria-hidden": true});
@@ -83,7 +86,7 @@ export function More({items}) {
   };
   const choose = (work) => () => {
     close();
-    work();
+    return work();
   };
   useEffect(() => {
     const leave = ({target}) => button.current?.parentNode.contains(target) || setOpen(false);
@@ -103,13 +106,16 @@ export function Fold({values}) {
   return h(Button, {className: "button fold", "aria-expanded": isOpen, onClick: () => setOpen(!isOpen)}, set > 0 ? `Filters (${set})` : "Filters");
 }
 
-// The message in the lower corner that says what was done. One at a time; it stays until the next, until it is closed, or until the view after this one.
+// The message that says what was done: beside the button, or in the lower corner once the view has changed.
+// One at a time; it stays until the next, until it is closed, or until the view after this one.
 const BRIEF_MS = 10000; // a confirmation leaves by itself; a refusal or a warning does not
 export const REFUSAL = {isRefusal: true, stays: true};
 let setSaid = (/** @type {any} */ _said) => {};
 /** @param {string} text @param {{text: string, href?: string, onClick?: () => void}} [link] @param {{isRefusal?: boolean, stays?: boolean, warnings?: string[], label?: string}} [more] */
 export function say(text, link, more) {
-  const said = {text, link, ...more, at: Date.now(), address: ""};
+  const {place = null, wasRepeated = false} = currentDecision() ?? {};
+  const repeated = wasRepeated ? " Your earlier try had reached the server, so nothing was done twice." : "";
+  const said = {text: text + repeated, link, ...more, place, at: Date.now(), address: ""};
   queueMicrotask(() => (said.address = location.href)); // after the caller has changed the view
   setSaid(said);
 }
@@ -152,11 +158,61 @@ export function sayPaused(pause, text, link, more) {
   addRollout(text, "executions", async (run) => ["manual", "replay"].includes(run.trigger) && (await call("GET", `jobs/${run.job_id}`)).health.pause === pause.id);
 }
 
+/** The rectangle of a button together with the buttons next to it; null if it has left the page. */
+function rectangleOf(button) {
+  if (!button?.isConnected || button.getClientRects().length === 0) return null;
+  const range = document.createRange();
+  const group = button.closest(".actions, .bulk");
+  if (group) range.selectNodeContents(group);
+  else range.selectNode(button);
+  return range.getBoundingClientRect();
+}
+
+const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+
+/** Keeps the message beside its button. If the button leaves, the message stays where it is. It gives way to the focus. */
+function useBeside(said, onCovering) {
+  const ref = useRef(null);
+  const follow = () => {
+    const buttons = rectangleOf(said?.place);
+    if (!buttons) return;
+    const {clientWidth: width, clientHeight: height} = document.documentElement;
+    ref.current.classList.add("anchored");
+    const {left, top} = beside(buttons, ref.current.getBoundingClientRect(), {width, height});
+    Object.assign(ref.current.style, {left: `${left}px`, top: `${top}px`});
+  };
+  const giveWay = ({target}) => {
+    const isControl = target.matches("a, button, input, select, textarea, summary") && !ref.current.contains(target);
+    if (isControl && overlap(target.getBoundingClientRect(), ref.current.getBoundingClientRect())) onCovering();
+  };
+
+  useLayoutEffect(() => {
+    if (said?.place) return;
+    ref.current.classList.remove("anchored");
+    ref.current.removeAttribute("style");
+  }, [said]);
+  useLayoutEffect(() => {
+    if (!said?.place) return undefined;
+    follow();
+    const stop = new AbortController();
+    const observer = new ResizeObserver(follow);
+    observer.observe(document.getElementById("main"));
+    addEventListener("scroll", follow, {signal: stop.signal, capture: true});
+    addEventListener("focusin", giveWay, {signal: stop.signal});
+    return () => {
+      observer.disconnect();
+      stop.abort();
+    };
+  });
+  return ref;
+}
+
 export function Said() {
   const [said, set] = useState(null);
+  const ref = useBeside(said, () => set({...said, place: null}));
   setSaid = set;
   useEffect(() => {
-    const leave = ({newURL}) => set((old) => (old && (old.isRefusal || (old.address !== newURL && Date.now() - old.at > 1000)) ? null : old)); // an action can say something and change the view
+    const leave = ({newURL}) => set((old) => (old && (old.isRefusal || (old.address !== newURL && Date.now() - old.at > 1000)) ? null : old && {...old, place: null})); // an action can say something and change the view
     addEventListener("hashchange", leave);
     return () => removeEventListener("hashchange", leave);
   }, []);
@@ -164,7 +220,7 @@ export function Said() {
     const timer = said && !said.stays && said.text.length < 160 && setTimeout(() => set(null), BRIEF_MS);
     return () => clearTimeout(timer);
   }, [said]);
-  return h("div", {className: "said", role: "status"},
+  return h("div", {ref, className: "said", role: "status"},
     said &&
       h(Fragment, null,
         h("span", null, said.text, said.warnings?.map((warning, i) => `${i === 0 ? " " : "\n\n"}${said.label ?? "Note"}: ${warning}`)),
@@ -183,14 +239,19 @@ export function explain(problem) {
   return problem.status ? problem.message || problem.detail : "No answer from the server.";
 }
 
-/** Does something and says so; says why not where it is refused. Gives null then. */
+/** The sentence for a change that has failed. Without a response, nobody knows whether it was made. */
+export const notDone = (problem, head = "Not done:") =>
+  problem.isInDoubt ? "No answer from the server, so it is not known whether this was done. You can try again: it is not done twice." : `${head} ${explain(problem)}`;
+
+/** Sends a change, and gives the response to `done`. A refusal appears beside the button, and the result is null then. */
 export async function act(method, path, body, done) {
+  const decision = currentDecision();
   try {
-    const answer = await call(method, path, body);
-    if (done) done(answer);
-    return answer || {};
+    const answer = (await call(method, path, body)) ?? {};
+    await done?.(answer);
+    return answer;
   } catch (error) {
-    say(`Not done: ${explain(error)}`, null, REFUSAL);
+    if (!decision?.showRefusal?.(error)) say(notDone(error), null, REFUSAL);
     return null;
   }
 }
@@ -199,10 +260,10 @@ export async function act(method, path, body, done) {
 export async function sayStarted(run) {
   const link = {href: `#/runs/${run.id}`, text: "See the run"};
   if (run.sets) return say(`${run.job_name} was started for ${run.sets} sets.`, null, noted(run));
-  if (run.status !== "skipped") return say(`${run.job_name} was started.`, link, noted(run));
+  if (run.status !== "skipped") return say(`${runName(run)} was started.`, link, noted(run));
 
   const described = await call("GET", `executions/${run.id}?overview=true`).catch(() => run);
-  return say(`${run.job_name} was not started: ${result(described, now())}.`, link, REFUSAL);
+  return say(`${runName(run)} was not started: ${result(described, now())}.`, link, REFUSAL);
 }
 
 /** The warnings of a response, for `say`. */
@@ -235,8 +296,9 @@ export function Risky({title, text, action, onConfirm, ...rest}) {
 }
 
 export function CancelRun({run}) {
+  if (isStopping(run)) return null;
   const text = run.status === "running" ? "The run is asked to end, and is killed if it does not. Its work may stay unfinished." : "The run will not start.";
-  return h(Risky, {title: `Cancel this run of ${run.job_name}?`, text, action: "Cancel the run", onConfirm: () => cancel(run)}, "Cancel run");
+  return h(Risky, {title: `Cancel this run of ${runName(run)}?`, text, action: "Cancel the run", onConfirm: () => cancel(run)}, "Cancel run");
 }
 
 export const JobLink = ({name}) => h("a", {href: `#/jobs/${name}`}, name);
@@ -245,60 +307,61 @@ export const JobLink = ({name}) => h("a", {href: `#/jobs/${name}`}, name);
 export const joined = (elements, between = ", ") => elements.map((one, i) => h(Fragment, {key: i}, i > 0 && between, one));
 
 const NAMED = 5; // runs with the names of their jobs, each of which takes a request
-const RunLink = ({id}) => h("a", {href: `#/runs/${id}`}, useApi(`executions/${id}`, {topics: []}).data?.job_name || "a run");
+
+function RunLink({id}) {
+  const {data: run} = useApi(`executions/${id}`, {topics: []});
+  return h("a", {href: `#/runs/${id}`}, run ? runName(run) : "a run");
+}
 
 /** @param {{ids: string[]}} props */
 export const RunLinks = ({ids}) =>
   h(Fragment, null, joined(ids.slice(0, NAMED).map((id) => h(RunLink, {key: id, id}))), ids.length > NAMED && ` and ${ids.length - NAMED} more`);
 
-/** Asks before something that cannot simply be taken back. The text says what will happen. Without `action`, nothing can be confirmed. */
-export function Confirm({title, children, action, otherwise = "Go back", onConfirm, onClose}) {
+/** It stays open until the promise of `onConfirm` has settled, and shows a refusal: what that throws, or what `act` gets. `children` can be a function of that refusal. */
+function Dialog({id, title, children, action, isReady = true, otherwise, isCautious = false, onConfirm, onClose}) {
   const ref = useRef(null);
   const safe = useRef(null);
+  const [problem, setProblem] = useState(null);
   useEffect(() => {
     ref.current.showModal();
-    if (!ref.current.querySelector("input:not([type=checkbox])")) safe.current.focus();
+    if (isCautious && !ref.current.querySelector("input:not([type=checkbox])")) safe.current.focus();
   }, []);
-  return h("dialog", {ref, onClose, "aria-labelledby": "confirm"},
-    h("form", {
-        onSubmit: (event) => {
-          event.preventDefault();
-          onConfirm();
-          ref.current.close();
-        },
-      },
-      h("h2", {id: "confirm"}, unbroken(title)),
-      children,
+
+  const submit = async () => {
+    setProblem(null);
+    let isRefused = false;
+    const showRefusal = (error) => {
+      isRefused = true;
+      setProblem(error);
+      return Boolean(ref.current?.open);
+    };
+    Object.assign(currentDecision(), {showRefusal});
+
+    try {
+      await onConfirm();
+    } catch (error) {
+      if (!showRefusal(error)) say(notDone(error), null, REFUSAL);
+    }
+    if (!isRefused) ref.current?.close();
+  };
+  return h("dialog", {ref, onClose, "aria-labelledby": id},
+    h(Form, {onSubmit: submit, problem},
+      h("h2", {id}, unbroken(title)),
+      typeof children === "function" ? children(problem) : children,
+      problem && h("p", {className: "field problem", role: "alert"}, notDone(problem)),
       h("div", {className: "actions"},
-        action && h(Button, {primary: true, type: "submit"}, action),
+        action && h(Button, {primary: true, type: "submit", disabled: !isReady}, action),
         h(Button, {onClick: () => ref.current.close(), ref: safe}, otherwise),
       ),
     ),
   );
 }
 
-/** A dialog with a form, which stays open with its text if `onConfirm` throws. */
-export function Ask({title, children, action, isReady = true, onConfirm, onClose}) {
-  const ref = useRef(null);
-  const [state, setState] = useState(null); // {problem}, or {} while the request is on its way
-  useEffect(() => ref.current.showModal(), []);
-  const submit = (event) => {
-    event.preventDefault();
-    setState({});
-    onConfirm().then(() => ref.current?.close(), (problem) => setState({problem}));
-  };
-  return h("dialog", {ref, onClose, "aria-labelledby": "ask"},
-    h("form", {onSubmit: submit},
-      h("h2", {id: "ask"}, unbroken(title)),
-      children,
-      state?.problem && h("p", {className: "field problem", role: "alert"}, `Not done: ${explain(state.problem)}`),
-      h("div", {className: "actions"},
-        h(Button, {primary: true, type: "submit", disabled: !isReady || Boolean(state && !state.problem)}, action),
-        h(Button, {onClick: () => ref.current.close()}, "Not now"),
-      ),
-    ),
-  );
-}
+/** Asks before something that cannot simply be taken back. The text says what will happen. Without `action`, nothing can be confirmed. */
+export const Confirm = ({otherwise = "Go back", ...props}) => h(Dialog, {id: "confirm", otherwise, isCautious: true, ...props});
+
+/** A dialog with a form. */
+export const Ask = (props) => h(Dialog, {id: "ask", otherwise: "Not now", ...props});
 
 /** Terms with their texts, side by side. Entries that are false are left out. */
 export const Facts = ({of}) => h("dl", {className: "facts"}, of.filter(Boolean).map(([term, text]) => h("div", {key: term}, h("dt", null, term), h("dd", null, text))));
@@ -335,6 +398,7 @@ export function Waiting({what, error, list = "jobs"}) {
     return () => clearTimeout(timer);
   }, []);
   if (error?.status === 404) return h(Title, {lead: h(Fragment, null, whyMissing(), h("a", {href: `#/${list}`}, "See the list"))}, `There is no ${what}`);
+  if ([400, 422].includes(error?.status)) return h("p", {className: "problem", role: "alert"}, error.message);
   if (error)
     return h("p", {className: "problem", role: "alert"},
       `Could not load ${what}: ${error.status ? error.message : "no answer from the server"}. It is tried again every 30 s.`,

@@ -12,8 +12,8 @@ import {valueText} from "./values.js";
 
 /** The members of the request that lift a refusal or widen the plan. The dialog offers one when an error is at that field, or a warning has its code. */
 const OPTIONS = [
-  {name: "force", code: "needs_force", text: "Run it anyway (force)"},
-  {name: "include_lost", code: "needs_include_lost", text: "Also retry lost work, which may have been done (include_lost)"},
+  {name: "force", code: "needs_force", text: "Run it anyway"},
+  {name: "include_lost", code: "needs_include_lost", text: "Also retry lost work, which may have been done"},
 ];
 
 /** The answer to a dry run with this body: {plan, warnings, details} or {refusal, errors}; null until it has come. */
@@ -53,13 +53,14 @@ export function Retry({problem, onClose}) {
   const {plan = null, warnings = [], details = [], errors = [], refusal = ""} = usePlan(path, corrects ? {...body, params, comment: "a dry run"} : body) || {};
   const isReady = Boolean(plan) && typed === rested && (!isCorrected || (corrects && comment.trim() !== ""));
   const offered = OPTIONS.filter(({name, code}) => name in body || errors.some((one) => one.field === `/${name}`) || details.some((one) => one.code === code));
+  const {name, about} = subjectOf(problem); // the plan has the due times
+  const subject = name + (about && ` (${about})`);
   const send = async () => {
     const answer = await call("POST", path, corrects ? {...body, params, comment} : body);
     const link = answer.round && problem.blocks.length > 0 ? {href: `#/rounds/${answer.round}`, text: "See the round"} : {href: `#/runs?job=${problem.job_name}`, text: "See the runs"};
-    say(`${problem.job_name} runs again.`, link, noted(answer));
+    say(`${subject} runs again.`, link, noted(answer));
   };
-  const {name, about} = subjectOf(problem); // the plan has the due times
-  return h(Ask, {title: `Retry ${name}${about && ` (${about})`}?`, action: "Run this plan", isReady, onConfirm: send, onClose},
+  return h(Ask, {title: `Retry ${subject}?`, action: "Run this plan", isReady, onConfirm: send, onClose},
     h("div", {className: "plan", role: "status"},
       refusal && h("p", {className: "problem"}, `It cannot be retried: ${told(refusal)}`),
       plan?.map((line, i) => h("p", {key: i}, told(line))),

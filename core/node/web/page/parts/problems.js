@@ -19,7 +19,7 @@ export function useLimit(first = FIRST) {
   const more = (shown, total) => total > shown && h("p", {className: "further"},
     limit < MOST
       ? h(Button, {onClick: () => setLimit(limit * 10)}, `Show more of the other ${number(total - shown)}`)
-      : h(Fragment, null, `${number(total - shown)} more are in `, h("code", null, "chronosctl problem list")),
+      : `${number(total - shown)} more appear as you solve these. The page of each job has its own.`,
   );
   return {limit, more};
 }
@@ -90,7 +90,7 @@ export function ProblemFacts({problem, now, isWhole = false, leftOut = []}) {
       state && `The job is ${state}. `,
       problem.alert && problem.alert.state !== "muted" && !leftOut.includes("alert") && `Alert: ${problem.alert.summary}. `,
       blocks.length > 0 && h(Fragment, null, "Skipped because of it: ", joined(named.map((name) => h(JobLink, {name}))), named.length < blocks.length && " and more", ". "),
-      h("span", {className: "word"}, joined(places.map(([noun, href]) => h("a", {href, "aria-label": `See the ${noun} of ${told(subject)}`}, capital(noun))), " · ")),
+      h("span", {className: "word links"}, joined(places.map(([noun, href]) => h("a", {href, "aria-label": `See the ${noun} of ${told(subject)}`}, capital(noun))), " · ")),
     ),
   );
 }

@@ -4,6 +4,7 @@ import {useApi} from "../api.js";
 import {clock, day, isOfJob, kind, result} from "../words.js";
 import {Coming} from "../views/forecast.js";
 import {Button, Mark} from "./parts.js";
+import {RunName} from "./run-name.js";
 
 const FIRST = 10; // rows before "Show more"
 const SELECTIONS = [
@@ -45,7 +46,7 @@ export function Within({start, step, now}) {
             "li",
             {key: run.id},
             h(Mark, {of: kind(run)}),
-            h("a", {href: `#/runs/${run.id}`}, run.job_name),
+            h(RunName, {run, among: runs}),
             h("span", {className: "quiet"}, `${clock(Date.parse(run.scheduled_time))} ${result(run, now)}`),
           ),
         ),

@@ -1,7 +1,7 @@
 // The calls of a job: those that wait, run or have failed; create, retry and delete them.
 import {Fragment, h, useState} from "../h.js";
 import {call, useApi} from "../api.js";
-import {count, exactly, number, zoneName} from "../words.js";
+import {count, exactly, number, plain, zoneName} from "../words.js";
 import {errorAt, Field} from "../parts/form.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {useValues} from "../parts/params.js";
@@ -16,6 +16,7 @@ const FIELDS = [
   ["group", "Group", "any"],
   ["key", "Key", "any"],
 ];
+const LINES = 200; // the newest failed calls show the error line of their output
 const EVERY_MS = 5000; // no event tells of a new call
 
 function Add({job, onClose}) {
@@ -42,7 +43,8 @@ function Add({job, onClose}) {
   );
 }
 
-function toRow(one, {onRepeat, onRemove}, now) {
+/** `line`: the error line of the output of its run. */
+function toRow(one, line, {onRepeat, onRemove}, now) {
   const words = one.error ? `${one.status}: ${one.error}` : one.status;
   const params = Object.entries(one.params || {}).map(([name, value]) => `${name}=${valueText(value)}`).join(", ");
   const button = (text, onClick) => h(Action, {"aria-label": `${text} ${one.key}`, onClick: () => onClick(one)}, text);
@@ -52,7 +54,7 @@ function toRow(one, {onRepeat, onRemove}, now) {
     cells: [
       h(Fragment, null, one.key, one.group && h("span", {className: "quiet"}, one.group)),
       exactly(Date.parse(one.at), now),
-      h(Fragment, null, h(Mark, {of: MARKS[one.status]}), one.execution_id ? h("a", {href: `#/runs/${one.execution_id}`}, words) : words),
+      h(Fragment, null, h(Mark, {of: MARKS[one.status]}), one.execution_id ? h("a", {href: `#/runs/${one.execution_id}`}, words) : words, line && !words.includes(line) && h("code", {className: "clamp"}, line)),
       params && h("code", {className: "clamp"}, params),
       h("div", {className: "actions"}, one.status === "failed" && button("Retry", onRepeat), one.status !== "running" && button("Delete", onRemove)),
     ],
@@ -74,7 +76,9 @@ function List({job, query, now}) {
   const [asked, setAsked] = useState(null); // {isAdding}, or {title, text, action, work} of a confirmation
   const path = `jobs/${job.id}/calls`;
   const {calls, error, older} = useCalls(path, filter, now);
-  const change = (verb, which, done) => () => act("POST", `${path}/${verb}`, which, (answer) => say(`${count(answer.count, "call")} ${done}.`));
+  const change = (verb, which, done) => () => act("POST", `${path}/${verb}`, which, (answer) => say(answer.count > 0 ? `${count(answer.count, "call")} ${done}.` : "Nothing was changed: no such call is failed any more.", null, noted(answer)));
+  const failures = useApi(failed > 0 ? `jobs/${job.id}/executions?status=failed&overview=true&limit=${LINES}` : null, {topics: ["run"]}).data?.executions ?? [];
+  const lineOf = (one) => plain(failures.find((run) => run.id === one.execution_id)?.last_error ?? "").trim();
   const all = filter.group ? {group: filter.group} : {};
   const allWords = filter.group ? `all failed calls of ${filter.group}` : count(failed, "failed call");
   const onRepeat = ({key}) => change("repeat", {keys: [key]}, "will run again")();
@@ -92,7 +96,7 @@ function List({job, query, now}) {
     h(Title, {actions, lead: `${number(waiting)} waiting, ${number(running)} running, ${number(failed)} failed. A call starts the job at a time of its own.`}, `Calls of ${job.name}`),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     !calls ? h(Waiting, {what: "the calls", error})
-      : calls.length > 0 ? h(Table, {isPartial: Boolean(older), isPlain: true, columns: ["Key and group", "Due", "State", "Parameters", ""], rows: calls.map((one) => toRow(one, {onRepeat, onRemove}, now))})
+      : calls.length > 0 ? h(Table, {isPartial: Boolean(older), isPlain: true, columns: ["Key and group", "Due", "State", "Parameters", ""], rows: calls.map((one) => toRow(one, lineOf(one), {onRepeat, onRemove}, now))})
       : !older && h("p", {className: "none"}, "There is no such call. A call that has succeeded is among the runs."),
     older,
     asked?.isAdding && h(Add, {job, onClose: () => setAsked(null)}),

@@ -1,14 +1,14 @@
 // One job: how it goes, every time it was due, what it does, and what was changed.
 import {Fragment, h, useEffect, useState} from "../h.js";
-import {may, useApi} from "../api.js";
+import {inPageWords, may, useApi} from "../api.js";
 import {after, asSentence, canTrigger, capital, count, duration, editable, endsInCommand, exactly, field, hasSchedule, kind, notedResult, number, openRuns, place, result, standingOf, value, when, workOf, zoneName} from "../words.js";
 import {childrenOf} from "../job-list.js";
-import {foldKey, foldWords, paramWords} from "../run-list.js";
+import {customerOf, foldKey, foldWords, paramWords} from "../run-list.js";
 import {SetNights, setsOf} from "../graph/nights.js";
 import {returnsTo} from "../versions.js";
 import {Durations} from "../parts/durations.js";
 import {Change} from "../parts/table.js";
-import {act, Action, Button, CancelRun, Confirm, disable, enable, JobLink, joined, Linked, Mark, More, NextTimes, runNow, say, Tabs, Title, Waiting} from "../parts/parts.js";
+import {act, Action, Button, CancelRun, Confirm, disable, enable, JobLink, joined, Linked, Mark, More, NextTimes, noted, runNow, say, sayChanged, Tabs, Title, Waiting} from "../parts/parts.js";
 import {Approval} from "../parts/approval.js";
 import {Backfills} from "../parts/backfills.js";
 import {code, JobSettings, Parents, Terms} from "../parts/job-settings.js";
@@ -153,7 +153,7 @@ function verdict(answer, run, now) {
 
 function Answer({answer, now}) {
   const {data: run} = useApi(answer.execution && `executions/${answer.execution}?overview=true`);
-  return h("p", null, verdict(answer, run, now), answer.execution && h(Fragment, null, " ", h("a", {href: `#/runs/${answer.execution}`}, "See the run")));
+  return h("p", null, verdict({...answer, detail: inPageWords(answer.detail ?? "")}, run, now), answer.execution && h(Fragment, null, " ", h("a", {href: `#/runs/${answer.execution}`}, "See the run")));
 }
 
 function DidItRun({name, first, now}) {
@@ -215,7 +215,11 @@ function Versions({job, versions, now, asked}) {
     if (asked) toVersions();
   }, [asked]);
   const restore = () =>
-    act("POST", `jobs/${job.name}/rollback/${restored.version}`, undefined, () => say(`${job.name} is as it was in version ${restored.version}.`));
+    act("POST", `jobs/${job.id}/rollback/${restored.version}`, undefined, (saved) => {
+      const isRenamed = saved.name !== job.name;
+      if (isRenamed) location.replace(`#/jobs/${saved.name}`);
+      sayChanged(saved, `${job.name} is as it was in version ${restored.version}${isRenamed ? `, and has the name ${saved.name} again` : ""}.`, null, noted(saved));
+    });
   return h("section", {id: "versions"},
     h("div", {className: "title"},
       h("h2", null, "Changes"),
@@ -291,7 +295,7 @@ function Lead({job, steps, problems, pause, now}) {
     h(Mark, {of: standing.mark}),
     h("strong", null, `${asSentence(words)} `),
     endsInCommand(words) && h("br", null),
-    job.held && health.state !== "held" && h("strong", null, `${job.held}. `),
+    job.held && health.state !== "held" && h("strong", null, `${inPageWords(job.held)}. `),
     pause && `The pause lasts ${pauseTerms(pause, now)}. `,
     !job.enabled && STOPPED[job.disabled_reason],
     after(job) && h(Fragment, null, job.start_when === "both" ? "Each due time runs only after " : "Runs after ", h(Parents, {job}), ". "),
@@ -330,6 +334,7 @@ function OpenRuns({name, status, isMain, isWatched, now}) {
     runs.slice(0, OPEN).map((run) =>
       isAsking(run) ? h(Approval, {key: run.id, run, isNamed: true, isMain: isMain && run === runs.find(isAsking), now}) : h("div", {key: run.id, className: "notice going"},
         h("a", {href: `#/runs/${run.id}`}, h("strong", null, capital(result(run, now)))),
+        customerOf(run, runs) && `, for ${customerOf(run, runs)}`,
         `${place(run) && !run.hosts ? `, on ${place(run)}` : ""}, due ${when(Date.parse(run.scheduled_time), now)}. `,
         run.deadline ? `${capital(deadlineWords(run.deadline, now))}. ` : run.expected_at && `Expected to end ${when(Date.parse(run.expected_at), now)}. `,
         !isWatched && h(CancelRun, {run}),
@@ -429,7 +434,7 @@ export function Job({name: key, tab, query, now}) {
   return h(Fragment, null,
     head,
     h(JobMutes, {name, now}),
-    findings.length > 0 && h(Findings, {findings, job, now}),
+    findings.length > 0 && h(Findings, {findings, now}),
     job.managed_by && h(ManagedBy, {of: job.managed_by, now}),
     h(Problems, {problems, main, hasRounds: isStep(job, steps), more: list.more, now}),
     isStep(job, steps) && h(PipelineProblems, {name, own: list.data.total}),

@@ -1,7 +1,7 @@
 // All jobs: find one, see how each goes, and change many at once.
 import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
 import {call, may, server, useApi} from "../api.js";
-import {about, after, canTrigger, capital, coming, count, distance, hasSchedule, number, plain, result, shownOf, standingOf, when, zone, zoneName} from "../words.js";
+import {about, after, ago, canTrigger, capital, coming, count, hasSchedule, number, plain, result, shownOf, standingOf, when, zone, zoneName} from "../words.js";
 import {address, ALL, attentionFirst, BY_HEALTH, countRequest, countStates, DELETED_JOBS, durationOf, grouped, isNarrowed, MOST, otherFailures, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
@@ -62,8 +62,8 @@ function Schedule({job}) {
 /** The newest run, beside a health that has no reason. */
 function newest({recent: [run]}, now) {
   if (run.status === "running" || run.status === "pending") return result(run, now);
-  const ago = distance(Date.parse(run.scheduled_time), now);
-  return run.status === "success" ? ago : `${result(run, now)} ${ago}`;
+  const time = ago(Date.parse(run.scheduled_time), now);
+  return run.status === "success" ? time : `${result(run, now)} ${time}`;
 }
 
 /** Without those that the group or the filter says already. */

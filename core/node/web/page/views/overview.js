@@ -1,13 +1,14 @@
 // Is anything wrong, what, and what can I do about it?
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {about, clock, coming, count, day, isAway, isOfJob, number, openRuns, result} from "../words.js";
+import {about, clock, coming, count, day, isAway, isOfJob, isStopping, number, openRuns, result} from "../words.js";
 import {byCause} from "../causes.js";
 import {PROBLEMS} from "../job-list.js";
 import {Timeline} from "../parts/charts.js";
 import {Later} from "../parts/later.js";
 import {Button, joined, Waiting} from "../parts/parts.js";
 import {ManyActions, PROBLEM_TOPICS, ProblemGroup, ProblemRow, solvable, useLimit} from "../parts/problems.js";
+import {RunName, runName} from "../parts/run-name.js";
 
 const DAY = 24 * 3600000;
 const FIRST = 10; // rows before "Show more"
@@ -90,16 +91,16 @@ function Running({problems, open, now}) {
       : h("ul", {className: "lines running"},
           runs.map((run) => {
             const elapsed = Math.max(0, now - Date.parse(run.started_at || run.scheduled_time));
-            const waits = run.detached || run.waiting_for;
+            const waits = run.detached || run.waiting_for || isStopping(run);
             const usual = !waits && run.typical_ms;
             return h("li", {key: run.id},
-              h("a", {href: `#/runs/${run.id}`}, run.job_name),
+              h(RunName, {run, among: runs}),
               usual && !isAway(run)
                 ? h("progress", {
                     className: problems.some((one) => one.kind === "slow" && one.execution === run.id) ? "slow" : undefined,
                     max: usual,
                     value: Math.min(elapsed, usual),
-                    "aria-label": `${run.job_name}: part of its usual time`,
+                    "aria-label": `${runName(run, runs)}: part of its usual time`,
                   })
                 : null,
               h("span", {className: "quiet"}, isAway(run) ? `${run.node_id} cannot be reached` : waits ? result(run, now) : about(elapsed) + (usual ? `, usually ${about(usual)}` : "")),

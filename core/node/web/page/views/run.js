@@ -1,17 +1,19 @@
 // One run: what became of it, its output as it is written, and its attempts.
 import {Fragment, h, useEffect, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {about, distance, duration, exactly, furtherError, isAway, kind, owner, sentence, size, when, workOf} from "../words.js";
+import {about, ago, distance, duration, exactly, furtherError, isAway, isStopping, kind, owner, sentence, size, when, workOf} from "../words.js";
+import {RunWarning} from "../parts/accept.js";
 import {Approval, decision} from "../parts/approval.js";
 import {Attempts} from "../parts/attempts.js";
 import {Ended, Repaired} from "../parts/ended.js";
 import {DeadlineNotice, deadlineFacts} from "../parts/notes.js";
 import {useTitle} from "../parts/tab.js";
-import {CancelRun, Facts, joined, Mark, RunLinks, Title, Waiting} from "../parts/parts.js";
+import {CancelRun, Facts, Mark, RunLinks, Title, Waiting} from "../parts/parts.js";
 import {Output} from "../parts/output-box.js";
 import {Tail} from "../parts/problems.js";
 import {GiveUp, polling, Rollout, RolloutActions} from "../parts/rollout.js";
 import {Round} from "../parts/round.js";
+import {customerOf, runName, useLastSuccess} from "../parts/run-name.js";
 import {Inputs, Values} from "../parts/values.js";
 
 const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Replay of", dependency: "Round of", call: "Called for"};
@@ -23,7 +25,7 @@ function pingTimes(run, now) {
   return [
     (run.trigger !== "manual" || !started) && [run.trigger === "manual" ? "Expected since" : "Due", when(due, now)],
     started && started !== ended && ["Start reported by a ping", exactly(started, now)],
-    ended && [isReported ? "Reported by a ping" : "Ended", `${exactly(ended, now)}, ${distance(ended, now)}`],
+    ended && [isReported ? "Reported by a ping" : "Ended", `${exactly(ended, now)}, ${ago(ended, now)}`],
     run.duration_ms > 0 && ["Duration", duration(run.duration_ms)],
     started && !ended && ["Running for", duration(Math.max(0, now - started))],
   ];
@@ -35,9 +37,9 @@ function times(run, now) {
   const isOver = Boolean(run.completed_at) || run.status === "skipped";
   const end = run.completed_at ? Date.parse(run.completed_at) : now;
   return [
-    [TRIGGERS[run.trigger] || "Due", `${when(due, now)}${isOver ? `, ${distance(due, now)}` : ""}`],
+    [TRIGGERS[run.trigger] || "Due", `${when(due, now)}${isOver ? `, ${ago(due, now)}` : ""}`],
     !["replay", "backfill", "dependency"].includes(run.trigger) && (started || !isOver) && ["Waited", duration(Math.max(0, (started || now) - due))],
-    started && ["Started", isAway(run) ? distance(started, now) : exactly(started, now)],
+    started && ["Started", isAway(run) ? ago(started, now) : exactly(started, now)],
     started && run.completed_at && ["Ended", exactly(end, now)],
     started && !isAway(run) && [isOver ? "Duration" : "Running for", duration(Math.max(0, end - started))],
   ];
@@ -54,7 +56,7 @@ function facts(run, job, good, now) {
     run.only_hosts && ["Only on hosts", run.only_hosts.join(", ")],
     run.waits_behind && ["Waits for", h(RunLinks, {ids: [run.waits_behind]})],
     run.waits_for && ["Lock", h("a", {href: "#/settings/locks"}, run.waits_for.lock)],
-    run.waits_for?.holders.length > 0 && ["Held by", joined(run.waits_for.holders.map((one) => h("a", {href: `#/runs/${one.execution}`}, one.job)))],
+    run.waits_for?.holders.length > 0 && ["Held by", h(RunLinks, {ids: run.waits_for.holders.map((one) => one.execution)})],
     run.cause && ["Cause", run.cause],
     run.output_lost && ["Output", "a part is lost"],
     run.fencing_number && ["Fencing number", String(run.fencing_number)],
@@ -124,6 +126,11 @@ const LastLines = ({text}) => h("div", {className: text.split("\n").length > IN_
 const Unusual = ({run}) =>
   h("p", {className: "notice"}, h(Mark, {of: "unusual"}), h("strong", null, "Unusual: "), `${run.unusual}. `, h("a", {href: `#/jobs/${run.job_name}/trends`}, "See the trends"));
 
+function leadOf(run) {
+  if (isAway(run)) return "If the node stays away, the run starts on another node or ends as lost.";
+  return isStopping(run) ? "It is killed if it does not end by itself." : furtherError(run);
+}
+
 export function Run({name: id, query, now}) {
   const [isQueued, setQueued] = useState(false); // the holders of its lock change without an event of this run
   const [everyMs, setEveryMs] = useState(undefined); // and so do the counts of its hosts
@@ -133,20 +140,20 @@ export function Run({name: id, query, now}) {
   const reasonNow = run?.reason;
   useEffect(() => setQueued(reasonNow === "lock"), [reasonNow]);
   const {name, href, isNotifier} = owner(run || {job_name: ""});
-  const good = useApi(run && !isNotifier && run.status !== "success" ? `jobs/${run.job_id}/executions?status=success&limit=1` : null, {topics: []}).data?.executions[0];
+  const good = useLastSuccess(run && !isNotifier && run.status !== "success" && run);
   const {data: job, error: jobError} = useApi(run && !isNotifier ? `jobs/${run.job_id}/versions/${run.job_version}` : null, {topics: [], everyMs: 36e5});
   const cause = useCause(run);
-  useTitle(run && `${name} ${when(Date.parse(run.scheduled_time), now)}: ${run.status}`);
+  useTitle(run && `${isNotifier ? name : runName(run)} ${when(Date.parse(run.scheduled_time), now)}: ${run.status}`);
   if (!run) return h(Waiting, {what: "run with this id", error});
   const title = sentence(run, now);
   return h(Fragment, null,
-    h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", isTrial(run) ? "Trial" : h("a", {href}, name)),
-    h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : furtherError(run), actions: !isNotifier && (job ? !job.watched : Boolean(jobError)) && h(Actions, {run, job, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
+    h("p", {className: "back"}, isNotifier ? h("a", {href: "#/settings/notifiers"}, "Notifiers") : h("a", {href: "#/jobs"}, "Jobs"), " / ", isTrial(run) ? "Trial" : h("a", {href}, name), customerOf(run) && ` / ${customerOf(run)}`),
+    h(Title, {lead: leadOf(run), actions: !isNotifier && (job ? !job.watched : Boolean(jobError)) && h(Actions, {run, job, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
     cause.path && h(Repaired, {run, cause, now}),
     run.unusual && h(Unusual, {run}),
     run.placement_note && h("p", {className: "notice"}, h(Mark, {of: "unusual"}), `The job ${run.placement_note}.`),
     run.late_result && h("p", {className: "notice"}, h(Mark, {of: "unusual"}), `An attempt counts as lost, but ${run.late_result}.`),
-    run.warning && h("p", {className: "notice"}, h("strong", null, "Warning: "), run.warning),
+    run.warning && h(RunWarning, {run}),
     h(DeadlineNotice, {of: run, now}),
     kind(run) === "bad" && run.output && h(LastLines, {text: run.output}),
     h(Approval, {run, now}),
