@@ -208,7 +208,7 @@ const struct row_table problems_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(128), KEY_U64, KEY_U64, KEY_RANGE(1, 0, PROBLEM_KIND_COUNT - 1), KEY_U64},
     ROW_FIELDS(problem, problem_fields),
-    .limit = {LIMIT_OWNER | LIMIT_COUNT, "its job, which has at most 1,000 of unfinished work, or 5,000 with sets",
+    .limit = {LIMIT_OWNER | LIMIT_COUNT, "its job, which has at most 1,000 of unfinished work, or 15,000 with sets",
               &sched_table},
     .take_key = take_problem_key,
     .is_possible = problem_is_possible,

@@ -6,7 +6,7 @@ is skipped. No table has a unique key, so a doubled statement shows. TEST_CUSTOM
 import os
 import unittest
 
-from support.harness import TestCase, wait_for
+from support.harness import BUILD, Node, TestCase, wait_for
 from support.members import Cluster
 from support.postgres import PASSWORD, Postgres
 
@@ -94,6 +94,26 @@ class MonthlyBill(TestCase):
         self.assertEqual(self.database.ask("SELECT count(*), count(DISTINCT address) FROM mails"), f"{billed}|{billed}")
         self.assertEqual(self.database.ask("SELECT * FROM totals"), f"{billed}|1|{amount}")
         self.assertEqual([one for one in self.api("GET", "/problems")["problems"] if one.get("job_name")], [])
+
+
+class AllItemsFail(TestCase):
+    def test_each_item_has_a_problem_and_one_retry_closes_all(self):
+        plugin = BUILD / "tests/abi/plugins/executor_noop.so"
+        node = self.enterContext(Node(f"plugins: {{load: [{{path: {plugin}, isolation: in_process}}]}}\nexecutors: {{noop: {{}}}}\n"))
+        node.create(name="list", schedule="@manually", outputs=["ids"], command=f'{{ echo "ids<<END"; seq {CUSTOMERS}; echo END; }} >"$CHRONOS_OUTPUTS"')
+        node.create(name="bill", depends_on=["list"], params=["id"], each="${output:list.ids}", executor="noop", config={"fail": True},
+                    retry_policy={"max_attempts": 1})
+        parent = node.trigger("list")["id"]
+
+        def end():
+            """Returns the counts of the items, and the number of problems."""
+            ended = wait_for(lambda: (found := node.get("/api/v1/rounds?limit=1").json["rounds"][0])["completed_at"] and found, "the end", DEADLINE_S)
+            return ended["items"]["counts"], node.get("/api/v1/problems?job=bill&limit=1").json["total"]
+
+        self.assertEqual(end(), ({"failed": CUSTOMERS}, CUSTOMERS))
+        self.assertEqual(node.patch("/api/v1/jobs/bill", {"config": {"fail": False}}).status, 200)
+        self.assertLess(node.post(f"/api/v1/rounds/{parent}/retry", {}).status, 300)
+        self.assertEqual(end(), ({"success": CUSTOMERS}, 0))
 
 
 if __name__ == "__main__":

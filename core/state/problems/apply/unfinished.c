@@ -7,7 +7,7 @@
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/apply/replaced_hosts.h"
 #include "state/rounds/apply/rounds_internal.h"
-#include "state/sets/sets.h"
+#include "state/sets/items.h"
 
 /* --- work is missing --- */
 
@@ -167,6 +167,15 @@ static enum status tell_gap(struct job_problems *p, const struct problem *proble
     return problem_tell(p, &told, EVENT_FAILED, growth);
 }
 
+/* Each set may have work, times and two deadlines. Each item of a list needs a problem of its own, too, because no
+ * success closes the problem REST. */
+static int64_t problems_max(const struct apply *a, const struct work *work)
+{
+    if (!work->is_of_set)
+        return JOB_PROBLEMS_MAX;
+    return JOB_PROBLEMS_MAX + 4 * JOB_SETS_MAX + (has_rule(a, RULE_LONG_LISTS) ? ITEMS_MAX : 0);
+}
+
 static enum status add_gap(struct job_problems *p, const struct work *work, const struct gap *gap)
 {
     struct problem_key key;
@@ -178,9 +187,7 @@ static enum status add_gap(struct job_problems *p, const struct work *work, cons
         return status;
     /* Nobody may have heard of a problem that was only blocked, also if it is stranded. */
     enum growth growth = problem.failed.count + problem.missed.count == 0 ? GROWTH_NEW : GROWTH_NONE;
-    /* Each set may have work, times and two deadlines. */
-    const int64_t most = JOB_PROBLEMS_MAX + (work->is_of_set ? 4 * JOB_SETS_MAX : 0);
-    if (problem_is_new(&problem) && p->health.summary.problems >= most)
+    if (problem_is_new(&problem) && p->health.summary.problems >= problems_max(p->a, work))
         status = STATUS_TOO_MANY;
     else if (key.kind == PROBLEM_TIMES)
         status = add_time(p, &problem, work, gap);
