@@ -260,6 +260,15 @@ class ValuesTest(TestCase):
                 daemon.start()
                 self.assert_has_items(run)
 
+    def test_several_commands_get_large_arrays_at_once(self):
+        """Their orders are larger than COPIED_ORDER_MAX, and small ones lie between them."""
+        url = self.enterContext(Receiver(lambda path, nth: (200, {}, json.dumps({"text": "x" * 15000}).encode()))).url
+        source = self.steps.create("shell", {"command": '{ echo "list<<END"; seq 60; echo END; } >"$CHRONOS_OUTPUTS"'}, outputs=["list"])
+        each = self.steps.below(source, "http", {"url": url}, params=["who"], each=f"${{output:{source['name']}.list}}", outputs={"text": "/text"})
+        large = {"command": 'tr -cd x <"$TEXTS" | wc -c', "input_files": {"TEXTS": f"${{output:{each['name']}.text}}"}}
+        names = [self.steps.below(each, "shell", config, gather=True)["name"] for config in [large, {"command": "echo small"}] * 3]
+        self.assertEqual([run["output"] for run in self.steps.round(source, *names)], ["900000\n", "small\n"] * 3)
+
     def test_an_input_file_is_private_and_goes_with_the_run(self):
         config = {"command": 'stat -c %a "$ROWS"; echo "$ROWS"; cat "$ROWS"', "input_files": {"ROWS": "${param:text}"}}
         mode, path, text = self.steps.run("shell", config, {"text": NASTY})["output"].split("\n", 2)

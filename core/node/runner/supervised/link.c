@@ -1,5 +1,6 @@
 /* Reads and writes the connection to a supervisor. */
 #include <errno.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -97,6 +98,10 @@ static void drop_first_part(struct supervisor_link *link)
     link->parts = part->next;
     buffer_wipe(&part->data);
     free(part);
+#ifdef __GLIBC__
+    if (link->parts == NULL)
+        (void)malloc_trim(0); /* glibc would keep most of the memory that the arrays have needed */
+#endif
 }
 
 static void drop_orders(struct supervisor_link *link)
