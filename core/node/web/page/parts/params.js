@@ -7,9 +7,6 @@ import {setLine, valueText} from "./values.js";
 
 const errorOf = (problem, pointer) => problem?.errors?.filter((one) => one.field === pointer).map((one) => one.message).join("; ") || undefined;
 
-/** The text that the node reads as this value. In JSON, "12" is not 12. */
-const textOf = ({type}, value) => (type === "json" ? JSON.stringify(value) : valueText(value));
-
 function helpOf({type, description, pattern, min, max, job, default: preset}) {
   const range = [min !== undefined && `from ${valueText(min)}`, max !== undefined && `up to ${valueText(max)}`].filter(Boolean).join(" ");
   const rule = [{number: "a number", date: "a date such as 2026-12-31", json: "JSON"}[type], range, pattern && `matches ${pattern}`].filter(Boolean).join(", ");
@@ -53,12 +50,12 @@ export function useValues(job, problem, options = {}) {
   const params = Object.entries(data?.params || {}).filter(([, one]) => isWhole || !one.job).map(([name, declared]) => {
     const isOfSets = setNames.has(name);
     const preset = before.has(name) ? before.get(name) : declared.job || isOfSets ? undefined : declared.default;
-    return {name, declared, isOfSets, text: typed.get(name) ?? (preset === undefined ? undefined : textOf(declared, preset))};
+    return {name, declared, isOfSets, text: typed.get(name) ?? (preset === undefined ? undefined : valueText(preset))};
   });
   const outputs = (isWhole && data?.outputs) || [];
   const given = params.filter(({declared, isOfSets, text}) => text || (text === "" && declared.type === "text" && !declared.job && !isOfSets)).map(({name, text}) => [name, text]);
   const givenOutputs = outputs.filter((name) => typed.get(name)).map((name) => [name, typed.get(name)]);
-  const textsOf = (set) => params.filter((one) => one.isOfSets).map(({name, declared}) => [name, (set[name] ?? declared.default) === undefined ? "" : textOf(declared, set[name] ?? declared.default)]);
+  const textsOf = (set) => params.filter((one) => one.isOfSets).map(({name, declared}) => [name, valueText(set[name] ?? declared.default ?? "")]);
   const texts = new Map(params.map(({name, text}) => [name, text]));
   const chosen = sets.findIndex((set) => textsOf(set).every(([name, text]) => text === texts.get(name)));
   const choose = (i) => setTyped(new Map(/** @type {any} */ ([...typed, ...(sets[i] ? textsOf(sets[i]) : [...setNames].map((name) => [name, ""]))])));

@@ -5,7 +5,8 @@ import {clock, count, day, exactly, zone, zoneName} from "../words.js";
 import {dateIn, knownZone, stampIn} from "../zones.js";
 import {errorAt, Field} from "../parts/form.js";
 import {useValues} from "../parts/params.js";
-import {act, Action, Check, explain, joined, say, useRested, Waiting} from "../parts/parts.js";
+import {act, Action, Check, explain, joined, noted, REFUSAL, say, useRested, Waiting} from "../parts/parts.js";
+import {Form} from "../parts/save.js";
 import {usePastTime} from "../parts/times.js";
 
 const MINUTE = 60000;
@@ -13,8 +14,8 @@ const DAY = 24 * 60 * MINUTE;
 const SHOWN = 12;
 const OWN_FIELDS = /^\/(from|to|parallel|params\/.+)$/; // their errors stand beside them
 
-/** What the daemon would run. `asked` is the question that it has answered. */
-function usePlan(name, question) {
+/** What the daemon would run. `asked` is the question that it has answered. Each `turn` asks again. */
+function usePlan(name, question, turn) {
   const rested = useRested(question, 400);
   const [plan, setPlan] = useState({asked: "", data: null, error: null});
   const hasAccess = useAccess();
@@ -24,7 +25,7 @@ function usePlan(name, question) {
     const set = (more) => stop.signal.aborted || setPlan({asked: rested, data: null, error: null, ...more});
     call("POST", `jobs/${name}/backfill?dry_run=true`, JSON.parse(rested), {signal: stop.signal}).then((data) => set({data}), (error) => set({error}));
     return () => stop.abort();
-  }, [name, rested, hasAccess]);
+  }, [name, rested, turn, hasAccess]);
   return plan;
 }
 
@@ -84,29 +85,35 @@ function BackfillForm({name, job, query, now}) {
   const [refused, setRefused] = useState(null);
   const values = useValues(name, refused, {isWhole: false});
   const question = isRead && !isReversed && values.isReady ? JSON.stringify({from: from.data, to: to.data, parallel: draft.parallel, include_done: draft.again, dependents: draft.dependents, ...values.body}) : "";
-  const plan = usePlan(name, question);
+  const [turn, setTurn] = useState(0);
+  const plan = usePlan(name, question, turn);
   const planError = plan.asked === question ? plan.error : null;
   useEffect(() => setRefused(planError), [planError]);
-  const [isSending, setSending] = useState(false);
+  const [problem, setProblem] = useState(null); // of the last press of the button
   const set = (one) => (value) => setDraft({...draft, [one]: value});
   const typed = (one) => (event) => set(one)(event.target.value);
   const errorOf = (one, time) => time.error?.message || errorAt(planError, one);
   const reversal = isReversed && `Since (${exactly(Date.parse(from.data), now, at)}) is later than Until.`;
   const total = plan.asked === question ? plan.data?.total || 0 : 0;
-  const start = (event) => {
-    event.preventDefault();
-    setSending(true);
-    act("POST", `jobs/${name}/backfill`, JSON.parse(question), () => {
-      location.hash = `#/jobs/${name}`;
-      say(`${count(total, "run")} of ${name} ${total === 1 ? "begins" : "begin"}.`);
-    }).then((answer) => setSending(Boolean(answer)));
+  const wrong = from.error || to.error || planError || (reversal && new Error(reversal));
+  const sayBegun = (begun) => {
+    if (begun.total === 0) {
+      setTurn(turn + 1);
+      return say("No run was started, because these times have got runs meanwhile.", null, REFUSAL);
+    }
+    location.hash = `#/jobs/${name}`;
+    return say(`${count(begun.total, "run")} of ${name} ${begun.total === 1 ? "begins" : "begin"}.`, null, noted(begun));
+  };
+  const start = () => {
+    setProblem(wrong ? {cause: wrong} : null); // a new object moves the focus again
+    return !wrong && act("POST", `jobs/${name}/backfill`, JSON.parse(question), sayBegun);
   };
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h("a", {href: `#/jobs/${name}`}, name)),
     h("h1", null, "Backfill past times"),
     h("p", {className: "lead"}, `Each time of the schedule gets a run, with ${name} as it is now.${job.concurrency === "allow" ? "" : " The next begins when the one before has ended."}`),
     h("div", {className: "sides editor"},
-      h("form", {className: "form", onSubmit: start},
+      h(Form, {className: "form", onSubmit: start, problem},
         h(Field, {label: `Since, ${zoneName(at)}`, help: meaning(from, now, at), required: true, value: draft.from, error: reversal || errorOf("from", from), onChange: typed("from")}),
         h(Field, {label: `Until, ${zoneName(at)}`, help: meaning(to, now, at), required: true, value: draft.to, error: errorOf("to", to), onChange: typed("to")}),
         h(RestOfDay, {end: to.data, now, at, onChange: set("to")}),
@@ -115,7 +122,7 @@ function BackfillForm({name, job, query, now}) {
         h(Check, {text: "Also times that have succeeded, or whose result is forgotten", checked: draft.again, onChange: set("again")}),
         h(Check, {text: "Start the jobs that depend on it, too", checked: draft.dependents, onChange: set("dependents")}),
         h("div", {className: "actions"},
-          h(Action, {primary: true, type: "submit", disabled: total === 0 || isSending}, total ? `Start ${count(total, "run")}` : "Start"),
+          h(Action, {primary: true, type: "submit", disabled: total === 0 && !wrong}, total ? `Start ${count(total, "run")}` : "Start"),
           h("a", {className: "button", href: `#/jobs/${name}`}, "Cancel"),
         ),
       ),

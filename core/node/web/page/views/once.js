@@ -5,7 +5,8 @@ import {mergePatch} from "../document.js";
 import {errorAt, Names} from "../parts/form.js";
 import {ExecutorOptions} from "../parts/executor-options.js";
 import {useValues} from "../parts/params.js";
-import {Action, Check, explain, JobLink, runNow, sayStarted, Waiting} from "../parts/parts.js";
+import {Action, Check, JobLink, notDone, runNow, sayStarted, Waiting} from "../parts/parts.js";
+import {Form} from "../parts/save.js";
 
 /** A step runs for all items only after the job that gives their list. */
 const AllItems = ({name, listJob}) =>
@@ -25,13 +26,13 @@ export function Once({name, first = undefined, firstHosts = [], isPlain = false}
   const values = useValues(name, problem, {first});
   if (!job || !values.isReady) return h(Waiting, {what: `job ${name}`, error});
   const {base, config} = edit || {base: job.config, config: job.config};
-  const start = async (event) => {
-    event.preventDefault();
+  const start = async () => {
+    setProblem(null);
     const changes = mergePatch(base, config);
     try {
       const run = await call("POST", `jobs/${name}/trigger`, {...(Object.keys(changes).length > 0 && {config: changes}), ...values.body, ...(hosts.length > 0 && {hosts}), force, dependents});
       location.hash = run.sets ? `#/jobs/${name}` : `#/runs/${run.id}`;
-      sayStarted(run);
+      await sayStarted(run);
     } catch (reason) {
       setProblem(reason);
     }
@@ -41,13 +42,13 @@ export function Once({name, first = undefined, firstHosts = [], isPlain = false}
     h("h1", null, isPlain ? `Run ${name}` : "Run it once with changes"),
     h("p", {className: "lead"}, isPlain ? "The values count for this run, and for the jobs that depend on it." : `${name} itself stays as it is.`),
     isPlain && values.listJob && h(AllItems, {name, listJob: values.listJob}),
-    h("form", {className: "form", onSubmit: start},
+    h(Form, {className: "form", onSubmit: start, problem},
       values.fields,
       !isPlain && may("editor") && h(ExecutorOptions, {executor: job.executor, config, isStored: true, errorOf: (path) => errorAt(problem, path), onChange: (next) => setEdit({base, config: next})}),
       job.placement?.hosts && h(Names, {label: "Only on these of its hosts, one per line", placeholder: "any", help: "* stands for any text, and !web-3 leaves a host out.", value: hosts, error: errorAt(problem, "hosts"), onChange: setHosts}),
       h(Check, {text: "Even if the previous run is still running", checked: force, onChange: setForce}),
       !(job.placement?.all && hosts.length > 0) && h(Check, {text: "Start the jobs that depend on it, too", checked: dependents, onChange: setDependents}),
-      problem && h("p", {className: "field problem", role: "alert"}, `Not started. ${explain(problem)}`),
+      problem && h("p", {className: "field problem", role: "alert"}, notDone(problem, "Not started.")),
       h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, "Run it now"), h("a", {className: "button", href: `#/jobs/${name}`}, "Cancel")),
     ),
   );
