@@ -35,7 +35,10 @@ const ACTIONS = {
   "problem.retry": "retried a problem of",
   "problem.dismiss": "dismissed a problem of",
   "job.retry": "retried",
-  "host.join": "added the host",
+  "host.join": "joined as the host",
+  "host.replace": "locked out the machine of the host",
+  "token.renew": "renewed the token",
+  "node.forget_settings": "deleted the stored settings of the node",
   "host_token.create": "created the host token",
   "host_token.delete": "deleted the host token",
   "host_key.rotate": "rotated the key for hosts",
@@ -55,7 +58,6 @@ const ACTIONS = {
   "secrets_key.rotate": "rotated the key for secrets",
   "node.remove": "deleted the node",
   "node.report_crontab": "reported on an imported crontab of the node",
-  "node.update": "changed the drain of the node",
   "leader.transfer": "handed over leadership to",
   "snapshot.create": "wrote",
   "session.create": "signed in",
@@ -95,10 +97,23 @@ function place({type, id, name, job_id: job, job_name: jobName}) {
   }
 }
 
+/** The words for an action whose meaning depends on its values; undefined for other actions. */
+function byValues({action, before = null, after = null}) {
+  if (action === "node.update") return after?.drained ? "drained the node" : "ended the drain of the node";
+  if (action === "host.join" && after?.replaces) return "took the place of the host";
+  const isOnlyDrain = action === "host.update" && Object.keys(after ?? {}).every((key) => key === "draining" || JSON.stringify(after[key]) === JSON.stringify(before?.[key]));
+  if (isOnlyDrain && after && after.draining !== before?.draining) return after.draining ? "drained the host" : "ended the drain of the host";
+  return undefined;
+}
+
+/** Who has acted, for an entry without a principal. */
+export const nameless = ({action}) => (action === "host.join" ? "A machine" : "Somebody");
+
 /** What a person did: {text: "changed the job", name: "report", href: "#/jobs/report"}. What is deleted has no address. */
-export function describe({action, target}) {
+export function describe(entry) {
+  const {action, target} = entry;
   const [type, verb] = action.split(".");
-  const text = ACTIONS[action] || (VERBS[verb] ? `${VERBS[verb]} the ${type}` : action);
+  const text = byValues(entry) || ACTIONS[action] || (VERBS[verb] ? `${VERBS[verb]} the ${type}` : action);
   const {name, href} = place(target || {type: "session"});
   return {text, name, href: verb === "delete" && type !== "backfill" ? undefined : href};
 }

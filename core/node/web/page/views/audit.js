@@ -1,7 +1,7 @@
 // The audit log: who changed what, the newest first.
 import {Fragment, h} from "../h.js";
 import {exactly} from "../words.js";
-import {describe} from "../audit-entries.js";
+import {describe, nameless} from "../audit-entries.js";
 import {differences} from "../document.js";
 import {createAgain} from "../parts/deletion.js";
 import {Back} from "../parts/lists.js";
@@ -15,14 +15,21 @@ const KINDS = [
   ["job", "jobs"],
   ["job.delete", "deleted jobs"],
   ["execution", "runs"],
+  ["round", "rounds"],
+  ["problem", "problems"],
+  ["call", "calls"],
   ["pause", "pauses"],
+  ["mute", "mutes"],
   ["notifier", "notifiers"],
   ["variable", "variables"],
   ["calendar", "calendars"],
   ["lock", "locks"],
+  ["team", "teams"],
   ["token", "tokens"],
   ["session", "sign-ins"],
   ["node", "nodes"],
+  ["host", "hosts"],
+  ["host_token", "host tokens"],
   ["snapshot", "backups"],
 ];
 const FIELDS = [
@@ -43,7 +50,7 @@ function Entry({entry, now}) {
   const again = entry.action === "job.delete" && isComplete(entry.before) && createAgain(entry.target.id, entry.before);
   return h("li", null,
     h("span", {className: "at"}, exactly(Math.floor(Date.parse(entry.at) / 1000) * 1000, now)),
-    h("p", null, h("strong", null, h(Who, {principal: entry.principal || "Somebody"})), entry.grant && h("span", {className: "quiet"}, ` (${entry.grant})`), ` ${text} `, href ? h("a", {href}, name) : name, from && h("span", {className: "quiet"}, ` ${from}`)),
+    h("p", null, h("strong", null, h(Who, {principal: entry.principal || nameless(entry)})), entry.grant && h("span", {className: "quiet"}, ` (${entry.grant})`), ` ${text} `, href ? h("a", {href}, name) : name, from && h("span", {className: "quiet"}, ` ${from}`)),
     changes.length > 0 && (entry.before && entry.after ? h("div", null, changes) : h("details", null, h("summary", null, entry.after ? "With these values" : "What it was"), changes)),
     again && h("div", {className: "actions"}, h(Button, {onClick: again.onClick}, again.text)),
   );
