@@ -71,7 +71,7 @@ class Hosts(PageCase):
         for label, text in (("Name of the token", "web"), ("Allowed host names", "web-*"), ("Number of hosts", "3"), ("Host tags", "role")):
             page.write(label, text)
         page.press("Create the token")
-        page.sees('"role" is not a tag')
+        page.sees('"role" is not of the form key=value')
         page.write("Host tags", "role=web")
         page.press("Create the token")
         page.sees("on up to 3 machines.*only once")
@@ -93,6 +93,7 @@ class Hosts(PageCase):
         page.rows(1)
         page.press("web-2")
         page.press("Drain")
+        page.press("Drain web-2")
         page.sees("Draining: it gets no new runs")
         page.press("Stop draining")
         page.sees("web-2 gets runs again")

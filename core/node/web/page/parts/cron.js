@@ -1,5 +1,6 @@
 // What the views of the inventory and an adopted job share: an entry's schedule, its hosts, and the release.
 import {Fragment, h, useState} from "../h.js";
+import {inPageWords} from "../api.js";
 import {lines, named, resultLink, source, standing, TO_RELEASE} from "../cron.js";
 import {capital, count, number, some, when, zone, zoneName} from "../words.js";
 import {act, Action, Confirm, joined, Mark, say} from "./parts.js";
@@ -28,7 +29,7 @@ function Group({group, words}) {
       group.count > NAMED && (isWhole ? `, ${named(group.hosts.slice(NAMED), group.count - NAMED, Infinity)}` : h(Fragment, null, " ", h("button", {type: "button", onClick: () => setWhole(true)}, more))),
       group.path && h(Fragment, null, " in ", h("code", null, source(group))),
     ),
-    group.remedy && h("p", {className: "quiet"}, `What to do: ${group.remedy}.`),
+    group.remedy && h("p", {className: "quiet"}, `What to do: ${inPageWords(group.remedy)}.`),
   );
 }
 

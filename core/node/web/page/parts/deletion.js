@@ -3,7 +3,8 @@ import {h, useEffect, useState} from "../h.js";
 import {call} from "../api.js";
 import {count, some} from "../words.js";
 import {childrenOf, deletion} from "../job-list.js";
-import {act, Check, Confirm, say} from "./parts.js";
+import {ConfirmChange} from "./effects.js";
+import {Check, Confirm, say} from "./parts.js";
 
 const AT_ONCE = 6; // requests
 
@@ -74,16 +75,16 @@ export function DeleteJob({job, onClose}) {
   const [isEnding, setEnding] = useState(false);
   const [keepsLine, setKeepsLine] = useState(false);
   const running = job.open_runs?.running ?? job.running;
-  const remove = () =>
-    act("DELETE", `jobs/${name}?cancel=${isEnding}${keepsLine ? "&keep_cron_line=true" : ""}`, undefined, () => {
-      location.hash = "#/jobs";
-      say(`${name} is deleted.`, createAgain(job.id, job), {stays: canReturn(job)});
-    });
+  const request = ["DELETE", `jobs/${name}?cancel=${isEnding}${keepsLine ? "&keep_cron_line=true" : ""}`];
+  const onDone = () => {
+    location.hash = "#/jobs";
+    say(`${name} is deleted.`, createAgain(job.id, job), {stays: canReturn(job)});
+  };
   if (!plan) return null;
   if (plan.kept.length > 0) return h(Confirm, {title: `Delete ${name}?`, action: null, otherwise: "Close", onConfirm: null, onClose}, h(Kept, {plan}));
-  return h(Confirm, {title: `Delete ${name}?`, action: `Delete ${name}`, onConfirm: remove, onClose},
+  return h(ConfirmChange, {title: `Delete ${name}?`, action: `Delete ${name}`, request, onDone, onClose},
     h("ul", null,
-      h("li", null, running ? `${count(running, "active run")} will finish.` : "It has no active run."),
+      h("li", null, running ? `${count(running, "active run")} will ${isEnding ? "be cancelled" : "finish"}.` : "It has no active run."),
       h("li", null, "It runs at no further time. Runs that wait are cancelled."),
       job.autonomous && h("li", null, "A host that is away keeps running it until it is back."),
       job.cron_entry && !job.watched && h("li", null, keepsLine ? "Its crontab line stays a comment." : "Cron runs the original line again."),

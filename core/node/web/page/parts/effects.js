@@ -103,7 +103,13 @@ export function DryRun({asked: {data, error, isCurrent}, isBinding = true, ...re
   if (isCurrent && data) content = h(Effects, {preview: data, ...rest});
   else if (isCurrent && isBinding && isRefused({error})) {
     const advice = error.cause === "in_use" ? " Change or delete those first." : "";
-    content = h("p", {className: "notice"}, h("strong", null, "This cannot be done. "), asSentence(explain(error)), advice);
+    content = h(
+      "p",
+      {className: "notice"},
+      h("strong", null, "This cannot be done. "),
+      asSentence(explain(error)),
+      advice,
+    );
   } else if (isCurrent && error)
     content = h("p", {className: "notice"}, h("strong", null, "The effects are not known. "), explain(error));
   return h("div", {"aria-live": "polite"}, content);

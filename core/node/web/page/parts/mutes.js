@@ -2,12 +2,12 @@
 import {Fragment, h, useState} from "../h.js";
 import {call, together, useApi} from "../api.js";
 import {now as clockNow} from "../clock.js";
-import {readLabels} from "../document.js";
 import {some, when, zoneName} from "../words.js";
-import {Choice, Field} from "./form.js";
+import {Choice, errorAt, Field} from "./form.js";
 import {List, LISTED} from "./lists.js";
 import {act, Action, Ask, say} from "./parts.js";
 import {readComingTime} from "./times.js";
+import {readTags} from "./typed.js";
 
 const KINDS = {
   job: ["Job", "Job name", "backup"],
@@ -29,7 +29,7 @@ export function MuteDialog({targets = null, onDone = () => {}, onClose}) {
   const mute = async () => {
     const until = await readComingTime(draft.until, "/until");
     const all = targets ?? [
-      draft.kind === "tag" ? {tags: readLabels([draft.name])} : {[draft.kind]: draft.name.trim()},
+      draft.kind === "tag" ? {tags: await readTags([draft.name])} : {[draft.kind]: draft.name.trim()},
     ];
     await together(async () => {
       for (const target of all.filter((one) => !muted.has(JSON.stringify(one)))) {
@@ -45,30 +45,48 @@ export function MuteDialog({targets = null, onDone = () => {}, onClose}) {
   };
 
   const [, label, placeholder] = KINDS[draft.kind];
+  const fields = (problem) =>
+    h(
+      Fragment,
+      null,
+      h(
+        "p",
+        null,
+        "Jobs keep running, and their problems stay in the list. A problem that outlasts the mute is sent then.",
+      ),
+      !targets &&
+        h(Choice, {
+          legend: "Mute by",
+          name: "kind",
+          options: Object.entries(KINDS).map(([kind, [text]]) => [kind, text]),
+          chosen: draft.kind,
+          onChange: (kind) => setDraft({...draft, kind}),
+        }),
+      !targets &&
+        h(Field, {
+          label,
+          placeholder,
+          error: errorAt(problem, draft.kind === "tag" ? "tags" : draft.kind),
+          ...typed("name"),
+        }),
+      h(Field, {
+        label: "Until",
+        help: `Such as in 3 days or monday 9:00 (${zoneName()}).`,
+        error: errorAt(problem, "until"),
+        ...typed("until"),
+      }),
+      h(Field, {
+        label: "Comment",
+        help: "Required. It tells others why the alerts are muted.",
+        maxLength: 400,
+        error: errorAt(problem, "comment"),
+        ...typed("comment"),
+      }),
+    );
   return h(
     Ask,
     {title: targets ? `Mute ${names}?` : "New mute", action: "Mute the alerts", onConfirm: mute, onClose},
-    h(
-      "p",
-      null,
-      "Jobs keep running, and their problems stay in the list. A problem that outlasts the mute is sent then.",
-    ),
-    !targets &&
-      h(Choice, {
-        legend: "Mute by",
-        name: "kind",
-        options: Object.entries(KINDS).map(([kind, [text]]) => [kind, text]),
-        chosen: draft.kind,
-        onChange: (kind) => setDraft({...draft, kind}),
-      }),
-    !targets && h(Field, {label, placeholder, ...typed("name")}),
-    h(Field, {label: "Until", help: `Such as in 3 days or monday 9:00 (${zoneName()}).`, ...typed("until")}),
-    h(Field, {
-      label: "Comment",
-      help: "Required. It tells others why the alerts are muted.",
-      maxLength: 400,
-      ...typed("comment"),
-    }),
+    fields,
   );
 }
 

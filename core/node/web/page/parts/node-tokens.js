@@ -33,8 +33,17 @@ export function AddNode({isAlone, onMade, onManual, onClose}) {
   );
 }
 
+const useNodeTokens = () => useApi("node-tokens", {topics: ["cluster"]}).data?.node_tokens;
+
+/** It leaves the page when its token admits no further node. */
 export function JoinCommand({token, now}) {
   const line = useRef(null);
+  const listed = useNodeTokens();
+  const present = listed?.find(({id}) => id === token.id);
+  const [wasListed, setListed] = useState(false); // the first list can be older than the token
+  if (present && !wasListed) setListed(true);
+  if (present ? present.state !== "valid" : wasListed) return null;
+
   return h(
     "section",
     {className: "card", role: "status"},
@@ -42,7 +51,7 @@ export function JoinCommand({token, now}) {
     h(
       "p",
       null,
-      `It admits ${count(token.uses_left, "node")}, and expires ${when(Date.parse(token.expires_at), now)}. Copy it now: it is shown only once.`,
+      `It admits ${count((present ?? token).uses_left, "node")}, and expires ${when(Date.parse(token.expires_at), now)}. Copy it now: it is shown only once.`,
     ),
     h("pre", {className: "code", ref: line}, token.command),
     h(Button, {onClick: () => copy(line.current)}, "Copy"),
@@ -50,7 +59,7 @@ export function JoinCommand({token, now}) {
 }
 
 export function NodeTokens({now}) {
-  const tokens = useApi("node-tokens", {topics: ["cluster"]}).data?.node_tokens ?? [];
+  const tokens = useNodeTokens() ?? [];
   const rows = tokens
     .filter((one) => one.state === "valid")
     .map(({id, uses_left: uses, expires_at: end}) => {

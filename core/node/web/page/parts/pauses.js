@@ -3,6 +3,7 @@ import {Fragment, h, useState} from "../h.js";
 import {call, useApi} from "../api.js";
 import {now as clockNow} from "../clock.js";
 import {arePaused, distance, pausedJobs, some, when} from "../words.js";
+import {DryRun, groupOf, isRefused, useDryRun} from "./effects.js";
 import {act, Action, Ask, Confirm, noted, say, sayPaused} from "./parts.js";
 import {readComingTime, useComingTime} from "./times.js";
 
@@ -68,12 +69,21 @@ export function Resume({pause, name, primary}) {
   );
 }
 
+export const NO_JOB_YET = "There is no job yet. The pause will hold new ones.";
+
+/** Whether the dry run of a pause for some jobs has found none. A pause of all jobs also holds those that are created later. */
+export const pausesNothing = (which, preview) => !isForAll(which) && groupOf(preview, "paused").count === 0;
+
 /** Begins a pause. `which` has `jobs` or `tags`; without them it is for all jobs. `label` names them in the title. `hasSteps`: they may be steps of a pipeline. */
 export function PauseDialog({which, label = pausedJobs(which), hasSteps = true, onBegin = () => {}, onClose}) {
   const [ms, setMs] = useState(HOUR);
   const [reason, setReason] = useState("");
   const [typed, setTyped] = useState("");
   const end = useComingTime(typed);
+  const asked = useDryRun(["POST", "pauses", {...which, ...(ms > 0 && {duration: `${ms / 1000}s`}), ...(ms === CHOSEN && end.data && {until: end.data})}]);
+  const isEmpty = Boolean(asked.data) && pausesNothing(which, asked.data);
+  const isKnown = Boolean(asked.data || asked.error);
+  const isBlocked = isEmpty || (ms !== CHOSEN && isRefused(asked));
   const readEnd = () => (ms === CHOSEN ? readComingTime(typed, "/until") : new Date(clockNow() + Number(ms)).toISOString());
   const begin = async () => {
     const pause = await call("POST", "pauses", {...which, until: ms ? await readEnd() : undefined, reason});
@@ -81,7 +91,10 @@ export function PauseDialog({which, label = pausedJobs(which), hasSteps = true, 
     sayPaused(pause, `${arePaused(pause)} ${pauseTerms(pause, clockNow())}.`, {text: "Undo", onClick: () => resume(pause)}, noted(pause));
   };
   const meaning = end.data && `The pause ends ${when(Date.parse(end.data), clockNow())}, ${distance(Date.parse(end.data), clockNow())}.`;
-  return h(Ask, {title: `Pause ${label}?`, action: which.jobs?.length === 1 ? "Pause it" : "Pause them", isReady: ms !== CHOSEN || typed.trim() !== "", onConfirm: begin, onClose},
+  return h(Ask, {title: `Pause ${label}?`, action: isKnown && !isBlocked && (which.jobs?.length === 1 ? "Pause it" : "Pause them"), onConfirm: begin, onClose},
+    isEmpty
+      ? h("p", {className: "notice", role: "alert"}, "No job matches, so there is nothing to pause.")
+      : h(DryRun, {asked: {...asked, isCurrent: isKnown}, none: NO_JOB_YET}),
     h("p", null, "During a pause, schedules start no run, and due times in the pause are not run later. Active runs finish. You can still trigger jobs."),
     hasSteps && h("p", null, "In a round that has begun, a paused step waits for the end of the pause. In a later round it is skipped."),
     h("fieldset", {className: "field options"},
@@ -93,7 +106,7 @@ export function PauseDialog({which, label = pausedJobs(which), hasSteps = true, 
     ms === CHOSEN &&
       h("div", {className: "field"},
         h("label", {htmlFor: "pause-end"}, "End of the pause"),
-        h("input", {id: "pause-end", autoComplete: "off", "aria-describedby": "pause-meaning", value: typed, onChange: (event) => setTyped(event.target.value)}),
+        h("input", {id: "pause-end", autoComplete: "off", required: true, "aria-invalid": Boolean(end.error), "aria-describedby": "pause-meaning", value: typed, onChange: (event) => setTyped(event.target.value)}),
         h("p", {id: "pause-meaning", className: "quiet", role: "status"}, meaning || "Such as 18:00, monday 6am or in 3 days."),
       ),
     h("div", {className: "field"},

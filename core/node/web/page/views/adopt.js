@@ -4,7 +4,7 @@ import {call, useAccess} from "../api.js";
 import {lines, TO_ADOPT} from "../cron.js";
 import {count, number} from "../words.js";
 import {Groups, onHosts, Schedule} from "../parts/cron.js";
-import {Action, Button, Check, explain, JobLink, Title, Waiting} from "../parts/parts.js";
+import {Action, Button, Check, explain, JobLink, notDone, Title, Waiting} from "../parts/parts.js";
 
 const ROWS = 50; // entries before "Show more"
 const POLL_MS = 2000;
@@ -79,8 +79,8 @@ function Preview({plan, request, problem, onChange, onAdopt, now}) {
   const hasStopped = plan.entries.some((entry) => entry.groups.some((group) => group.reason === "cron_stopped"));
   const mayRunOnce = request.entries && work.length > 0 && work.every((entry) => entry.count > 1 && !entry.job?.id);
   return h(Fragment, null,
-    h(Title, {lead, actions: work.length > 0 && h(Action, {primary: true, disabled: !onAdopt, onClick: onAdopt || undefined}, `Adopt ${many}`)}, work.length > 0 ? `Adopt ${many}?` : "There is nothing to adopt"),
-    problem && h("p", {className: "notice", role: "alert"}, h("strong", null, "Not done: "), explain(problem)),
+    h(Title, {lead, actions: work.length > 0 && h(Action, {primary: true, onClick: onAdopt}, `Adopt ${many}`)}, work.length > 0 ? `Adopt ${many}?` : "There is nothing to adopt"),
+    problem && h("p", {className: "notice", role: "alert"}, notDone(problem)),
     plan.more && h("p", {className: "notice"}, "This is as much as one order takes. You can adopt the rest afterwards."),
     mayRunOnce && h(Check, {text: "Run it once, on any of these hosts; this needs the cluster", checked: Boolean(request.once), onChange: (once) => onChange({once})}),
     hasStopped && h(Check, {text: "Also adopt on hosts whose cron is not running", checked: Boolean(request.force), onChange: (force) => onChange({force})}),
@@ -91,8 +91,8 @@ function Preview({plan, request, problem, onChange, onAdopt, now}) {
 
 export function Adopt({query, now}) {
   const [request, setRequest] = useState(() => requestOf(query));
-  const [state, setState] = useState(/** @type {{plan?: any, problem?: any, isBusy?: boolean, ordered?: any[]}} */ ({}));
-  const {plan, problem, isBusy, ordered} = state;
+  const [state, setState] = useState(/** @type {{plan?: any, problem?: any, ordered?: any[]}} */ ({}));
+  const {plan, problem, ordered} = state;
   const hasAccess = useAccess();
   const look = (problem = null) => preview(request).then((plan) => setState({plan, problem}), (problem) => setState({problem}));
   useEffect(() => {
@@ -100,19 +100,18 @@ export function Adopt({query, now}) {
   }, [hasAccess]);
   const change = (more) => {
     const next = {...request, ...more};
-    preview(next).then((plan) => (setRequest(next), setState({plan})), (problem) => setState({plan, problem}));
+    return preview(next).then((plan) => (setRequest(next), setState({plan})), (problem) => setState({plan, problem}));
   };
   const adopt = () => {
     const ids = new Set(plan.entries.filter(hasWork).map((entry) => entry.id));
-    setState({plan, isBusy: true});
-    call("POST", "cron/adopt", {...request, digest: plan.digest}).then((answer) => setState({plan, ordered: answer.entries.filter((entry) => ids.has(entry.id))}), look);
+    return call("POST", "cron/adopt", {...request, digest: plan.digest}).then((answer) => setState({plan, ordered: answer.entries.filter((entry) => ids.has(entry.id))}), look);
   };
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/cron"}, "Cron")),
     ordered
       ? h(Progress, {ordered, hosts: request.hosts, onNext: plan.more && (() => look()), now})
       : plan
-        ? h(Preview, {plan, request, problem, onChange: change, onAdopt: !isBusy && adopt, now})
+        ? h(Preview, {plan, request, problem, onChange: change, onAdopt: adopt, now})
         : problem
           ? h(Title, {lead: explain(problem)}, "There is no preview")
           : h(Waiting, {what: "the preview", error: null}),

@@ -1,15 +1,14 @@
 // Who is there, how many may fail, and changes of the members.
 import {Fragment, h, useState} from "../h.js";
-import {may, useApi} from "../api.js";
-import {about, count, distance, duration, pairs, reserve, told, warningsWithout} from "../words.js";
-import {act, Action, Badge, Confirm, pageOf, Risky, say, Title, Waiting} from "../parts/parts.js";
+import {inPageWords, may, useApi} from "../api.js";
+import {about, asSentence, count, distance, duration, pairs, reserve, some, told, warningsWithout} from "../words.js";
+import {ConfirmChange} from "../parts/effects.js";
+import {act, Action, Badge, Confirm, pageOf, say, Title, Waiting} from "../parts/parts.js";
 import {PauseNotices, usePauses} from "../parts/pauses.js";
 import {AddNode, JoinCommand, NodeTokens} from "../parts/node-tokens.js";
 import {CLUSTER_KINDS, ProblemRow} from "../parts/problems.js";
 import {Table} from "../parts/table.js";
 import {Backups} from "./backups.js";
-
-const NAMES_SHOWN = 10;
 
 const ROLES = {
   Leader: "leader",
@@ -38,7 +37,7 @@ function headline(nodes, leader) {
     answer,
     spare === 0
       ? "If one more fails, no job is started until it is back."
-      : `Jobs keep running if ${spare === 1 ? "one of them fails" : `${spare} of them fail`}.`,
+      : `Jobs keep running if ${spare === 1 ? "one of them fails" : `${spare} of them fail`}, except those that only one node can run.`,
   ];
 }
 
@@ -48,12 +47,6 @@ function endOfRuns({running, reachable}) {
   const runs = count(running, "run");
   if (reachable) return `It has ${runs} in progress. ${running === 1 ? "This one" : "They"} may end within 30 s. After that, a run counts as lost, and starts again on another node if its job allows it.`;
   return `It cannot be reached, and had ${runs} in progress. ${running === 1 ? "This one counts" : "They count"} as lost within 30 s. Lost runs start again on another node, if their job allows it.`;
-}
-
-/** "a, b and 3 more" for the first names of `total` jobs. */
-function someJobs(jobs, total = jobs.length) {
-  const names = jobs.slice(0, NAMES_SHOWN).map(({name}) => name);
-  return names.join(", ") + (total > names.length ? ` and ${total - names.length} more` : "");
 }
 
 /** How many nodes are left after a removal, and how many of them may fail. */
@@ -66,28 +59,43 @@ function remaining(left) {
   return `${nodes}${online}. ${spare > 0 ? `${count(spare, "node")} may fail then.` : `${online ? "No further node" : "None of them"} may fail then.`}`;
 }
 
+const drainOf = (id) => ["PATCH", `cluster/nodes/${id}`, {drained: true}];
+
+/** The notifiers that have not shown that they work on each node. Only a failover makes that matter. */
+function NotifierDoubts({node = ""}) {
+  const {data} = useApi(`cluster/failover?${new URLSearchParams({node})}`, {topics: ["cluster", "job"]});
+  const doubts = data?.nodes > 1 ? data.obstacles.filter((one) => one.kind === "notifier") : [];
+  return doubts.length > 0 && h("p", {className: "notice"},
+    h("strong", null, "Alerts may not arrive from every node. "),
+    doubts.map(({name, summary}) => h(Fragment, {key: name}, `${asSentence(inPageWords(summary))} `, h("a", {href: `#/settings/notifiers/${name}`}, `Open ${name}`), ". ")),
+  );
+}
+
+/** A removal takes the same jobs from a node as a drain. */
 function Remove({node, nodes, onClose}) {
-  const {data: failover} = useApi(`cluster/failover?${new URLSearchParams({node: node.node_id})}`);
-  const waiting = failover?.obstacles.filter((one) => one.waits) ?? [];
-  const left = nodes.filter((one) => one.node_id !== node.node_id);
+  const id = node.node_id;
+  const left = nodes.filter((one) => one.node_id !== id);
   return h(
-    Confirm,
+    ConfirmChange,
     {
-      title: `Delete ${node.node_id}?`,
-      action: `Delete ${node.node_id}`,
+      title: `Delete ${id}?`,
+      action: `Delete ${id}`,
+      request: ["DELETE", `cluster/nodes/${id}`],
+      like: drainOf(id),
+      without: ["node_drained", "drops_counted_work"],
+      none: "No job stops.",
+      onDone: () => say(`${id} leaves the cluster.`),
       onClose,
-      onConfirm: () =>
-        act("DELETE", `cluster/nodes/${node.node_id}`, undefined, () => say(`${node.node_id} leaves the cluster.`)),
     },
     h("ul", null,
       node.state === "Leader" &&
         h("li", null, "It is the leader, so another node takes over first. That takes less than a second."),
       h("li", null, endOfRuns(node)),
-      failover?.moves.length > 0 && h("li", null, `These jobs move to another node: ${someJobs(failover.moves, failover.total_moves)}.`),
-      waiting.length > 0 && h("li", null, `These jobs do not run until you give them another node: ${someJobs(waiting)}.`),
+      h("li", null, "A job that stops runs again when you give it another node."),
       h("li", null, remaining(left)),
       h("li", null, "Its data stays on its disk. You can add it again later."),
     ),
+    h(NotifierDoubts, {node: id}),
   );
 }
 
@@ -158,11 +166,32 @@ function nodeStatus({reachable, drained_at: drained, running}) {
 }
 
 function Drain({node: {node_id: id, drained_at: drained}, isLast, isNeeded}) {
-  const send = () => act("PATCH", `cluster/nodes/${id}`, {drained: !drained}, () => say(drained ? `${id} gets runs again.` : `${id} gets no new runs.`));
-  if (drained) return h(Action, {needs: "administrator", "aria-label": `Stop draining ${id}`, onClick: send}, "Stop draining");
+  const [isAsking, setAsking] = useState(false);
+  const end = () => act("PATCH", `cluster/nodes/${id}`, {drained: false}, () => say(`${id} gets runs again.`));
   const stop = isNeeded ? "Do not stop it while other nodes are offline, because the rest would be no majority." : "You can stop it once it is drained.";
-  const text = `It gets no new runs, and its active runs finish. ${stop}${isLast ? " No other node can take its runs, so they wait." : ""}`;
-  return h(Risky, {needs: "administrator", "aria-label": `Drain ${id}`, title: `Drain ${id}?`, text, action: "Drain it", onConfirm: send}, "Drain");
+  const question = {title: `Drain ${id}?`, action: "Drain it", request: drainOf(id), none: "No job stops.", without: isNeeded ? ["node_drained"] : []};
+  return h(Fragment, null,
+    drained
+      ? h(Action, {needs: "administrator", "aria-label": `Stop draining ${id}`, onClick: end}, "Stop draining")
+      : h(Action, {needs: "administrator", "aria-label": `Drain ${id}`, onClick: () => setAsking(true)}, "Drain"),
+    isAsking &&
+      h(ConfirmChange, {...question, onDone: () => say(`${id} gets no new runs.`), onClose: () => setAsking(false)},
+        h("p", null, `It gets no new runs, and its active runs finish. ${stop}${isLast ? " No other node can take its runs, so they wait." : ""}`),
+        h(NotifierDoubts, {node: id}),
+      ),
+  );
+}
+
+const NO_JOBS = {obstacles: []};
+
+/** A majority is not enough for a job that only one node can run. */
+function BoundJobs({nodes}) {
+  const {obstacles} = useApi(nodes.length > 1 ? "cluster/failover" : null, {topics: ["cluster"]}).data ?? NO_JOBS;
+  return nodes.map(({node_id: id, reachable, drained_at: drained}) => {
+    const isStopped = ({reason}) => !reachable || (drained && reason !== "local_agent");
+    const jobs = obstacles.filter((one) => one.waits && one.node_id === id && isStopped(one)).map(({name}) => name);
+    return jobs.length > 0 && h("p", {key: id, className: "notice"}, h("strong", null, `These jobs do not run while ${id} is ${reachable ? "drained" : "offline"}: `), `${some(jobs, 10)}.`);
+  });
 }
 
 function Problems({now}) {
@@ -226,16 +255,17 @@ export function Cluster({now}) {
       },
       title,
     ),
-    token && h(JoinCommand, {token, now}),
+    token && h(JoinCommand, {key: token.id, token, now}),
     h(Nodes, {nodes, status, now, onRemove: setAsking}),
     h("p", {className: "quiet"},
       `As ${status.node_id} sees it. ${status.leader_id ? `Term ${status.term}, ${count(status.commit_index, "change")} in the log.` : `No contact with a leader for ${about(status.leader_contact_ms)}.`}`,
     ),
     warningsWithout(status, "pause_in_force").map((warning) => h("p", {key: warning, className: "notice"}, told(warning))),
+    may("viewer", true) && h(Fragment, null, h(BoundJobs, {nodes}), h(NotifierDoubts)),
     h(PauseNotices, {pauses, now}),
     h(Problems, {now}),
     may("administrator", true) && h(NodeTokens, {now}),
-    h(Backups, {node: status.node_id, isScheduled: status.has_backup_job, now}),
+    h(Backups, {node: status.node_id, nodes, isScheduled: status.has_backup_job, now}),
     asking === "add" && h(AddNode, {isAlone: nodes.length === 1, onMade: setToken, onManual: () => setAsking("configured"), onClose: close}),
     asking === "configured" && h(Add, {draft, setDraft, onClose: close}),
     asking === "hand over" && h(HandOver, {nodes, onClose: close}),

@@ -5,6 +5,7 @@ import {count} from "../words.js";
 import {ExecutorOptions} from "../parts/executor-options.js";
 import {errorAt, Names} from "../parts/form.js";
 import {Action, Ask, explain, Title} from "../parts/parts.js";
+import {Form} from "../parts/save.js";
 import {BackToHosts} from "./host-tokens.js";
 
 export function RunCommand({query}) {
@@ -20,13 +21,11 @@ export function RunCommand({query}) {
     placement: {hosts, all: true},
   };
 
-  const ask = (event) => {
-    event.preventDefault();
+  const ask = () =>
     call("POST", "jobs:try?all=true&dry_run=true", job).then(
       (found) => setState({preview: found}),
       (error) => setState({problem: error}),
     );
-  };
   const start = async () => {
     const run = await call("POST", "jobs:try?all=true", job);
     location.hash = `#/runs/${run.id}`;
@@ -38,8 +37,8 @@ export function RunCommand({query}) {
     h(BackToHosts),
     h(Title, {lead: "It runs once on each host that matches, and leaves no job behind."}, "Run a command"),
     h(
-      "form",
-      {className: "form", onSubmit: ask},
+      Form,
+      {className: "form", onSubmit: ask, problem},
       h(Names, {
         label: "Hosts, one per line",
         placeholder: "web-*",

@@ -21,7 +21,8 @@ function Import({copy: {job_id: job, host}}) {
   const [asked, setAsked] = useState(null); // {job} or {problem}
   const [name, setName] = useState("");
   const request = {job, host, name: name || undefined};
-  const look = () => call("POST", "host-jobs/import?dry_run=true", request).then((job) => setAsked({job}), (problem) => setAsked({problem}));
+  const preview = () => call("POST", "host-jobs/import?dry_run=true", request).then((job) => setAsked({job}));
+  const look = () => preview().catch((problem) => setAsked({problem}));
   const store = () => act("POST", "host-jobs/import", request, (made) => say(`${made.name} is imported.`, {href: `#/jobs/${made.name}`, text: "See the job"}));
   return h(Fragment, null,
     h(Action, {needs: "administrator", onClick: look}, "Import"),
@@ -31,7 +32,7 @@ function Import({copy: {job_id: job, host}}) {
         h(JobYaml, {job: asked.job}),
       ),
     asked?.problem &&
-      h(Confirm, {title: "It cannot be imported", action: "Retry", otherwise: "Not now", onConfirm: look, onClose: () => setAsked(null)},
+      h(Confirm, {title: "It cannot be imported", action: "Retry", otherwise: "Not now", onConfirm: preview, onClose: () => setAsked((old) => (old?.job ? old : null))},
         h("p", {className: "problem"}, explain(asked.problem)),
         h(Field, {label: "Another name, if its own is taken", value: name, onChange: ({target}) => setName(target.value)}),
       ),

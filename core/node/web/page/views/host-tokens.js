@@ -1,18 +1,20 @@
 // Host tokens: which machines may join, under which names and with which tags.
 import {Fragment, h, useRef, useState} from "../h.js";
 import {call, useApi} from "../api.js";
-import {readLabels} from "../document.js";
 import {count, number, pairs, when} from "../words.js";
+import {ConfirmChange} from "../parts/effects.js";
 import {Choice, errorAt, Field, Lines} from "../parts/form.js";
 import {LISTED} from "../parts/lists.js";
-import {act, Action, Button, Check, Confirm, copy, explain, noted, say, Title, Waiting} from "../parts/parts.js";
+import {Action, Button, Check, copy, notDone, noted, say, Title, Waiting} from "../parts/parts.js";
+import {Form} from "../parts/save.js";
 import {Table} from "../parts/table.js";
+import {readTags} from "../parts/typed.js";
 
 const ENDS = [["1h", "an hour"], ["24h", "a day"], ["30d", "30 days"], ["365d", "a year"]];
 
 /** The field for a host's `for`. */
 export const SCOPE = {label: "For the scope with these tags, one per line", placeholder: "team=web", help: "Its editors may run commands there. Empty: only administrators may."};
-export const readScope = (lines) => readLabels(lines, "/for");
+export const readScope = (lines) => readTags(lines, "/for");
 
 export const BackToHosts = ({to = "", text = ""}) =>
   h("p", {className: "back"}, h("a", {href: "#/hosts"}, "Hosts"), to && h(Fragment, null, " / ", h("a", {href: `#/${to}`}, text)));
@@ -47,11 +49,9 @@ export function JoinLine({token, now}) {
 
 function Revoke({token: {name, hosts}, onClose}) {
   const [isRemoving, setRemoving] = useState(false);
-  const revoke = () =>
-    act("DELETE", `host-tokens/${encodeURIComponent(name)}?remove_hosts=${isRemoving}`, undefined, (answer) =>
-      say(`${name} is deleted.${answer.removed_hosts ? ` Deleted ${count(answer.removed_hosts, "host")}.` : ""}`, null, noted(answer)),
-    );
-  return h(Confirm, {title: `Delete the host token ${name}?`, action: `Delete ${name}`, onConfirm: revoke, onClose},
+  const request = ["DELETE", `host-tokens/${encodeURIComponent(name)}?remove_hosts=${isRemoving}`];
+  const onDone = (answer) => say(`${name} is deleted.${answer.removed_hosts ? ` Deleted ${count(answer.removed_hosts, "host")}.` : ""}`, null, noted(answer));
+  return h(ConfirmChange, {title: `Delete the host token ${name}?`, action: `Delete ${name}`, request, none: "No job stops.", onDone, onClose},
     h("p", null, "No further machine can join with it. This cannot be undone."),
     hosts > 0 && h(Check, {text: `Also delete the ${count(hosts, "host")} that joined with it`, checked: isRemoving, onChange: setRemoving}),
   );
@@ -91,10 +91,9 @@ export function NewHostToken({now}) {
   const set = (name) => (value) => setDraft({...draft, [name]: value});
   const lines = (name) => ({value: draft[name], error: errorAt(problem, name), onChange: set(name)});
   const typed = (name) => ({required: true, value: draft[name], error: problem?.errors?.find((one) => one.field === `/${name}`)?.message, onChange: (event) => set(name)(event.target.value)});
-  const create = async (event) => {
-    event.preventDefault();
+  const create = async () => {
     try {
-      setToken(await call("POST", "host-tokens", {...draft, uses: Number(draft.uses), tags: readLabels(draft.tags), for: readScope(draft.for)}));
+      setToken(await call("POST", "host-tokens", {...draft, tags: await readTags(draft.tags), for: await readScope(draft.for)}));
     } catch (error) {
       setProblem(error);
     }
@@ -104,15 +103,15 @@ export function NewHostToken({now}) {
     h("h1", null, token ? `The host token ${token.name}` : "Add hosts"),
     token
       ? h(JoinLine, {token, now})
-      : h("form", {className: "form", onSubmit: create},
+      : h(Form, {className: "form", onSubmit: create, problem},
           h(Field, {label: "Name of the token", autoFocus: true, ...typed("name")}),
           h(Field, {label: "Allowed host names", help: "Such as web-*. A machine joins under its own name.", ...typed("names")}),
-          h(Field, {label: "Number of hosts", type: "number", min: 1, ...typed("uses")}),
+          h(Field, {label: "Number of hosts", inputMode: "numeric", ...typed("uses")}),
           h(Lines, {label: "Host tags, one per line", placeholder: "role=web", ...lines("tags")}),
           h(Lines, {...SCOPE, ...lines("for")}),
           h(Choice, {legend: "Expires", name: "ends", options: ENDS, chosen: draft.expires_in, onChange: set("expires_in")}),
           h(Check, {text: "Ephemeral: delete a host an hour after it is lost", checked: draft.ephemeral, onChange: set("ephemeral")}),
-          problem && h("p", {className: "field problem", role: "alert"}, `Not made. ${explain(problem)}`),
+          problem && h("p", {className: "field problem", role: "alert"}, notDone(problem, "Not made.")),
           h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Create the token"), h("a", {className: "button", href: "#/hosts"}, "Cancel")),
         ),
   );

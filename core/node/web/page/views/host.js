@@ -1,13 +1,16 @@
 // One host: what it is, what ran on it, and what an operator can do with it.
 import {Fragment, h, useState} from "../h.js";
 import {call, may, useApi} from "../api.js";
-import {labelLines, mergePatch, readLabels} from "../document.js";
+import {labelLines, mergePatch} from "../document.js";
 import {count, duration, hostMark, kind, pairs, result, when} from "../words.js";
+import {ConfirmChange} from "../parts/effects.js";
 import {errorAt, Lines} from "../parts/form.js";
 import {MuteDialog} from "../parts/mutes.js";
 import {usePages} from "../parts/pages.js";
-import {act, Action, Confirm, explain, JobLink, Mark, More, noted, say, Title, Waiting} from "../parts/parts.js";
+import {act, Action, JobLink, Mark, More, notDone, noted, say, Title, Waiting} from "../parts/parts.js";
+import {Form} from "../parts/save.js";
 import {Table} from "../parts/table.js";
+import {readTags} from "../parts/typed.js";
 import {HostCopies} from "./copies.js";
 import {BackToHosts, JoinLine, readScope, SCOPE} from "./host-tokens.js";
 
@@ -62,30 +65,41 @@ function Runs({name, now}) {
   );
 }
 
-function Actions({host: {name, draining, running, autonomous_jobs: copies, watched_lines: lines}, onReplaced}) {
+function Actions({host: {name, status, draining, running, autonomous_jobs: copies, watched_lines: lines}, onReplaced}) {
   const [asked, setAsked] = useState("");
   const path = pathOf(name);
-  const droppedWork = ({warnings = [], warning_details: details}) => ({warnings: warnings.filter((_, i) => details?.[i].code === "drops_counted_work")});
-  const drain = () => act("PATCH", path, {draining: !draining}, (answer) => say(draining ? `${name} gets runs again.` : `${name} gets no new runs. Those that have started will finish.${lines ? " Its lines of cron keep running." : ""}`, null, noted(droppedWork(answer))));
-  const remove = () =>
-    act("DELETE", path, undefined, (answer) => {
-      location.hash = "#/hosts";
-      say(`${name} is deleted.`, null, noted(answer ?? {}));
-    });
-  const ofCopies = copies > 0 ? ["When its agent next calls, it erases its autonomous jobs and gives adopted lines back to cron, unless their jobs are disabled, paused, edited or run once."] : [];
-  const ask = (verb, onConfirm, ...lines) =>
-    asked === verb && h(Confirm, {title: `${verb} ${name}?`, action: `${verb} ${name}`, onConfirm, onClose: () => setAsked("")}, h("ul", null, lines.map((line) => h("li", {key: line}, line))));
+  const onClose = () => setAsked("");
+  const endDrain = () => act("PATCH", path, {draining: false}, () => say(`${name} gets runs again.`));
+  const onDrained = () => say(`${name} gets no new runs. Those that have started will finish.${lines ? " Its lines of cron keep running." : ""}`);
+  const onDeleted = (answer) => {
+    location.hash = "#/hosts";
+    say(`${name} is deleted.`, null, noted(answer ?? {}));
+  };
+  const ofRuns = running > 0 && `It has ${count(running, "open run")}. The cluster will get no result, and a command may go on.`;
+  const ofCopies = copies > 0 && "When its agent next calls, it erases its autonomous jobs and gives adopted lines back to cron, unless their jobs are disabled, paused, edited or run once.";
+  const lockedOut = h("strong", null, `The present machine is locked out at once${status === "lost" ? "" : ", although it works"}.`);
+  const ask = (verb, request, onDone, ...texts) =>
+    asked === verb &&
+    h(ConfirmChange, {title: `${verb} ${name}?`, action: `${verb} ${name}`, request, none: "No job stops.", onDone, onClose},
+      h("ul", null, texts.map((text, i) => text && h("li", {key: i}, text))),
+    );
   return h(Fragment, null,
-    h(Action, {primary: draining, everywhere: true, onClick: drain}, draining ? "Stop draining" : "Drain"),
+    h(Action, {primary: draining, everywhere: true, onClick: draining ? endDrain : () => setAsked("Drain")}, draining ? "Stop draining" : "Drain"),
     h(Action, {needs: "administrator", onClick: () => (location.hash = `#/hosts/${name}/edit`)}, "Edit"),
     h(More, {items: [
       ["Run a command", () => (location.hash = `#/host-command?host=${name}`), "editor"],
       ["Mute alerts", () => setAsked("Mute")],
       ...["Replace", "Delete"].map((verb) => [verb, () => setAsked(verb), "administrator"]),
     ]}),
-    asked === "Mute" && h(MuteDialog, {targets: [{host: name}], onClose: () => setAsked("")}),
-    ask("Replace", () => act("POST", `${path}/replace`, {}, onReplaced), "You get a token with which one new or reinstalled machine joins under this name.", "The host keeps its tags, its scope and its history.", ...ofCopies),
-    ask("Delete", remove, ...(running > 0 ? [`It has ${count(running, "open run")}. The cluster will get no result, and a command may go on.`] : []), ...ofCopies, "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
+    asked === "Mute" && h(MuteDialog, {targets: [{host: name}], onClose}),
+    ask("Drain", ["PATCH", path, {draining: true}], onDrained, "It gets no new runs until you stop draining it. Runs that have started will finish."),
+    ask("Replace", ["POST", `${path}/replace`, {}], onReplaced,
+      h(Fragment, null, lockedOut, " The host runs no job until another one has joined."),
+      "You get a token with which one new or reinstalled machine joins under this name, within an hour.",
+      "The host keeps its tags, its scope and its history.",
+      ofCopies,
+    ),
+    ask("Delete", ["DELETE", path], onDeleted, ofRuns, ofCopies, "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
   );
 }
 
@@ -111,11 +125,11 @@ export function EditHost({name}) {
   const [problem, setProblem] = useState(null);
   if (!data) return h(Waiting, {what: `host ${name}`, error, list: "hosts"});
   const draft = edit || {base: data, tags: labelLines(data.tags), scope: labelLines(data.for)};
-  const save = async (event) => {
-    event.preventDefault();
+  const save = async () => {
     try {
-      const scope = readScope(draft.scope);
-      await call("PATCH", pathOf(name), {tags: mergePatch(draft.base.tags, readLabels(draft.tags)), ...(pairs(scope) !== pairs(draft.base.for) && {for: scope})});
+      const tags = await readTags(draft.tags);
+      const scope = await readScope(draft.scope);
+      await call("PATCH", pathOf(name), {tags: mergePatch(draft.base.tags, tags), ...(pairs(scope) !== pairs(draft.base.for) && {for: scope})});
       location.hash = `#/hosts/${name}`;
       say(`${name} is saved.`);
     } catch (reason) {
@@ -125,10 +139,10 @@ export function EditHost({name}) {
   return h(Fragment, null,
     h(BackToHosts, {to: `hosts/${name}`, text: name}),
     h("h1", null, `Edit ${name}`),
-    h("form", {className: "form", onSubmit: save},
+    h(Form, {className: "form", onSubmit: save, problem},
       h(Lines, {label: "Tags, one per line", placeholder: "role=web", help: "Jobs choose their hosts by name and tags.", value: draft.tags, error: errorAt(problem, "tags"), onChange: (tags) => setEdit({...draft, tags})}),
       h(Lines, {...SCOPE, value: draft.scope, error: errorAt(problem, "for"), onChange: (scope) => setEdit({...draft, scope})}),
-      problem && h("p", {className: "field problem", role: "alert"}, `Not saved. ${explain(problem)}`),
+      problem && h("p", {className: "field problem", role: "alert"}, notDone(problem, "Not saved.")),
       h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Save"), h("a", {className: "button", href: `#/hosts/${name}`}, "Cancel")),
     ),
   );

@@ -5,6 +5,7 @@ import {count, hostMark, number, pairs, pattern, when} from "../words.js";
 import {useFilter, usePages} from "../parts/pages.js";
 import {Badge, Fold, Title, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
+import {tagQuery, useTags} from "../parts/typed.js";
 
 const NONE = {name: "", tag: "", status: "", token: ""};
 const STATUSES = [["", "All"], ["up", "Up"], ["away", "Away"], ["lost", "Lost"], ["draining", "Draining"], ["paused", "Paused"]];
@@ -61,8 +62,9 @@ const toRow = (now) => (host) => ({
 export function Hosts({query, now}) {
   const [filter, setFilter] = useFilter(NONE, query, "hosts");
   const {name, tag, ...rest} = filter;
-  const [, key, value] = /^([^=]+)=(.+)$/.exec(tag.trim()) || [];
-  const {pages, error, older} = usePages("hosts", {...rest, name: pattern(name), [`tag.${key}`]: value}, now, ["host"], {further: "Show 50 more"});
+  const tags = useTags(tag);
+  const listed = usePages("hosts", {...rest, name: pattern(name), ...tagQuery(tags.data)}, now, ["host"], {further: "Show 50 more"});
+  const {pages, error, older} = tags.error ? {pages: [], error: tags.error, older: null} : listed;
   const {data: any, error: failure} = useApi("hosts?limit=1", {topics: ["host"]}); // whatever the filter
   const counts = pages[0]?.counts;
   const hosts = pages.flatMap((page) => page.hosts);
@@ -77,7 +79,7 @@ export function Hosts({query, now}) {
   return h(Fragment, null,
     h(Title, {actions, lead: filter.token && `Only those that joined with the token ${filter.token}.`}, counts ? count(counts.all, "host") : "Hosts"),
     h(Filters, {filter, setFilter, counts}),
-    error?.status && h("p", {className: "problem", role: "alert"}, error.message),
+    error?.status && h("p", {className: "problem", role: "alert"}, error.errors?.[0]?.message ?? error.message),
     hosts.length > 0
       ? h(Table, {isPartial: Boolean(older), isPlain: true, columns: ["Host", "Status", "Tags", "System", "Agent"], rows: hosts.map(toRow(now))})
       : counts && h("p", {className: "none"}, "No host matches. ", h("button", {type: "button", onClick: () => setFilter(NONE)}, "Show all hosts")),
