@@ -249,7 +249,7 @@ static void take_item(struct search *search, struct state_view *view, struct sou
     } else if (search->is_found) {
         return; /* a match in a second copy */
     } else if (item.kind == ITEM_MATCH) {
-        stream_write_match(&search->targets[search->current], &item.match, out);
+        stream_write_match(search, view, &item.match, out);
         search->has_matched = true;
         search->gaps[GAP_LIMIT] = ++search->matches == search->query.limit;
     } else if ((item.flags & END_IS_MISSING) != 0) {
@@ -290,23 +290,25 @@ static bool advance_any_node(struct search *search, struct state_view *view, str
 }
 
 struct error_match {
-    const struct target *target;
+    const struct search *search;
+    struct state_view *view;
     struct buffer *out;
 };
 
 static bool write_first(void *arg, const struct search_match *match)
 {
     const struct error_match *found = arg;
-    stream_write_match(found->target, match, found->out);
+    stream_write_match(found->search, found->view, match, found->out);
     return false;
 }
 
-static void take_error(struct search *search, struct buffer *out)
+static void take_error(struct search *search, struct state_view *view, struct buffer *out)
 {
-    struct error_match found = {&search->targets[search->current], out};
-    char *error = search->errors[search->current++];
+    struct error_match found = {search, view, out};
+    char *error = search->errors[search->current];
     (void)search_window(&search->query.text, error, strlen(error), true, &(struct search_position){.offset = 0},
                         write_first, &found); /* it has a match */
+    search->current++;
     search->gaps[GAP_LIMIT] = ++search->matches == search->query.limit;
 }
 
@@ -316,7 +318,7 @@ static bool advance(struct search *search, struct state_view *view, struct buffe
     if (search->targets[search->current].source == ANY_NODE)
         return advance_any_node(search, view, out);
     if (search->targets[search->current].source == IN_ERROR) {
-        take_error(search, out);
+        take_error(search, view, out);
         return true;
     }
     struct source *source = &search->sources[search->targets[search->current].source];

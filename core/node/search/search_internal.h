@@ -80,7 +80,9 @@ must_use enum status target_read_record(struct search *search, struct state_view
                                         struct buffer *out, bool *ret_is_whole, struct error *err);
 
 /* --- stream.c --- */
-void stream_write_match(const struct target *target, const struct search_match *match, struct buffer *out);
+/* Writes a match in the current target. */
+void stream_write_match(const struct search *search, struct state_view *view, const struct search_match *match,
+                        struct buffer *out);
 void stream_write_progress(const struct search *search, struct buffer *out);
 void stream_write_end(const struct search *search, struct buffer *out);
 

@@ -5,6 +5,11 @@
 #include "lib/base/json.h"
 #include "node/search/search_internal.h"
 
+#include "lib/base/cleanup.h"
+#include "node/job/json_slice.h"
+#include "node/views/private_params.h"
+#include "node/views/run_json.h"
+
 static struct json_writer begin_item(const char *type, struct buffer *out)
 {
     buffer_append_string(out, "data: ");
@@ -25,14 +30,38 @@ static void member_text(struct json_writer *w, const char *key, const char *text
     json_member_string(w, key, text[0] != '\0' ? text : NULL);
 }
 
-void stream_write_match(const struct target *target, const struct search_match *match, struct buffer *out)
+/* Writes the parameters of the run that the caller may see. */
+static void write_params(const struct search *search, struct state_view *view, const struct id *execution,
+                         struct json_writer *w)
 {
+    enum { PARAMS_TEXT_MAX = SEARCH_STEP_MAX / 8 };
+    auto_buffer struct buffer run = {.limit = ENTRY_SIZE_MAX};
+    struct error ignored; /* retention may have deleted the run since the walk */
+    if (execution_write(view, execution, &run, &ignored) != STATUS_OK)
+        return;
+
+    private_params_hide_in_run(view, &search->query.scope, &run, 0);
+    if (run.failed != STATUS_OK)
+        return;
+
+    const struct bytes params = json_member_text(buffer_bytes(&run), "params");
+    if (params.size == 0 || params.size > PARAMS_TEXT_MAX)
+        return;
+    json_key(w, "params");
+    json_raw(w, params.data, params.size);
+}
+
+void stream_write_match(const struct search *search, struct state_view *view, const struct search_match *match,
+                        struct buffer *out)
+{
+    const struct target *target = &search->targets[search->current];
     char id[ID_TEXT_SIZE];
     struct json_writer w = begin_item("match", out);
     id_format(EXECUTION_ID_PREFIX, &target->execution, id);
     json_member_string(&w, "execution_id", id);
     json_member_string(&w, "job_id", target->job_id);
     json_member_string(&w, "job_name", target->job_name);
+    write_params(search, view, &target->execution, &w);
     member_text(&w, "node", target->node);
     member_text(&w, "host", target->host_name);
     json_member_int(&w, "attempt", target->attempt);
