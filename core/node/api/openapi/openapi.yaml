@@ -835,6 +835,16 @@ routes:
     id: getPipeline
     summary: Read the dependency graph of the pipeline that this job belongs to
     "200": Pipeline
+  GET /api/v1/jobs/{job}/grid:
+    id: getJobGrid
+    summary: Read the rounds of the job's latest due times, with a row for each of its sets or items
+    query:
+      columns: integer 1..30 - default 14. The grid has fewer columns beyond 5,000 rounds or 30,000 items
+      rows: integer 1..1000 - default 50
+      q: text - only rows with this text in a value; case does not count
+      round: RunId - adds the row of this round, even beyond `rows`
+      steps: boolean - true gives each round a column with its first 1,000 steps, and leaves out the rows
+    "200": RoundGrid
 
   # --- hosts ---
   GET /api/v1/hosts:
@@ -2231,7 +2241,7 @@ types:
     job_id: JobId or null - the id of the round's first job
     job_name: text or null
     status: RoundStatus
-    reason: only approval or null - a step waits for approval
+    reason: only approval or null - a step waits for approval, even if only in one item
     trigger: RunTrigger
     triggered_by: text or null
     scheduled_time: time
@@ -2279,12 +2289,14 @@ types:
     failed: list 0..10 of FailedItem - the first items in which the step has failed
     only_new?: boolean - true if the round has only the new items of the list
     approvals?: integer - the number of pending items in which the step waits for approval
+    to_approve?: list 1..10 of RunId - the first of these runs
   FailedItem:
     like: ItemName
     round: RunId - the round of the item
     status: StepStatus
     execution_id?: RunId
     error?: text
+    can_skip?: boolean - true if `skip` can leave it out now
   Item:
     like: ItemName
     id: RunId - the round of the item
@@ -2354,11 +2366,40 @@ types:
     is_truncated: boolean - steps or edges are left out
     problem_count: integer - the number of problems of all steps in the token's scope
     problems: list 0..10 of OpenProblem - the worst first; in a list of pipelines, only the worst problem
-    recent: list 0..10 of DueRounds - by their start, the newest first
+    recent: list 0..10 of DueRounds - the latest due time first
+    approvals?: integer - the number of runs of its steps that wait for approval, in any round or item
+    to_approve?: list 1..10 of RunId - the first of these runs
     next_run: time or null - the earliest next due time of a step
   DueRounds:
-    counts: map of integer - the rounds of one due time, by RoundStatus; running includes pending
+    counts: map of integer - the rounds of one due time, by RoundStatus; running includes pending. A backfill or replay replaces the earlier round with the same parameters
     round: Round - the worst of them
+  RoundGrid:
+    columns: list 0..30 of GridColumn - the latest due time first
+    has_older: boolean - true if earlier due times are left out
+    complete_since?: time - retention has deleted runs of the job that were due before this time
+    rows: list of GridRow - by their latest round, the worst first; rows that are not current come last
+    total: integer - the number of all rows
+    matches: integer - the number of rows that `q` selects
+    current: integer - the number of current sets or items
+    failed: integer - the number of current rows whose latest round has failed
+    parameter: text or null - the name of the only parameter that the rows have
+    only_new?: boolean - true if each round has only the new items of its list; then all rows are current
+  GridColumn:
+    scheduled_time: time
+    round?: Round - absent if the time got no round, and for sets, which have a round each
+    missed?: Reason - why the time got no run when it was due
+    is_complete: boolean - false if retention may have deleted some of its sets or items
+  GridRow:
+    name: text - its values, for people; `item 4` if the token may see none of them
+    params?: map of any
+    is_current: boolean - false if the set or item was removed from the job or from the latest list
+    cells: list 1..30 of GridCell - its rounds, the latest first
+  GridCell:
+    column: integer - an index into columns
+    id: RunId - the round
+    status: RoundStatus
+    reason?: only approval - a step waits for approval
+    skipped?: boolean - true if a person has left the item out
   PipelinePage:
     pipelines: list of PipelineSummary
     next_cursor: text or null
@@ -3504,6 +3545,7 @@ types:
     execution_id: RunId
     job_id: text
     job_name: text
+    params?: map of any - the parameters of the run, unless they exceed 16 KiB
     node: text or null
     host: text or null
     attempt: integer 0..

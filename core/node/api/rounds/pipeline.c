@@ -1,10 +1,12 @@
 #include "node/api/rounds/pipeline.h"
 
 #include "model/scope.h"
+#include "node/views/approval_decision.h"
 #include "node/views/rounds/recent.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/awaited.h"
 
-enum { FIRST_JOBS_MAX = 100 };
+enum { FIRST_JOBS_MAX = 100, APPROVALS_LISTED_MAX = 10 };
 
 void pipeline_reader_deinit(struct pipeline_reader *p)
 {
@@ -56,7 +58,29 @@ struct survey {
     uint64_t sources[RECENT_JOBS_MAX]; /* the steps with which rounds begin, as far as the caller sees them */
     uint32_t source_count;
     struct buffer *scheduled;
+    uint32_t approval_count;
+    struct id approvals[APPROVALS_LISTED_MAX]; /* the first ones */
 };
+
+/* Adds the runs of the job that wait for approval, in any round or item. */
+static enum status add_approvals(struct round_reader *r, uint64_t serial, struct survey *survey)
+{
+    enum status status = STATUS_OK;
+    struct rows rows = rows_of(r->view, KEY(&open_by_job_table, serial), r->err);
+    while (status == STATUS_OK && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        struct open_run run;
+        r->work++;
+        status = approval_read_decision(r->view, &execution, &run, r->err);
+        const bool is_waiting = status == STATUS_OK && run_awaits_approval(&run);
+        status = or_absent(status);
+
+        if (is_waiting && survey->approval_count < APPROVALS_LISTED_MAX)
+            survey->approvals[survey->approval_count] = execution;
+        survey->approval_count += is_waiting;
+    }
+    return rows_end(&rows, status);
+}
 
 static bool has_visible_parent(const struct pipeline_reader *p, const struct graph *graph,
                                const struct graph_node *node)
@@ -79,7 +103,7 @@ static enum status survey_step(const struct pipeline_reader *p, const struct gra
         status = state_get_spec(r->view, node->serial, &spec, r->err);
     if (status != STATUS_OK)
         return status;
-    const bool has_schedule = spec_has_schedule(&spec);
+    const bool has_schedule = spec_has_schedule(&spec), needs_approval = spec.rules.approval_role != 0;
     survey->visible++;
     survey->paused += owner.switched.state == HEALTH_PAUSED;
     survey->disabled += !owner.is_enabled;
@@ -89,7 +113,7 @@ static enum status survey_step(const struct pipeline_reader *p, const struct gra
         buffer_append(survey->scheduled, &node->serial, sizeof node->serial);
     if (survey->source_count < RECENT_JOBS_MAX && (has_schedule || !has_visible_parent(p, graph, node)))
         survey->sources[survey->source_count++] = node->serial;
-    return STATUS_OK;
+    return needs_approval ? add_approvals(r, node->serial, survey) : STATUS_OK;
 }
 
 static enum status write_survey(const struct pipeline_reader *p, const struct graph *graph, struct survey *survey,
@@ -106,6 +130,11 @@ static enum status write_survey(const struct pipeline_reader *p, const struct gr
     json_member_int(w, "hidden_steps", graph->count - survey->visible);
     json_member_int(w, "paused_steps", survey->paused);
     json_member_int(w, "disabled_steps", survey->disabled);
+    if (survey->approval_count > 0) {
+        const bool is_cut = survey->approval_count > APPROVALS_LISTED_MAX;
+        json_member_int(w, "approvals", survey->approval_count);
+        round_write_runs(w, "to_approve", survey->approvals, is_cut ? APPROVALS_LISTED_MAX : survey->approval_count);
+    }
     return status;
 }
 

@@ -12,7 +12,9 @@
 #include "node/api/request/scan.h"
 #include "node/api/runs/param_query.h"
 #include "lib/base/messages/cause.h"
+#include "node/views/rounds/grid.h"
 #include "node/views/rounds/items.h"
+#include "node/views/rounds/walk.h"
 #include "state/sets/items.h"
 
 enum { PAGE_WORK_MAX = 100000 /* rounds, runs and steps that one page reads; it then ends with a cursor */ };
@@ -28,6 +30,8 @@ struct reading {
     struct query_tags tags;
     struct param_query params;
     bool with_steps;
+    struct grid_query grid;
+    struct zone_loader zones;
 };
 
 struct reading_type {
@@ -87,12 +91,7 @@ static enum status write_pipeline(const struct reading *reading, struct round_re
     return status == STATUS_OK ? pipeline_write(r, serial, w) : status;
 }
 
-/* --- the list: it merges the index of rounds with the job's runs that are in no such round --- */
-
-struct position {
-    struct id before; /* the index goes on below this round; zero: at its newest */
-    struct id run;    /* the job's runs go on at this one; zero: they are at their end */
-};
+/* --- the list --- */
 
 /* Reads the query that the lists of rounds and of items share. */
 static enum status parse_page(const struct http_request *request, char cursor_kind, size_t cursor_size,
@@ -114,45 +113,8 @@ static enum status parse_list(const struct http_request *request, const struct r
                               struct error *err)
 {
     (void)match;
-    TRY(parse_page(request, 'O', sizeof(struct position), ret, err));
+    TRY(parse_page(request, 'O', sizeof(struct round_position), ret, err));
     return query_tags_read(request, &ret->tags, err);
-}
-
-/* Moves past one run. NOT_FOUND: it stands for no round of its own. Under `placement: all`, the first run does. */
-static enum status take_run(struct round_reader *r, struct position *at)
-{
-    struct open_run open;
-    struct execution_row run = {.trigger = TRIGGER_SCHEDULE};
-    const struct id id = at->run;
-    enum status status = state_get_execution(r->view, &id, &run, r->err);
-    if (status == STATUS_NOT_FOUND && (status = state_get_open(r->view, &id, &open, r->err)) == STATUS_OK)
-        run = (struct execution_row){.trigger = open.trigger, .previous = open.previous, .round = open.extras.round};
-    at->run = run.previous;
-    if (status != STATUS_OK || (status = state_find_round(r->view, &id, &r->round, r->err)) != STATUS_OK)
-        return status;
-    const bool is_first = id_is_zero(&run.round) || id_compare(&run.round, &id) == 0;
-    const bool is_left = r->round.is_single && (run.trigger == TRIGGER_REPLAY || run.trigger == TRIGGER_DEPENDENCY);
-    const bool is_elsewhere = r->round.row.is_listed || round_is_item(&r->round.row);
-    if (!r->round.is_single && r->round.row.has_summaries)
-        return STATUS_NOT_FOUND; /* It is in the index, or has left the index because its list had no new item. */
-    return !is_elsewhere && (is_first || is_left) ? STATUS_OK : STATUS_NOT_FOUND;
-}
-
-/* Moves on by one round or run. *ret_is_round: `round` is set. NOT_FOUND: the list is at its end. */
-static enum status advance(struct round_reader *r, uint64_t serial, struct position *at, bool *ret_is_round)
-{
-    enum status status = state_previous_round(r->view, serial, &at->before, &r->round, r->err);
-    r->work++;
-    *ret_is_round = status == STATUS_OK;
-    if (status == STATUS_OK && id_compare(&r->round.id, &at->run) >= 0) {
-        at->before = r->round.id;
-        return STATUS_OK;
-    }
-    if ((status != STATUS_OK && status != STATUS_NOT_FOUND) || id_is_zero(&at->run))
-        return status;
-    status = take_run(r, at);
-    *ret_is_round = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 /* Whether the caller sees a step of `round` whose job has the tags. */
@@ -171,12 +133,12 @@ static bool has_tags(const struct query_tags *tags, struct round_reader *r)
 /* Sets `round` to the next one that the query selects, and *ret to the position before it. NOT_FOUND: there is none.
  * TIMEOUT: the page has done its work. */
 static enum status find_next(const struct reading *reading, struct round_reader *r, uint64_t serial,
-                             struct position *at, struct position *ret)
+                             struct round_position *at, struct round_position *ret)
 {
     enum status status = STATUS_OK;
     for (bool is_round; status == STATUS_OK;) {
         *ret = *at;
-        status = r->work < PAGE_WORK_MAX ? advance(r, serial, at, &is_round) : STATUS_TIMEOUT;
+        status = r->work < PAGE_WORK_MAX ? round_walk_next(r, serial, at, &is_round) : STATUS_TIMEOUT;
         if (status == STATUS_OK && is_round && (serial != 0 || round_is_visible(r)) && has_tags(&reading->tags, r) &&
             (status = round_survey(r, NULL)) == STATUS_OK &&
             (reading->statuses == 0 || (reading->statuses >> r->status & 1) != 0))
@@ -192,7 +154,7 @@ static enum status write_list(const struct reading *reading, struct round_reader
     enum status status = reading->job[0] != '\0' ? round_find_job(r, reading->job, &serial) : STATUS_OK;
     if (status != STATUS_OK || (serial != 0 && (status = state_get_marks(r->view, serial, &marks, r->err))))
         return status;
-    struct position at = {.run = marks.newest}, next;
+    struct round_position at = {.run = marks.newest}, next;
     memcpy(&at, reading->page.cursor, reading->page.cursor_size);
     if (serial == 0 || !scope_has_run(r->view, &at.run, r->scope))
         at.run = (struct id){{0}};
@@ -257,6 +219,40 @@ static enum status write_items(const struct reading *reading, struct round_reade
     return STATUS_OK;
 }
 
+/* --- the grid of a job --- */
+
+static enum status parse_grid(const struct http_request *request, const struct route_match *match, struct reading *ret,
+                              struct error *err)
+{
+    struct grid_query *query = &ret->grid;
+    int64_t columns = GRID_COLUMNS_DEFAULT, rows = GRID_ROWS_DEFAULT;
+    enum status status = STATUS_OK;
+    (void)query_int(request, "columns", 1, GRID_COLUMNS_MAX, &columns, &status, err);
+    TRY(status);
+    (void)query_int(request, "rows", 1, GRID_ROWS_MAX, &rows, &status, err);
+    TRY(status);
+    query->columns = (uint32_t)columns;
+    query->rows = (uint32_t)rows;
+
+    (void)query_bool(request, "steps", &query->with_steps, &status, err);
+    TRY(status);
+    TRY(query_text(request, "q", query->words, sizeof query->words, err));
+
+    char round[ID_TEXT_SIZE] = "";
+    TRY(query_text(request, "round", round, sizeof round, err));
+    if (round[0] != '\0' && !id_parse(EXECUTION_ID_PREFIX, round, strlen(round), &query->round))
+        return error_set_cause(err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "round"),
+                               "query parameter round is the id of a round: " EXECUTION_ID_PREFIX "... and 26 digits");
+    return parse_job(request, match, ret, err);
+}
+
+static enum status write_grid(const struct reading *reading, struct round_reader *r, struct json_writer *w)
+{
+    uint64_t serial = 0;
+    TRY(round_find_job(r, reading->job, &serial));
+    return grid_write(r, serial, &reading->grid, reading->zones, w);
+}
+
 /* --- the routes --- */
 
 static enum status read_in_pool(void *data, struct state_view *view, struct buffer *out, struct error *err)
@@ -276,8 +272,10 @@ static void handle_read(void *arg, const struct http_request *request, const str
         answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
         return;
     }
-    *reading = (struct reading){
-        .type = match->route->data, .scope = api->caller.scope, .now_ms = cluster_wall_ms(api->config.cluster)};
+    *reading = (struct reading){.type = match->route->data,
+                                .scope = api->caller.scope,
+                                .now_ms = cluster_wall_ms(api->config.cluster),
+                                .zones = scheduler_zone_loader(api->config.scheduler)};
     if (query_check(request, reading->type->query, &err) == STATUS_OK &&
         reading->type->parse(request, match, reading, &err) == STATUS_OK) {
         scan_start(api, request, read_in_pool, reading, free);
@@ -289,10 +287,12 @@ static void handle_read(void *arg, const struct http_request *request, const str
 
 static const char *const list_query[] = {"job", "status", "tag.", "steps", "limit", "cursor", "consistent", NULL};
 static const char *const items_query[] = {"job", "status", "param", "steps", "limit", "cursor", "consistent", NULL};
+static const char *const grid_query[] = {"columns", "rows", "q", "round", "steps", "consistent", NULL};
 static const char *const plain_query[] = {"consistent", NULL};
 static const struct reading_type list = {list_query, parse_list, write_list};
 static const struct reading_type one = {plain_query, parse_round, write_round};
 static const struct reading_type items = {items_query, parse_items, write_items};
+static const struct reading_type grid = {grid_query, parse_grid, write_grid};
 static const struct reading_type pipeline = {plain_query, parse_job, write_pipeline};
 
 const struct route round_read_routes[] = {
@@ -300,5 +300,6 @@ const struct route round_read_routes[] = {
     {METHOD_GET, "/api/v1/rounds/:round", handle_read, ROLE_VIEWER, &one},
     {METHOD_GET, "/api/v1/rounds/:round/items", handle_read, ROLE_VIEWER, &items},
     {METHOD_GET, "/api/v1/jobs/:job/pipeline", handle_read, ROLE_VIEWER, &pipeline},
+    {METHOD_GET, "/api/v1/jobs/:job/grid", handle_read, ROLE_VIEWER, &grid},
     {.pattern = NULL},
 };

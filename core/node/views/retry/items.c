@@ -138,10 +138,10 @@ static enum status check_user(struct round_reader *r, const struct resume_mark *
         bool may_lack = false;
         TRY(state_output_is_optional(r->view, marked, name, &may_lack, r->err));
         if (!may_lack)
-            return error_set(r->err, STATUS_CONFLICT,
-                             "a later step gathers the output %s of all items; mark each item by its id from "
-                             "round get --items, and add --with-output %s.%s=VALUE",
-                             name, marked->name, name);
+            return error_set_cause(r->err, STATUS_CONFLICT, "output_needed", SUBJECT("output", name),
+                                   "a later step gathers the output %s of all items; mark each item by its id from "
+                                   "round get --items, and add --with-output %s.%s=VALUE",
+                                   name, marked->name, name);
     }
     return STATUS_OK;
 }

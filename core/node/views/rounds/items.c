@@ -10,7 +10,7 @@
 #include "node/views/private_params.h"
 #include "state/scheduler/items/lists.h"
 
-enum { FAILED_NAMED_MAX = 10, NAME_SIZE = 200 };
+enum { FAILED_NAMED_MAX = 10, APPROVALS_LISTED_MAX = 10, NAME_SIZE = 200 };
 
 /* `reader`: a job of the item that the caller sees; 0: there is none. */
 static void write_name(struct round_reader *r, uint64_t reader, uint64_t index, struct bytes values,
@@ -39,6 +39,15 @@ static enum status find_visible_job(struct round_reader *r, const struct id *par
     return rows_end(&rows, STATUS_OK);
 }
 
+static bool can_skip(struct round_reader *r, const struct id *item)
+{
+    struct round round;
+    struct error ignored; /* the request itself says why not */
+    if (state_find_round(r->view, item, &round, &ignored) != STATUS_OK)
+        return false;
+    return state_check_skip(r->view, &round, &ignored) == STATUS_OK;
+}
+
 /* --- a round --- */
 
 static enum status write_item_of_round(struct round_reader *r, struct json_writer *w)
@@ -57,8 +66,7 @@ static enum status write_item_of_round(struct round_reader *r, struct json_write
     if (row->is_left_out)
         json_member_bool(w, "skipped", true);
 
-    struct error ignored; /* the request itself says why not */
-    if (state_check_skip(r->view, &r->round, &ignored) == STATUS_OK)
+    if (can_skip(r, &r->round.id))
         json_member_bool(w, "can_skip", true);
     json_object_end(w);
     return or_absent(status);
@@ -128,9 +136,16 @@ static enum status keep_values(struct item_row *item, struct buffer *room, struc
     return room->failed ? error_no_memory(err) : STATUS_OK;
 }
 
+/* The items in which a step waits for approval. */
+struct item_approvals {
+    int64_t count;
+    struct id runs[APPROVALS_LISTED_MAX]; /* the first ones */
+};
+
 /* Counts the items by the status of their step, and writes the first failed ones. */
 static enum status count_items(struct round_reader *r, uint64_t serial, uint64_t fan_out,
-                               int64_t counts[STEP_STATUS_COUNT], int64_t *approvals, struct json_writer *w)
+                               int64_t counts[STEP_STATUS_COUNT], struct item_approvals *approvals,
+                               struct json_writer *w)
 {
     auto_buffer struct buffer room = {.limit = ENTRY_SIZE_MAX};
     uint32_t left = scope_has_job(r->view, serial, r->scope) ? FAILED_NAMED_MAX : 0;
@@ -146,7 +161,10 @@ static enum status count_items(struct round_reader *r, uint64_t serial, uint64_t
             break;
 
         counts[step.status]++;
-        *approvals += step.awaits_approval;
+        if (step.awaits_approval && approvals->count < APPROVALS_LISTED_MAX)
+            approvals->runs[approvals->count] = step.row.execution;
+        approvals->count += step.awaits_approval;
+
         const bool has_failed = step.status < RUN_STATUS_COUNT && run_status_is_failure((enum run_status)step.status);
         if (!has_failed || left == 0)
             continue;
@@ -157,6 +175,8 @@ static enum status count_items(struct round_reader *r, uint64_t serial, uint64_t
         write_name(r, serial, key_number(&rows.key, 2), item.values, w);
         json_member_string(w, "status", round_step_status_name(step.status));
         write_run(&step.row, w);
+        if (can_skip(r, &item.round))
+            json_member_bool(w, "can_skip", true);
         json_object_end(w);
     }
     return rows_end(&rows, status);
@@ -183,6 +203,19 @@ static enum status count_absent_items(struct round_reader *r, uint64_t serial, c
     return STATUS_OK;
 }
 
+static void write_approvals(struct round_reader *r, uint64_t serial, const struct item_approvals *approvals,
+                            struct json_writer *w)
+{
+    if (approvals->count == 0)
+        return;
+    json_member_int(w, "approvals", approvals->count);
+    if (!scope_has_job(r->view, serial, r->scope))
+        return;
+
+    const int64_t listed = approvals->count < APPROVALS_LISTED_MAX ? approvals->count : APPROVALS_LISTED_MAX;
+    round_write_runs(w, "to_approve", approvals->runs, (uint32_t)listed);
+}
+
 enum status items_write_of_step(struct round_reader *r, uint64_t serial, const struct step_row *summary,
                                 struct json_writer *w)
 {
@@ -192,7 +225,8 @@ enum status items_write_of_step(struct round_reader *r, uint64_t serial, const s
     if (status)
         return or_absent(status);
 
-    int64_t counts[STEP_STATUS_COUNT] = {0}, approvals = 0;
+    int64_t counts[STEP_STATUS_COUNT] = {0};
+    struct item_approvals approvals = {.count = 0};
     json_key(w, "items");
     json_object_begin(w);
     json_member_int(w, "total", list.total);
@@ -203,11 +237,31 @@ enum status items_write_of_step(struct round_reader *r, uint64_t serial, const s
     TRY(count_items(r, serial, (uint64_t)summary->fan_out, counts, &approvals, w));
     json_array_end(w);
     TRY(count_absent_items(r, serial, summary, &list, counts));
-    if (approvals > 0)
-        json_member_int(w, "approvals", approvals);
+    write_approvals(r, serial, &approvals, w);
     round_write_counts(counts, w);
     json_object_end(w);
     return STATUS_OK;
+}
+
+enum status items_await_approval(struct round_reader *r, uint64_t serial, const struct step_row *summary, bool *ret)
+{
+    *ret = false;
+    struct job_spec spec;
+    enum status status = state_get_spec(r->view, serial, &spec, r->err);
+    if (status != STATUS_OK || spec.rules.approval_role == 0)
+        return or_absent(status);
+
+    struct item_row item;
+    struct rows rows = rows_of(r->view, KEY(&items_table, &r->round.id, (uint64_t)summary->fan_out), r->err);
+    while (status == STATUS_OK && !*ret && rows_next(&rows, &item)) {
+        if (item.status != RUN_RUNNING)
+            continue;
+
+        struct shown_step step;
+        status = show_item_step(r, &item, serial, &step);
+        *ret = status == STATUS_OK && step.awaits_approval;
+    }
+    return rows_end(&rows, status);
 }
 
 /* --- a step without items --- */

@@ -11,6 +11,10 @@ must_use enum status items_write_of_round(struct round_reader *r, struct json_wr
 must_use enum status items_write_of_step(struct round_reader *r, uint64_t serial, const struct step_row *summary,
                                          struct json_writer *w);
 
+/* Finds out whether an item of `r->round` waits for the approval of this summary step. */
+must_use enum status items_await_approval(struct round_reader *r, uint64_t serial, const struct step_row *summary,
+                                          bool *ret);
+
 struct item_position {
     uint64_t fan_out, index; /* zeros: the first item */
 };

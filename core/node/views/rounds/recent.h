@@ -7,11 +7,11 @@
 
 enum {
     RECENT_TIMES_MAX = 10,
-    RECENT_ROUNDS_MAX = 3000, /* that it reads; a due time that this cuts is left out, unless it is the only one */
+    RECENT_ROUNDS_MAX = 3000, /* that it counts; a due time that this cuts is left out, unless it is the only one */
     RECENT_JOBS_MAX = 100,
 };
 
-/* Writes an array, the newest first, from the rounds with a step of one of these jobs. Overwrites r->round. */
+/* Writes an array, the latest due time first, from the rounds with a step of one of these jobs. Overwrites r->round. */
 must_use enum status recent_rounds_write(struct round_reader *r, const uint64_t *serials, uint32_t count,
                                          struct json_writer *w);
 

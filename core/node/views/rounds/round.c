@@ -2,6 +2,7 @@
 #include "node/views/rounds/round.h"
 
 #include "model/scope.h"
+#include "node/views/rounds/items.h"
 #include "state/rounds/awaited.h"
 #include "state/rounds/conditions.h"
 #include "state/sets/items.h"
@@ -48,7 +49,7 @@ static enum status check_scope_of_parent(struct round_reader *r)
     TRY(rows_end(&rows, STATUS_OK));
     if (sees_all)
         return STATUS_OK;
-    return error_set(r->err, STATUS_FORBIDDEN, "the parent round has steps outside the scope of this token");
+    return error_set(r->err, STATUS_FORBIDDEN, "the parent round has steps outside of your scope");
 }
 
 enum status round_check_scope(struct round_reader *r, const struct graph *graph)
@@ -56,7 +57,7 @@ enum status round_check_scope(struct round_reader *r, const struct graph *graph)
     for (uint32_t i = 0; i < graph->count; i++)
         if (!scope_sees_all(r->scope) &&
             (graph->is_truncated || !scope_has_job(r->view, graph->nodes[i]->serial, r->scope)))
-            return error_set(r->err, STATUS_FORBIDDEN, "the round has steps outside the scope of this token");
+            return error_set(r->err, STATUS_FORBIDDEN, "the round has steps outside of your scope");
     return round_is_item(&r->round.row) && !scope_sees_all(r->scope) ? check_scope_of_parent(r) : STATUS_OK;
 }
 
@@ -75,7 +76,7 @@ static enum status check_scope_below_items(const struct round_reader *r, struct 
     TRY(link_walk_end(&below, STATUS_OK));
     if (sees_all)
         return STATUS_OK;
-    return error_set(err, STATUS_FORBIDDEN, "this item is followed by steps outside the scope of this token");
+    return error_set(err, STATUS_FORBIDDEN, "this item is followed by steps outside of your scope");
 }
 
 enum status round_plan_resume(const struct round_reader *r, const struct resume_request *request,
@@ -205,6 +206,8 @@ static enum status add_step(struct round_reader *r, struct graph *graph, uint64_
     struct graph_node *node;
     r->counts[step->status]++;
     r->awaits_approval |= step->awaits_approval;
+    if (row->summary == SUMMARY_OPEN && !r->awaits_approval)
+        TRY(items_await_approval(r, serial, row, &r->awaits_approval));
     if (row->started_ms != 0 && (r->started_ms == 0 || row->started_ms < r->started_ms))
         r->started_ms = row->started_ms;
     const enum status status = graph_add(graph, serial, &node);

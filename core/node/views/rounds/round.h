@@ -65,6 +65,8 @@ must_use enum status pipeline_write_steps(struct round_reader *r, const struct h
 
 /* Writes a member with an id; null for NULL. */
 void round_write_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id);
+/* Writes a member with an array of the ids of runs. */
+void round_write_runs(struct json_writer *w, const char *key, const struct id *runs, uint32_t count);
 
 /* --- for the files of this folder --- */
 

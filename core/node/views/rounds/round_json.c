@@ -24,6 +24,18 @@ void round_write_id(struct json_writer *w, const char *key, const char *prefix, 
     json_member_string(w, key, id != NULL ? text : NULL);
 }
 
+void round_write_runs(struct json_writer *w, const char *key, const struct id *runs, uint32_t count)
+{
+    json_key(w, key);
+    json_array_begin(w);
+    for (uint32_t i = 0; i < count; i++) {
+        char text[ID_TEXT_SIZE];
+        id_format(EXECUTION_ID_PREFIX, &runs[i], text);
+        json_string(w, text);
+    }
+    json_array_end(w);
+}
+
 const char *round_step_status_name(int status)
 {
     return status == STEP_WAITING       ? "waiting"
