@@ -4,7 +4,8 @@ import {test} from "node:test";
 import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../../core/node/web/page/declarations.js";
 import {BOXES_MAX, commonName, fold, SPANS_MAX} from "../../core/node/web/page/graph/fold.js";
 import {stack} from "../../core/node/web/page/graph/stack.js";
-import {brief, collectingJoins, dueWords, keyIn, outcome, outputsAbove, roundWords, tally, tallyWords, valueWords} from "../../core/node/web/page/graph/steps.js";
+import {brief, collectingJoins, dueWords, keyIn, outcome, outputsAbove, roundWords, tally, tallyWords} from "../../core/node/web/page/graph/steps.js";
+import {customerOf} from "../../core/node/web/page/run-list.js";
 
 const range = (n, from = 0) => Array.from({length: n}, (_, i) => from + i);
 const stepsOf = (parents) => parents.map((one) => ({parents: one}));
@@ -62,7 +63,7 @@ test("steps and rounds in words", () => {
   assert.deepEqual([[{status: "success"}, paused, paused], [paused]].map((steps) => roundWords({status: "skipped", steps})), ["was skipped in part: a pause covered 2 steps", "was skipped"]);
   assert.deepEqual([["load-010", "load-011"], ["a", "b"]].map(commonName), ["load-*", ""]);
   assert.deepEqual([{failed: 1}, {failed: 1, success: 999}].map((counts) => dueWords({counts, round: {status: "failed"}})), ["failed", "1 failed, 999 succeeded"]);
-  assert.equal(valueWords({params: {a: "x\ny", b: 2, c: "z".repeat(99), d: true, e: 5}}), `a=x y, b=2, c=${"z".repeat(31)}…, d=true, …`);
+  assert.equal(customerOf({params: {a: "x\ny", b: 2, c: "z".repeat(99), d: true, e: 5}}), `a=x y, b=2, c=${"z".repeat(31)}…, d=true, …`);
 });
 
 test("only a join of several first jobs collects", () => {

@@ -2,10 +2,9 @@ import assert from "node:assert/strict";
 import {test} from "node:test";
 import {describe} from "../../core/node/web/page/audit-entries.js";
 import {furtherOutput, leadOf, subjectOf} from "../../core/node/web/page/causes.js";
-import {readSets} from "../../core/node/web/page/declarations.js";
-import {brief, outcome} from "../../core/node/web/page/graph/steps.js";
-import {fanOuts, nightOfItems, nightsOfSets, rowsOf} from "../../core/node/web/page/nights.js";
-import {foldRuns, paramWords, sharedError} from "../../core/node/web/page/run-list.js";
+import {approvalsOf, brief, outcome, stateOf} from "../../core/node/web/page/graph/steps.js";
+import {failureWords, fanOuts, gapOf, hasSets, labelOf} from "../../core/node/web/page/nights.js";
+import {foldRuns, paramWords, runName, sharedError} from "../../core/node/web/page/run-list.js";
 
 test("a subject has the job, for whom it ran, and the due time", () => {
   const parts = (subject) => Object.values(subjectOf({subject, job_name: "load"}));
@@ -38,32 +37,39 @@ test("failures of different customers keep their rows, and the customer comes fi
   assert.equal(paramWords(runs)(runs[0]), "customer=x, bucket=b");
 });
 
-const night = (day) => `2035-03-0${day}T02:00:00.000Z`;
-const round = (day, c, status = "success") => ({
-  id: `${day}${c}`,
-  status,
-  scheduled_time: night(day),
-  params: {c, d: day},
-});
-const picture = (nights) =>
-  rowsOf(nights).rows.map(({label, cells}) => {
-    const marks = cells.map((cell, i) => cell?.status[0] ?? (nights[i].isComplete ? "-" : "x"));
-    return `${label} ${marks.join("")}`;
-  });
-
-test("failed sets come first, and a deleted round is not one that did not run", () => {
-  const rounds = [round(3, "a"), round(3, "c", "failed"), round(2, "a"), round(2, "b"), round(2, "c")];
-  rounds.push(round(2, "a", "failed"), round(1, "b", "failed"));
-  const options = {sets: [{c: "a"}], most: 5, isCut: false, completeSince: "2035-03-01T02:00:00.001Z"};
-  assert.deepEqual(picture(nightsOfSets(rounds, options)), ["c xsf", "b fs-", "a xss"]);
-  assert.deepEqual(picture(nightsOfSets(rounds, {...options, isCut: true})), ["c sf", "a ss", "b s-"]);
-  assert.deepEqual(picture(nightsOfSets(rounds, {...options, most: 1})), ["c f", "a s"]);
+test("an empty cell says why it has no round", () => {
+  const columns = [{is_complete: false, missed: "missed"}, {missed: "catchup_limit"}, {missed: "paused"}, {round: {}}];
+  const gaps = columns.map((column) => gapOf({is_complete: true, ...column}, true));
+  assert.deepEqual(gaps, ["deleted", "missed", "paused", "idle"]);
+  assert.equal(gapOf({is_complete: true, round: {items: {total: 1}}}, true), "old");
 });
 
-test("items are matched by their values, or by their names if those are hidden", () => {
-  const item = (name, params) => ({id: name, name, params, status: "success"});
-  const nights = [nightOfItems({id: 1}, [item("c=a", {c: "a"})], 2), nightOfItems({id: 2}, [item("item 2", {})], 1)];
-  assert.deepEqual(picture(nights), ["a s-", "item 2 xs"]);
+test("a row has the name of its values, or its place in the list if those are hidden", () => {
+  const rows = [{params: {c: "a"}}, {params: {c: "a", d: 1}}, {name: "item 2"}];
+  assert.deepEqual([labelOf(rows[0], "c"), labelOf(rows[1], null), labelOf(rows[2], "c")], ["a", "c=a, d=1", "item 2"]);
+  assert.equal(failureWords({failed: 1, current: 10000}), "The newest round has failed for 1 of 10,000.");
+});
+
+test("the name of a run begins with the parameters that tell it from the others", () => {
+  const runs = ["acme", "wonka"].map((customer) => ({job_name: "bill", params: {currency: "EUR", customer}}));
+  assert.equal(runName(runs[1], runs), "bill for customer=wonka, currency=EUR");
+  assert.equal(runName({job_name: "bill"}), "bill");
+});
+
+test("a step whose round is open has the state of its items", () => {
+  const step = (counts, more) => ({status: "running", per_item: true, items: {total: 3, counts, ...more}});
+  const counts = [{success: 3}, {success: 2, failed: 1}, {success: 1, pending: 2}, {pending: 3}, {waiting: 3}];
+  const states = counts.map((one) => stateOf(step(one)));
+  assert.deepEqual(states, ["success", "failed", "running", "pending", "waiting"]);
+
+  const asking = step({success: 1, pending: 2}, {approvals: 2, to_approve: ["a", "b"]});
+  assert.deepEqual([stateOf(asking), outcome(asking, 0)], ["approval", "3 items: 2 to approve, 1 succeeded"]);
+  const once = {status: "pending", reason: "approval", execution_id: "c"};
+  assert.deepEqual(approvalsOf([asking, once]), {ids: ["c", "a", "b"], total: 3});
+});
+
+test("sets belong to a first job, and items begin at the first step that runs for each", () => {
+  assert.deepEqual([hasSets({each: [{}]}), hasSets({each: [{}], depends_on: ["a"]})], [true, false]);
 
   const steps = [[], [0], [1], [2], [3]].map((parents, i) => ({job_name: `s${i}`, parents, per_item: i % 3 > 0}));
   assert.deepEqual(fanOuts(steps), [steps[1], steps[4]]);
@@ -72,7 +78,6 @@ test("items are matched by their values, or by their names if those are hidden",
 test("a step with items says how many have succeeded", () => {
   const step = {status: "failed", items: {total: 12, counts: {success: 10, failed: 2}}};
   assert.deepEqual([brief(step, 0), outcome(step, 0)], ["10 of 12", "12 items: 2 failed, 10 succeeded"]);
-  assert.equal(readSets([" ${output:customers.list}", ""]), "${output:customers.list}");
 });
 
 test("a row of runs has the cause that they share, and has it once", () => {

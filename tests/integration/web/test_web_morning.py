@@ -3,24 +3,16 @@
 """After a bad night, the page says what failed, for whom, and why. CHRONOS_TEST_WRITE_DOCS=1 writes the README's picture."""
 import base64
 import os
-import subprocess
 import unittest
-from pathlib import Path
 
 from support.cases.bad_morning import FIRST_NIGHT, NAMES, Company
-from support.cases.web_views import CHECK
+from support.cases.web_grid import GRID, TEXTS, GridCase
 from support.clock import Clock
 from support.harness import ROOT, Node, wait_for
-from support.web_page import MARKUP, Guarded, PageCase
+from support.web_page import MARKUP, Guarded
 
 IN_VIEW = "return [...document.querySelectorAll(arguments[0])].filter((one) => one.getBoundingClientRect().bottom <= innerHeight).length"
-TEXTS = "return [...document.querySelectorAll(arguments[0])].map((one) => one.innerText.trim())"
 TOP = "return document.querySelector(arguments[0]).getBoundingClientRect().top"
-# Each row of the grid as its label, and the last word of each cell.
-GRID = """
-const word = (cell) => (cell.title || cell.firstChild.title).split(" ").at(-1);
-return [...document.querySelectorAll(".nights tbody tr")].map((row) => [row.cells[0].innerText, ...[...row.cells].slice(1).map(word)].join(" "));
-"""
 WRAPPED = """
 const lines = (cell) => {
   const range = document.createRange();
@@ -31,35 +23,7 @@ return [...document.querySelectorAll("tbody :is(th, td)")].filter((cell) => line
 """
 
 
-class Case(PageCase):
-    def go(self, view, text):
-        self.browser.script("location.hash = arguments[0]", f"#/{view}")
-        self.browser.sees(text)
-
-    def grid_begins(self, *rows):
-        is_equal = f"const rows = (() => {{{GRID}}})(); return arguments[0].every((row, i) => row === rows[i])"
-        self.assertTrue(self.browser.until(is_equal, rows), self.browser.script(GRID))
-
-    def audit(self):
-        """axe-core finds nothing, markup has stayed text, no label is rotated, and a phone has space for the view."""
-        page = self.browser
-        if not page.script("return 'axe' in window"):
-            axe = subprocess.run(["sh", ROOT / "tests/web/install.sh"], capture_output=True, text=True, check=True).stdout.strip()
-            page.script(Path(axe).read_text())
-        for width, is_dark in (390, True), (1366, False):
-            page.look(width, 768, dark=is_dark)
-            self.assertTrue(page.until("return document.documentElement.scrollWidth <= arguments[0]", width), width)
-            self.assertEqual(page.ask("POST", "/execute/async", {"script": CHECK, "args": [None]}), [], width)
-        self.assertFalse(page.script("return document.querySelector('img, [onerror]')"))
-        self.assertTrue(page.script("return [...document.querySelectorAll('th *')].every((one) => getComputedStyle(one).writingMode === 'horizontal-tb')"))
-
-    def setUp(self):
-        super().setUp()
-        self.browser.look(1366, 768)
-        self.browser.devtools("Page.setBypassCSP", enabled=True)  # axe-core makes elements of text. Markup in the page would run, too
-
-
-class Morning(Case):
+class Morning(GridCase):
     def test_the_overview_and_the_lists(self):
         with Clock(FIRST_NIGHT - 600) as clock, Node(clock=clock) as node:
             company = Company(node, clock, NAMES[:4])
@@ -163,7 +127,7 @@ class Morning(Case):
             self.audit()
 
 
-class Grid(Case):
+class Grid(GridCase):
     def test_which_of_50_customers_failed(self):
         """Retention keeps 60 runs of a job, so it deletes a part of the first night."""
         customers = [*NAMES, MARKUP, *(f"shop-{i}" for i in range(39))]
@@ -191,6 +155,7 @@ class Grid(Case):
             page.sees("(?s)did not run.*deleted by retention")
 
             page.write("Find customer", "shop-38")
+            page.sees(r"shop-38\s+(deleted by retention\s+)?did not run")
             page.rows(1)
             page.script("document.querySelector('.nights a:has(.bad)').click()")
             page.sees("(?s)The round of etl-extract failed.*customer=shop-38.*KeyError")
@@ -216,7 +181,7 @@ class Grid(Case):
             page.script("sessionStorage.clear()")
 
 
-class Items(Case):
+class Items(GridCase):
     def test_failed_items_are_found_and_retried(self):
         with Node() as node:
             customers, fixed = node.work / "customers", node.work / "fixed"
@@ -326,7 +291,7 @@ class Items(Case):
 
 
 if os.environ.get("CHRONOS_TEST_SCALE") == "full":
-    class Large(Case):
+    class Large(GridCase):
         def test_more_rounds_than_one_page(self):
             each = {"params": ["c"], "each": [{"c": f"c{i}"} for i in range(1000)], "command": 'test "$CHRONOS_PARAM_C" != c987'}
             with Node("storage: {executions_per_job: 2000}\n") as node:

@@ -1,29 +1,35 @@
-// The items of a step that runs once for each item.
+// The failed items of a step that runs once for each item.
 import {h} from "../h.js";
 import {count, plain} from "../words.js";
-import {Mark} from "../parts/parts.js";
-import {stateWord} from "./steps.js";
+import {Action, Mark} from "../parts/parts.js";
+import {failedItemCount, stateWord} from "./steps.js";
 
-const FAILURES = ["failed", "timeout", "lost"];
+/** The address of this step in the item's own round, where it can be retried or marked as done. */
+export const itemAddress = (item, step) => `#/rounds/${item.round}?step=${step.job_id}`;
+
+/** Nothing if the item cannot be skipped now, or if `onSkip` is null. */
+export function SkipButton({item, onSkip}) {
+  if (!onSkip || !item.can_skip) return null;
+  return h(Action, {"aria-label": `Skip the item ${item.name}`, onClick: () => onSkip(item)}, "Skip the item");
+}
 
 /** The failed items by name, each with a link to its own round. The node names only the first few. */
-export function FailedItems({step: {items, job_id: job}}) {
-  const {failed, counts} = items;
-  const more =
-    Object.entries(counts).reduce((sum, [status, n]) => sum + (FAILURES.includes(status) ? n : 0), 0) - failed.length;
+export function FailedItems({step, onSkip = null}) {
+  const {failed} = step.items;
+  const more = failedItemCount(step.items) - failed.length;
   const row = (item) =>
     h(
       "li",
       {key: item.round},
-      h(Mark, {of: "bad"}),
-      h("a", {href: `#/rounds/${item.round}?step=${job}`}, item.name),
+      h("span", null, h(Mark, {of: "bad"}), h("a", {href: itemAddress(item, step)}, item.name)),
       h("span", {className: "quiet"}, plain(item.error ?? stateWord({status: item.status}))),
+      h(SkipButton, {item, onSkip}),
     );
   if (failed.length === 0) return null;
   return h(
     "div",
-    {className: "within"},
-    h("ul", {className: "lines"}, failed.map(row)),
+    null,
+    h("ul", {className: "failed-items"}, failed.map(row)),
     more > 0 && h("p", {className: "quiet"}, `${count(more, "more item has", "more items have")} failed.`),
   );
 }

@@ -1,26 +1,16 @@
-// Draws the grid of nights.js.
-import {Fragment, h, useMemo, useState} from "../h.js";
-import {capital, count, dated, number} from "../words.js";
-import {rowsOf} from "../nights.js";
+// Draws the grid of customers by nights. The API has the latest column first, and the page has it at the right.
+import {Fragment, h} from "../h.js";
+import {capital, count, dated, number, when} from "../words.js";
+import {failureWords, GAPS, gapOf, labelOf} from "../nights.js";
 import {Button, Mark} from "../parts/parts.js";
-import {headingsOf} from "./columns.js";
+import {EmptyCell, Gap, headingsOf, MissedHeading} from "./columns.js";
 import {roundMark, roundResult} from "./steps.js";
 
-const ROWS = 12; // before "Show more"
-const FURTHER_ROWS = 200;
-const GAPS = {idle: "did not run", deleted: "deleted by retention"};
-
-const gapOf = (night) => (night.isComplete ? "idle" : "deleted");
-const Gap = ({of}) => h("span", {className: `gap-${of}`, "aria-hidden": true});
+const FIND_LENGTH_MAX = 250;
 
 /** Tab reaches only the newest round of a row. */
-function Cell({round, night, label, isNewest, here, now}) {
-  if (!round) {
-    const words = GAPS[gapOf(night)];
-    return h("td", {title: words}, h(Gap, {of: gapOf(night)}), h("span", {className: "hidden"}, words));
-  }
-
-  const words = `${label}, ${dated(Date.parse(night.time), now)}: ${roundResult(round)}`;
+function Cell({round, column, label, isNewest, here, now}) {
+  const words = `${label}, ${dated(Date.parse(column.scheduled_time), now)}: ${roundResult(round)}`;
   const link = {
     href: `#/rounds/${round.id}`,
     tabIndex: isNewest ? undefined : -1,
@@ -31,59 +21,87 @@ function Cell({round, night, label, isNewest, here, now}) {
   return h("td", null, h("a", link, h(Mark, {of: roundMark(round)})));
 }
 
-function Row({row: {label, cells}, nights, here, now}) {
-  const newest = cells.filter(Boolean).at(-1);
-  const cell = (round, i) =>
-    h(Cell, {key: nights[i].key, round, night: nights[i], label, isNewest: round === newest, here, now});
+const cellAt = (row, column) => row.cells.find((cell) => cell.column === column);
+
+function Row({row, grid, noun, here, now}) {
+  const label = labelOf(row, grid.parameter);
+  const [newest] = row.cells;
+  const cell = (column, i) => {
+    const round = cellAt(row, i);
+    if (!round) return h(EmptyCell, {key: i, gap: gapOf(column, grid.only_new)});
+    return h(Cell, {key: i, round: {...round}, column, label, isNewest: round === newest, here, now});
+  };
+
   return h(
     "tr",
-    {className: newest.status === "failed" ? "has-failed" : undefined},
-    h("th", {scope: "row", title: label}, h("span", {className: "clamp"}, label)),
-    cells.map(cell),
+    {className: row.is_current && newest.status === "failed" ? "has-failed" : undefined},
+    h(
+      "th",
+      {scope: "row", title: label},
+      h("span", {className: "clamp"}, label),
+      !row.is_current && h("small", {className: "quiet"}, noun === "set" ? "removed" : "not in the newest list"),
+    ),
+    grid.columns.map(cell).reverse(),
   );
 }
 
 /** A night of items has a round of its own, which can fail before or after them. */
-function Heading({night: {parent}, lines, here}) {
-  if (!parent) return h("th", {scope: "col"}, lines);
+function Heading({column, lines, isEmpty, here}) {
+  const {round} = column;
+  if (!round && column.missed && isEmpty) return h(MissedHeading, {column, lines});
+  if (!round) return h("th", {scope: "col"}, lines);
 
-  const link = {href: `#/rounds/${parent.id}`, "aria-current": parent.id === here ? "page" : undefined};
-  const result = h("span", {className: "hidden"}, `: the whole round ${roundResult(parent)}`);
-  return h("th", {scope: "col"}, h("a", link, lines, h(Mark, {of: roundMark(parent)}), result));
+  const link = {href: `#/rounds/${round.id}`, "aria-current": round.id === here ? "page" : undefined};
+  const result = h("span", {className: "hidden"}, `: the whole round ${roundResult(round)}`);
+  return h("th", {scope: "col"}, h("a", link, lines, h(Mark, {of: roundMark(round)}), result));
 }
 
-/** "3 of 50 failed", for the newest round of each row. */
-function tallyOf(rows) {
-  const failed = rows.filter(({cells}) => cells.filter(Boolean).at(-1).status === "failed").length;
-  return failed > 0 ? `The newest round has failed for ${number(failed)} of ${number(rows.length)}.` : "";
-}
-
-function Legend({rows, nights, note}) {
-  const gaps = new Set(rows.flatMap(({cells}) => cells.map((round, i) => !round && gapOf(nights[i]))));
+function Legend({grid, now}) {
+  const {columns, rows, complete_since: since} = grid;
+  const hasGap = (i) => rows.length === 0 || rows.some((row) => !cellAt(row, i));
+  const gaps = new Set(columns.map((column, i) => hasGap(i) && gapOf(column, grid.only_new)));
+  const note = since ? `Retention has deleted runs that were due until ${when(Date.parse(since), now)}.` : "";
   return h(
     "p",
     {className: "legend caption quiet"},
-    h("span", null, `${count(nights.length, "due time")}, the newest at the right. ${note}`),
+    h("span", null, `${count(columns.length, "due time")}, the newest at the right. ${note}`),
     Object.keys(GAPS)
       .filter((gap) => gaps.has(gap))
       .map((gap) => h("span", {key: gap}, h(Gap, {of: gap}), GAPS[gap])),
   );
 }
 
-/** `noun`: "set" or "item". `here`: the id of the round that the view shows. `note` follows the caption. */
-export function NightGrid({nights, noun, here, note = "", now}) {
-  const [limit, setLimit] = useState(ROWS);
-  const [text, setText] = useState("");
-  const {title, rows} = useMemo(() => rowsOf(nights), [nights]);
-  const found = rows.filter(({label}) => label.toLowerCase().includes(text.trim().toLowerCase()));
-  const shown = found.filter(({cells}, i) => i < limit || cells.some((round) => round?.id === here));
-  const headings = headingsOf(nights.map((night) => night.time));
+function Table({grid, noun, here, now}) {
+  const {columns, rows, parameter} = grid;
+  const headings = headingsOf(columns.map((column) => column.scheduled_time));
+  const heading = (column, i) =>
+    h(Heading, {key: i, column, lines: headings[i], isEmpty: noun === "item" || rows.length === 0, here});
+  const corner = h("th", {scope: "col"}, noun === "item" ? "Whole round" : parameter || capital(noun));
+  return h(
+    "table",
+    {className: "history nights"},
+    h("thead", null, h("tr", null, corner, columns.map(heading).reverse())),
+    h(
+      "tbody",
+      null,
+      rows.map((row) => h(Row, {key: row.cells[0].id, row, grid, noun, here, now})),
+    ),
+  );
+}
+
+/**
+ * `noun`: "set" or "item". `here`: the id of the round that the view shows. `text`: what the person has typed to find
+ * rows. `onMore` is null if no further rows can be loaded.
+ */
+export function NightGrid({grid, noun, here, hasFinder, text, onFind, onMore, now}) {
+  const {rows, matches} = grid;
   const finder = {
     type: "search",
-    "aria-label": `Find ${title || noun}`,
-    placeholder: `Find one of ${number(rows.length)}`,
+    "aria-label": `Find ${grid.parameter || noun}`,
+    placeholder: `Find one of ${number(grid.total)}`,
+    maxLength: FIND_LENGTH_MAX,
     value: text,
-    onChange: ({target}) => setText(target.value),
+    onChange: ({target}) => onFind(target.value),
   };
 
   return h(
@@ -92,36 +110,19 @@ export function NightGrid({nights, noun, here, note = "", now}) {
     h(
       "div",
       {className: "above-grid"},
-      rows.length > ROWS && h("input", finder),
-      h("p", {className: "quiet"}, tallyOf(rows)),
+      hasFinder && h("input", finder),
+      h("p", {className: "quiet"}, failureWords(grid)),
     ),
-    h(
-      "table",
-      {className: "history nights"},
-      h(
-        "thead",
-        null,
-        h(
-          "tr",
-          null,
-          h("th", {scope: "col"}, nights[0].parent ? "Whole round" : title || capital(noun)),
-          nights.map((night, i) => h(Heading, {key: night.key, night, lines: headings[i], here})),
-        ),
-      ),
-      h(
-        "tbody",
-        null,
-        shown.map((row) => h(Row, {key: row.key, row, nights, here, now})),
-      ),
-    ),
-    found.length === 0 && text && h("p", {className: "quiet", role: "status"}, `No ${noun} has this text.`),
-    h(Legend, {rows: shown, nights, note}),
-    found.length > shown.length &&
+    h(Table, {grid, noun, here, now}),
+    matches === 0 && text && h("p", {className: "quiet", role: "status"}, `No ${noun} has this text.`),
+    h(Legend, {grid, now}),
+    matches > rows.length &&
       h(
         "p",
         null,
-        h(Button, {onClick: () => setLimit(limit + FURTHER_ROWS)}, "Show more"),
-        h("span", {className: "quiet"}, ` ${number(shown.length)} of ${number(found.length)}`),
+        onMore && h(Button, {onClick: onMore}, "Show more"),
+        h("span", {className: "quiet"}, ` ${number(rows.length)} of ${number(matches)}`),
+        !onMore && h("span", {className: "quiet"}, ". Type a part of a name to find the others."),
       ),
   );
 }

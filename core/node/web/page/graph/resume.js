@@ -5,6 +5,8 @@ import {now} from "../clock.js";
 import {count, exactly, some} from "../words.js";
 import {Field} from "../parts/form.js";
 import {Ask, Check, explain, say, useRested} from "../parts/parts.js";
+import {customerOf} from "../parts/run-name.js";
+import {FailedItems} from "./items.js";
 import {nameOf} from "./steps.js";
 
 const ACTIONS = {mark_done: "Marked as done", run: "Runs again", items: "Runs again for items", follow: "Follows", keep: "Keeps its result"};
@@ -43,6 +45,15 @@ function Preview({steps, warnings = [], isCut}) {
   );
 }
 
+/** Why the node would refuse. `done`: the step to mark. */
+function Refusal({error, done}) {
+  if (error.cause !== "output_needed") return h("p", {className: "problem"}, `It cannot be retried: ${explain(error)}`);
+
+  const need = `A later step gathers the output ${error.subject.name} of all items`;
+  if (!done.items) return h("p", {className: "problem"}, `${need}. Enter its value for this item above.`);
+  return h(Fragment, null, h("p", {className: "problem"}, `${need}, so each item needs a value of its own. Open an item, and mark the step there.`), h(FailedItems, {step: done}));
+}
+
 /** `from`: a step to start from. `done`: a step to mark as done. Without both, all that failed runs again. */
 export function Resume({round, from = null, done = null, onClose}) {
   const [outputs, setOutputs] = useState({});
@@ -53,20 +64,21 @@ export function Resume({round, from = null, done = null, onClose}) {
   const body = {...(from && {from: [from.job_id]}), ...(isForAll && {all_items: true}), ...(done && {mark_done: [{job: done.job_id, outputs: given}]})};
   const path = `rounds/${round.id}/resume`;
   const preview = usePreview(path, body);
+  const whose = customerOf(round) && ` for ${customerOf(round)}`;
   const send = async () => {
     await call("POST", path, {...body, ...(comment && {comment})});
-    say(done ? `${done.job_name} is marked as done, and the round goes on.` : "The round runs again.");
+    say(done ? `${done.job_name}${whose} is marked as done, and the round goes on.` : `The round${whose} runs again.`);
   };
-  const title = done ? `Mark ${done.job_name} as done?` : from ? `Retry from ${from.job_name}?` : "Retry this round?";
+  const title = done ? `Mark ${done.job_name}${whose} as done?` : from ? `Retry from ${from.job_name}${whose}?` : `Retry this round${whose}?`;
   return h(Ask, {title, action: done ? "Mark it and continue" : "Retry it", isReady: Boolean(preview?.steps), onConfirm: send, onClose},
-    h("p", null, done && `${done.job_name} does not run, and counts as a success. `, `The round of ${exactly(Date.parse(round.scheduled_time), now())} keeps its parameters, outputs and due time.`),
+    h("p", null, done && `${done.job_name} does not run, and counts as a success${done.items ? " in each item that lacks it" : ""}. `, `The round of ${exactly(Date.parse(round.scheduled_time), now())} keeps its parameters, outputs and due time.`),
     (Array.isArray(declared) ? declared : Object.keys(declared)).map((name) => name.replace("?", "")).map((name) =>
       h(Field, {key: name, label: `Output ${name}`, help: "Without it, a step that uses it fails."}, (common) =>
         h("textarea", {...common, rows: 1, onChange: (event) => setOutputs({...outputs, [name]: event.target.value})}),
       ),
     ),
     from?.items && h(Check, {text: "Also repeat the items that have succeeded", checked: isForAll, onChange: setForAll}),
-    h("div", {className: "plan", role: "status"}, preview?.error ? h("p", {className: "problem"}, `It cannot be retried: ${explain(preview.error)}`) : preview && h(Preview, preview)),
+    h("div", {className: "plan", role: "status"}, preview?.error ? h(Refusal, {error: preview.error, done}) : preview && h(Preview, preview)),
     h(Field, {label: "Comment for the audit log, if you like", value: comment, onChange: (event) => setComment(event.target.value)}),
   );
 }

@@ -1,5 +1,6 @@
 // Steps and rounds in words. Pure functions.
-import {count, dated, duration, number, result, value} from "../words.js";
+import {customerOf} from "../run-list.js";
+import {count, dated, duration, number, result} from "../words.js";
 import {commonName} from "./fold.js";
 
 /** The states that the page tells apart, the most urgent first: their mark, and the word that chronosctl has, too. */
@@ -11,6 +12,7 @@ const STATES = {
   running: ["run", "running"],
   cancelled: ["off", "cancelled"],
   skipped: ["miss", "skipped"],
+  parents: ["open", "waits for its parents", "waiting for parents"],
   pending: ["open", "pending"],
   waiting: ["open", "waiting"],
   success: ["good", "succeeded"],
@@ -21,8 +23,22 @@ const STATES = {
 };
 const ORDER = Object.keys(STATES);
 
-export function stateOf({status, reason}) {
+const FAILURES = ["failed", "timeout", "lost"];
+
+/** The node keeps a step with items open until all items have ended, even if only their later steps are left. */
+function stateOfItems(items) {
+  const states = itemTally(items).map(([state]) => state);
+  const open = ["running", "approval", "pending", "waiting"].find((state) => states.includes(state));
+  const hasBegun = states.some((state) => state !== open && state !== "not_planned" && state !== "waiting");
+  if (open) return open === "approval" || !hasBegun ? open : "running";
+  if (states.some((state) => FAILURES.includes(state))) return "failed";
+  return ["cancelled", "success"].find((state) => states.includes(state)) ?? states[0] ?? "running";
+}
+
+export function stateOf({status, reason = null, items = null, per_item: isPerItem = false}) {
+  if (status === "running" && isPerItem && items) return stateOfItems(items);
   if (status === "pending" && reason === "approval") return "approval";
+  if (status === "pending" && reason === "parent") return "parents";
   return STATES[status] ? status : "never";
 }
 
@@ -59,8 +75,17 @@ export function collectingJoins(steps) {
 /** The name of a box with these steps. */
 export const labelOf = (steps) => (steps.length === 1 ? nameOf(steps[0]) : commonName(steps.map(nameOf)) || "several jobs");
 
-/** The first steps that wait for approval. */
-export const toApprove = (steps, most = 3) => steps.filter((step) => stateOf(step) === "approval" && step.execution_id).slice(0, most);
+/** The runs that wait for approval in these steps and their items: the `ids` of the first ones, and their `total`. */
+export function approvalsOf(steps) {
+  const own = steps.filter((step) => step.execution_id && stateOf(step) === "approval").map((step) => step.execution_id);
+  const lists = steps.map((step) => step.items).filter((items) => items?.to_approve);
+  return {ids: [...own, ...lists.flatMap((items) => items.to_approve)], total: lists.reduce((sum, items) => sum + items.approvals, own.length)};
+}
+
+const [MANY, MANY_EVERY_MS] = [1000, 5000];
+
+/** When a view asks again, for useApi. With many steps or items, it does not ask after each run of the cluster. */
+export const changesFor = (size, topics = ["run", "round"]) => (size > MANY ? {topics: topics.filter((topic) => topic !== "run" && topic !== "job"), everyMs: MANY_EVERY_MS} : {topics});
 
 /** How many steps have each state, the most urgent first. @returns {[string, number][]} */
 export function tally(steps) {
@@ -76,17 +101,28 @@ export const tallyWords = (counts) => counts.map(([state, n]) => `${number(n)} $
 export const elapsed = (one, now) => (isOpen(one) && one.started_at ? Math.max(0, now - Date.parse(one.started_at)) : (one.duration_ms ?? null));
 
 /** How many items of a step or a round have each state, as `tally` gives it. @returns {[string, number][]} */
-export function itemTally({counts}) {
+export function itemTally({counts, approvals = 0}) {
   const known = {...counts};
+  const among = known.pending > 0 ? "pending" : "running"; // a step counts them as pending, and a round as running
+  known.approval = Math.min(approvals, known[among] ?? 0);
+  known[among] -= known.approval;
   return ORDER.filter((state) => known[state] > 0).map((state) => [state, known[state]]);
 }
 
-/** "10 of 12": the items that have succeeded. */
-const noItems = ({only_new: onlyNew}) => (onlyNew ? "no new items" : "no items");
-const itemShare = ({total, counts, only_new = false}) => (total === 0 ? noItems({only_new}) : `${number({...counts}.success ?? 0)} of ${number(total)}`);
+export const failedItemCount = ({counts}) => Object.entries(counts).reduce((sum, [status, n]) => sum + (FAILURES.includes(status) ? n : 0), 0);
+
+const itemNoun = ({only_new: isOnlyNew = false}) => (isOnlyNew ? "new item" : "item");
+const noItems = (items) => `no ${itemNoun(items)}s`;
+
+/** "10 of 12": the items that have succeeded. Those that wait for a person matter more. */
+function itemShare(items) {
+  const {total, counts, approvals = 0} = items;
+  if (total === 0) return noItems(items);
+  return approvals > 0 ? `${number(approvals)} of ${number(total)} to approve` : `${number({...counts}.success ?? 0)} of ${number(total)}`;
+}
 
 /** "12 items: 2 failed, 10 succeeded" */
-const itemWords = (items) => (items.total === 0 ? noItems(items) : `${count(items.total, "item")}: ${tallyWords(itemTally(items))}`);
+const itemWords = (items) => (items.total === 0 ? noItems(items) : `${count(items.total, itemNoun(items))}: ${tallyWords(itemTally(items))}`);
 
 /** The few words in a box: "41 s", "failed, 2.0 s", "skipped" */
 export function brief(step, now) {
@@ -108,17 +144,21 @@ export function outcome(step, now) {
   return "result_description" in step ? result(step, now) : stateWord(step);
 }
 
+/** Whether a person has skipped this item: a round, or a cell of a grid. */
+const isLeftOut = (round) => "skipped" in round || ("item" in round && Boolean(round.item.skipped));
 const isInPart = (round) => round.status === "skipped" && (round.counts?.success > 0 || Boolean(round.steps?.some((step) => step.status === "success")));
 
 /** "failed", "waits for approval", "is running", "was skipped in part" */
 export function roundWords(round) {
   if (round.reason === "approval") return "waits for approval";
+  if (round.status === "skipped" && isLeftOut(round)) return "was skipped by a person";
+  if (round.status === "pending" && round.steps?.some((step) => stateOf(step) === "parents")) return "waits for its parents";
   if (!isInPart(round)) return {pending: "is pending", running: "is running", success: "succeeded", failed: "failed"}[round.status] || `was ${round.status}`;
   const paused = round.steps?.filter((step) => step.status === "skipped" && step.reason === "paused").length;
   return paused > 0 ? `was skipped in part: a pause covered ${count(paused, "step")}` : "was skipped in part";
 }
 
-export const roundMark = (round) => markOf(round.reason === "approval" ? "approval" : stateOf(round));
+export const roundMark = (round) => markOf(round.reason === "approval" ? "approval" : stateOf({status: round.status}));
 
 /** "failed", "running" */
 export const roundResult = (round) => roundWords(round).replace(/^(is|was) /, "");
@@ -129,15 +169,5 @@ export function dueWords({counts, round}) {
   return all.length === 1 && all[0][1] === 1 ? roundResult(round) : tallyWords(all);
 }
 
-const [VALUES_SHOWN, VALUE_SHOWN] = [4, 32]; // in a title; characters of each
-
-/** "region=us, rows=9" on one line; empty without parameters */
-export function valueWords({params = {}, item = null}) {
-  if (item) return item.name;
-  const cut = (text) => (text.length > VALUE_SHOWN ? `${text.slice(0, VALUE_SHOWN - 1)}…` : text);
-  const all = Object.entries(params).map(([name, one]) => `${cut(name)}=${cut(value(one).replace(/\s+/g, " "))}`);
-  return [...all.slice(0, VALUES_SHOWN), ...(all.length > VALUES_SHOWN ? ["…"] : [])].join(", ");
-}
-
 /** What tells the rounds of a pipeline apart: "Thu 24 Dec 02:00, region=us" */
-export const roundName = (round, now) => [dated(Date.parse(round.scheduled_time), now), valueWords(round)].filter(Boolean).join(", ");
+export const roundName = (round, now) => [dated(Date.parse(round.scheduled_time), now), customerOf(round)].filter(Boolean).join(", ");

@@ -10,15 +10,16 @@ import {problemMark} from "./problems.js";
 export const PIPELINE_TOPICS = ["job", "run", "round", "cluster"]; // pauses are events of the cluster
 
 /** The problems decide, not the newest round: another set of values may have failed. */
-export function pipelineMark({problems, paused_steps: paused, disabled_steps: disabled, recent}) {
+export function pipelineMark({problems, paused_steps: paused, disabled_steps: disabled, approvals = 0, recent}) {
   if (problems.length > 0) return problemMark(problems[0]);
+  if (approvals > 0) return "slow";
   return paused + disabled > 0 ? "off" : recent.length > 0 ? "good" : "open";
 }
 
 /** "2 problems, paused", "1 step disabled", "ok": as in chronosctl */
 export function stateWords(pipeline) {
   const steps = (n, word) => n > 0 && (n < pipeline.step_count ? `${count(n, "step")} ${word}` : word);
-  const known = [pipeline.problem_count > 0 && count(pipeline.problem_count, "problem"), steps(pipeline.paused_steps, "paused"), steps(pipeline.disabled_steps, "disabled")];
+  const known = [pipeline.problem_count > 0 && count(pipeline.problem_count, "problem"), pipeline.approvals > 0 && `${count(pipeline.approvals, "run waits", "runs wait")} for approval`, steps(pipeline.paused_steps, "paused"), steps(pipeline.disabled_steps, "disabled")];
   return [known.filter(Boolean).join(", ") || "ok", steps(pipeline.hidden_steps, "hidden")].filter(Boolean).join(", ");
 }
 

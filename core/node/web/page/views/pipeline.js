@@ -2,13 +2,14 @@
 import {Fragment, h, useEffect, useMemo, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {coming, count, duration, exactly, number, when} from "../words.js";
-import {fanOuts} from "../nights.js";
+import {fanOuts, hasSets} from "../nights.js";
+import {customerOf} from "../run-list.js";
 import {Graph, useBoxes} from "../graph/graph.js";
 import {History} from "../graph/history.js";
-import {ItemNights, SetNights, useSetsOf} from "../graph/nights.js";
+import {ItemNights, SetNights, useFirstJob} from "../graph/nights.js";
 import {StepList} from "../graph/list.js";
-import {brief, dueWords, elapsed, keyIn, nameOf, roundMark, roundName, roundResult, roundWords, toApprove, valueWords} from "../graph/steps.js";
-import {ApprovalOf} from "../parts/approval.js";
+import {brief, changesFor, dueWords, elapsed, keyIn, nameOf, roundMark, roundName, roundResult, roundWords, stateOf} from "../graph/steps.js";
+import {Approvals, awaitedParents, ParentWait} from "../graph/waits.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Facts, JobLink, joined, Mark, Title, Waiting} from "../parts/parts.js";
 import {PIPELINE_TOPICS, PipelineActions, pipelineMark, Recent, stateWords} from "../parts/pipeline.js";
@@ -17,15 +18,15 @@ import {Table} from "../parts/table.js";
 import {Chosen} from "./round.js";
 
 const PROBLEMS = 3;
-const MANY_JOBS = 1000; // with more, the pipeline is read when a round begins or ends, not after each run
 
 const Shown = ({round, now}) =>
   h("p", {className: "shown"}, h(Mark, {of: roundMark(round)}), h("a", {href: `#/rounds/${round.id}`}, `The round of ${roundName(round, now)} ${roundWords(round)}`));
 
-function facts(pipeline, now) {
+function facts(pipeline, firstJob, now) {
   const {recent, next_run: next, first_jobs: firsts} = pipeline;
   return [
     next && ["Next due", `${when(Date.parse(next), now)}, ${coming(Date.parse(next), now)}`],
+    awaitedParents(firstJob) && ["Each due time waits for", awaitedParents(firstJob)],
     firsts.length > 1 && ["Begins with", joined(firsts.map((name) => h(JobLink, {name})))],
     recent.length > 0 && ["Last rounds", h(Fragment, null, h(Recent, {recent, now}), " ", dueWords(recent[0]))],
   ];
@@ -58,19 +59,22 @@ function Whole({name, pipeline, round, now}) {
     else setChosen(i);
   };
   const own = steps.find((step) => step.job_name === name || step.job_id === name);
-  const waiting = toApprove(round?.steps || []);
+  const {approvals = 0, to_approve: toApprove = []} = pipeline;
+  const held = round?.steps.find((step) => step.execution_id && stateOf(step) === "parents");
   const main = solvable(pipeline.problems.slice(0, PROBLEMS));
   const isChosenFirst = pipeline.first_jobs.includes(name);
   const first = isChosenFirst ? name : pipeline.first_jobs.find((one) => one === round?.job_name) ?? pipeline.first_jobs[0];
-  const sets = useSetsOf(first);
+  const firstJob = useFirstJob(first);
+  const isOfSets = Boolean(firstJob) && hasSets(firstJob);
   const lists = fanOuts(pipeline.steps);
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/pipelines"}, "Pipelines")),
-    h(Title, {lead: `A pipeline of ${count(pipeline.step_count, "step")}: ${stateWords(pipeline)}.`, actions: h(PipelineActions, {pipeline, isMain: waiting.length === 0 && !main})}, h(Mark, {of: pipelineMark(pipeline)}), pipeline.name),
-    h(Facts, {of: facts(pipeline, now)}),
-    waiting.map(({execution_id: id}, i) => h(ApprovalOf, {key: id, id, isMain: !main && i === 0, now})),
+    h(Title, {lead: `A pipeline of ${count(pipeline.step_count, "step")}: ${stateWords(pipeline)}.`, actions: h(PipelineActions, {pipeline, isMain: approvals === 0 && !main})}, h(Mark, {of: pipelineMark(pipeline)}), pipeline.name),
+    h(Facts, {of: facts(pipeline, firstJob, now)}),
+    h(Approvals, {ids: toApprove, total: approvals, isMain: !main, now}),
+    held && h(ParentWait, {id: held.execution_id, job: firstJob, now}),
     h(Problems, {pipeline, main, now}),
-    sets && h(SetNights, {key: first, job: first, sets, now}),
+    isOfSets && h(SetNights, {key: first, job: first, now}),
     lists.map(({job_name: job}) => h(ItemNights, {key: job, job, now})),
     h("section", null,
       h("h2", null, "Steps"),
@@ -80,17 +84,17 @@ function Whole({name, pipeline, round, now}) {
       h(Graph, {steps, boxes, chosen: box ? chosen : -1, here: name === pipeline.name ? -1 : boxes.findIndex((one) => one.members.some((i) => steps[i] === own)), onChoose: choose, now}),
     ),
     h(Chosen, {box}, box && h(Fragment, null, h("h2", null, box.label), h(StepList, {key: chosen, steps: members, words: brief, now}))),
-    sets === null && lists.length === 0 && h(History, {job: (!isChosenFirst && round?.job_id) || own?.job_id || name, boxes, steps, now}),
+    firstJob !== undefined && !isOfSets && lists.length === 0 && h(History, {job: (!isChosenFirst && round?.job_id) || own?.job_id || name, boxes, steps, now}),
   );
 }
 
 export function Pipeline({name, now}) {
-  const [isLarge, setLarge] = useState(false);
-  const changes = {topics: isLarge ? ["round", "cluster"] : PIPELINE_TOPICS};
+  const [size, setSize] = useState(0);
+  const changes = changesFor(size, PIPELINE_TOPICS);
   const {data, error} = useApi(`pipelines/${name}`, changes);
   const shown = data?.recent[0]?.round; // the worst one of the newest due time
   const {data: round} = useApi(shown ? `rounds/${shown.id}` : null, changes);
-  useEffect(() => setLarge(data?.steps.length > MANY_JOBS), [data]);
+  useEffect(() => setSize(Math.max(data?.steps.length ?? 0, shown?.items?.total ?? 0)), [data]);
   return data ? h(Whole, {name, pipeline: data, round, now}) : h(Waiting, {what: `pipeline with the job ${name}`, error, list: "pipelines"});
 }
 
@@ -108,7 +112,7 @@ function toRow(round, now) {
     values: {Due: round.scheduled_time, Duration: ms},
     cells: [
       round.job_name ? h(JobLink, {name: round.job_name}) : nameOf(round),
-      [exactly(Date.parse(round.scheduled_time), now), valueWords(round)].filter(Boolean).join(", "),
+      [exactly(Date.parse(round.scheduled_time), now), customerOf(round)].filter(Boolean).join(", "),
       h(Fragment, null, h(Mark, {of: roundMark(round)}), h("a", {href: `#/rounds/${round.id}`}, roundResult(round))),
       `${number(counts.success || 0)} of ${count(total, "step")} succeeded`,
       ms === null ? "" : duration(ms),
@@ -122,7 +126,7 @@ export function Rounds({query, now}) {
   const rounds = pages.flatMap((page) => page.rounds);
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/pipelines"}, "Pipelines")),
-    h(Title, {lead: "A round is one pass through a pipeline."}, "Rounds"),
+    h(Title, {lead: "A round is one pass through a pipeline. The round that began last comes first."}, "Rounds"),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     error?.status === 404 ? h("p", {className: "quiet"}, "No job has this name.") : pages.length === 0 && h(Waiting, {what: "the rounds", error}),
     pages.length > 0 && rounds.length === 0 && !older && h("p", {className: "none"}, filter.job || filter.status ? "There is no such round." : "No pipeline has run yet."),

@@ -2,6 +2,7 @@
 import {Fragment, h} from "../h.js";
 import {coming, count, exactly, number, when} from "../words.js";
 import {dueWords, nameOf} from "../graph/steps.js";
+import {Approvals} from "../graph/waits.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Mark, Title, Waiting} from "../parts/parts.js";
 import {PIPELINE_TOPICS, PipelineActions, pipelineMark, Recent, stateWords} from "../parts/pipeline.js";
@@ -43,6 +44,7 @@ function Row({pipeline, now}) {
     ),
     h("div", null, next ? h(Fragment, null, h("p", null, `Next: ${when(next, now)}`), h("p", {className: "quiet soon"}, coming(next, now))) : h("p", {className: "quiet"}, "No next due time")),
     problems.length > 0 && h(Worst, {pipeline}),
+    pipeline.approvals > 0 && h("div", {className: "approvals"}, h(Approvals, {ids: pipeline.to_approve, total: pipeline.approvals, isMain: false, shown: 1, now})),
     h("div", {className: "actions"}, h(PipelineActions, {pipeline})),
   );
 }

@@ -2,16 +2,17 @@
 import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
 import {useApi} from "../api.js";
 import {capital, clockSeconds, count, duration, number} from "../words.js";
-import {fanOuts} from "../nights.js";
+import {fanOuts, hasSets} from "../nights.js";
+import {customerOf} from "../run-list.js";
 import {Failure} from "../graph/failure.js";
 import {Graph, useBoxes} from "../graph/graph.js";
 import {History} from "../graph/history.js";
 import {FailedItems} from "../graph/items.js";
 import {StepLink, StepList} from "../graph/list.js";
-import {ItemNights, SetNights, useSetsOf} from "../graph/nights.js";
+import {ItemNights, SetNights, useFirstJob} from "../graph/nights.js";
 import {mayChange, Resume} from "../graph/resume.js";
-import {elapsed, hasFailed, isOpen, itemTally, nameOf, outcome, roundMark, roundName, roundWords, stepMark, tally, tallyWords, toApprove} from "../graph/steps.js";
-import {ApprovalOf} from "../parts/approval.js";
+import {approvalsOf, changesFor, elapsed, hasFailed, isOpen, itemTally, nameOf, outcome, roundMark, roundName, roundWords, stateOf, stepMark, tally, tallyWords} from "../graph/steps.js";
+import {Approvals, ParentWait} from "../graph/waits.js";
 import {Paused} from "../parts/decide.js";
 import {Choice} from "../parts/form.js";
 import {DeadlineNotice, deadlineFacts, deadlineWords} from "../parts/notes.js";
@@ -21,19 +22,20 @@ import {act, Action, Confirm, Facts, JobLink, joined, Mark, noted, say, Title, W
 import {setLine, Values} from "../parts/values.js";
 import {Who} from "../parts/who.js";
 
-const NOTICES = 3; // steps that wait for approval
+const NOTICES = 3; // approved steps that a pause holds
 const UNUSUAL = 50; // steps that are marked so
 const LINKED = 8; // parents of a step
 const TRIGGERS = {manual: "by hand", backfill: "by a backfill", replay: "as a replay", catchup: "late, after a missed time", call: "by a call"};
 
 function facts(round, now) {
+  const approvals = round.steps.reduce((sum, step) => sum + (step.items?.approvals ?? 0), 0);
   const ms = elapsed(round, now);
   const started = round.triggered_by ? h(Fragment, null, "by ", h(Who, {principal: round.triggered_by})) : TRIGGERS[round.trigger];
   return [
     started && ["Started", started],
     ms !== null && [isOpen(round) ? "Running for" : "Duration", duration(ms)],
     round.item && ["Part of", h("a", {href: `#/rounds/${round.item.parent}`}, "the whole round")],
-    round.items && ["Items", tallyWords(itemTally(round.items)) || "none"],
+    round.items && ["Items", tallyWords(itemTally({counts: round.items.counts, approvals})) || "none"],
     ...deadlineFacts(round, now),
     round.resumes > 0 && ["Retried", count(round.resumes, "time")],
     round.correction && ["Corrected to", `${setLine(round.correction.after)} (${round.correction.comment})`],
@@ -48,13 +50,15 @@ function stepFacts(step, steps, now) {
   return [
     step.started_at && ["Started", clockSeconds(Date.parse(step.started_at))],
     ms !== null && [isOpen(step) ? "Running for" : "Duration", duration(ms)],
+    step.per_item && ["Runs", "once for each item"],
+    step.gathers && ["Runs", "once, after all items"],
     step.deadline && ["Deadline", deadlineWords(step.deadline, now)],
     step.attempts > 1 && ["Attempts", String(step.attempts)],
     parents.length > 0 && ["After", h(Fragment, null, joined(parents), more > 0 && ` and ${number(more)} more`)],
   ];
 }
 
-function Step({step, steps, mayResume, onResume, now}) {
+function Step({step, steps, mayResume, onResume, onSkip, now}) {
   const hasEnded = !isOpen(step) && step.status !== "waiting" && step.status !== "not_planned";
   return h(Fragment, null,
     h("div", {className: "title"},
@@ -64,11 +68,11 @@ function Step({step, steps, mayResume, onResume, now}) {
           step.execution_id && h("a", {className: "button", href: `#/runs/${step.execution_id}`}, "See the run"),
           h("a", {className: "button", href: `#/jobs/${step.job_name}`}, "See the job"),
           mayResume && hasEnded && h(Action, {onClick: () => onResume({from: step})}, "Retry from here"),
-          mayResume && (hasFailed(step) || step.status === "cancelled") && h(Action, {onClick: () => onResume({done: step})}, "Mark as done"),
+          mayResume && hasEnded && (hasFailed(step) || step.status === "cancelled") && h(Action, {onClick: () => onResume({done: step})}, "Mark as done"),
         ),
     ),
     h("p", {className: hasFailed(step) ? "problem" : undefined}, capital(outcome(step, now))),
-    step.items && h(FailedItems, {step}),
+    step.items && h(FailedItems, {step, onSkip}),
     h(Facts, {of: stepFacts(step, steps, now)}),
     h(Values, {title: "Outputs", of: step.outputs, level: "h3"}),
   );
@@ -111,7 +115,7 @@ function useSpan(steps, now) {
 
 function Cancel({round, onClose}) {
   const cancel = () => act("POST", `rounds/${round.id}/cancel`, undefined, (answer) => say(`The round is cancelled. Steps that run were asked to end.`, null, noted(answer)));
-  return h(Confirm, {title: "Cancel this round?", action: "Cancel it", otherwise: "Let it run", onConfirm: cancel, onClose},
+  return h(Confirm, {title: `Cancel this round${customerOf(round) && ` for ${customerOf(round)}`}?`, action: "Cancel it", otherwise: "Let it run", onConfirm: cancel, onClose},
     h("p", null, "Steps that run or wait are cancelled, and no further step starts. Steps with \"always\" still run, until you cancel a second time. You can retry the round later."),
   );
 }
@@ -119,7 +123,7 @@ function Cancel({round, onClose}) {
 function Head({round, counts, isMain, onAsk, now}) {
   const actions = mayChange(round) && h(Fragment, null,
     round.can_resume && h(Action, {primary: isMain, onClick: () => onAsk({resume: {}})}, "Retry"),
-    round.item?.can_skip && h(Action, {onClick: () => onAsk({isSkip: true})}, "Skip the item"),
+    round.item?.can_skip && h(Action, {onClick: () => onAsk({skip: {round: round.id, name: round.item.name}})}, "Skip the item"),
     isOpen(round) && h(Action, {onClick: () => onAsk({isCancel: true})}, "Cancel the round"),
   );
   return h(Fragment, null,
@@ -138,13 +142,23 @@ function useSteps({id, steps, counts}) {
 }
 
 /** The rounds before and beside this one. */
-function OtherRounds({round, boxes, steps, now}) {
+function OtherRounds({round, firstJob, boxes, steps, now}) {
   const {id: here, job_name: first} = round;
-  const sets = useSetsOf(first);
   const lists = round.item ? [first] : fanOuts(steps).map(nameOf);
   if (lists.length > 0) return lists.map((job) => h(ItemNights, {key: job, job, here, now}));
-  if (sets) return h(SetNights, {job: first, sets, here, now});
-  return sets === null && h(History, {job: round.job_id, boxes, steps, here, now});
+  if (firstJob && hasSets(firstJob)) return h(SetNights, {job: first, here, now});
+  return firstJob !== undefined && h(History, {job: round.job_id, boxes, steps, here, now});
+}
+
+/** A step has failed for its list, so only a new list helps. */
+function InvalidList({steps, onResume}) {
+  const step = steps.find((one) => one.invalid_list_from);
+  const source = step && steps.find((one) => one.job_name === step.invalid_list_from);
+  if (!source) return null;
+  return h("div", {className: "notice title"},
+    h("p", null, h("strong", null, `The list for ${step.job_name} is invalid.`), ` Correct it, and run ${source.job_name} again to get a new list.`),
+    onResume && h("div", {className: "actions"}, h(Action, {onClick: () => onResume({from: source})}, `Retry from ${source.job_name}`)),
+  );
 }
 
 function Whole({round, first, now}) {
@@ -156,7 +170,12 @@ function Whole({round, first, now}) {
   const chosen = useMemo(() => boxes.findIndex(({members}) => members.some((i) => (steps[i].job_id ?? `${i}`) === job)), [boxes, job]);
   const box = boxes[chosen];
   const members = useMemo(() => box?.members.map((i) => steps[i]), [box, steps]);
-  const waiting = useMemo(() => toApprove(steps, NOTICES), [steps]);
+  const firstJob = useFirstJob(round.job_id);
+  const approvals = useMemo(() => approvalsOf(steps), [steps]);
+  const held = useMemo(() => steps.find((step) => step.execution_id && stateOf(step) === "parents"), [steps]);
+  const mayResume = !round.lost_parts && mayChange(round);
+  const onResume = (resume) => setAsked({resume});
+  const onSkip = mayChange(round) ? (skip) => setAsked({skip}) : null;
   const approved = useMemo(() => steps.filter((step) => step.needs_approval && step.status === "pending" && step.reason !== "approval" && !step.started_at).slice(0, NOTICES), [steps]);
   const span = useSpan(steps, now);
   const choose = (i) => setJob(i < 0 ? null : (steps[boxes[i].members[0]].job_id ?? `${boxes[i].members[0]}`));
@@ -165,35 +184,37 @@ function Whole({round, first, now}) {
   const failed = useMemo(() => steps.filter(hasFailed), [steps]);
   const failure = step && hasFailed(step) ? step : failed.find((one) => one.job_name) || failed[0];
   return h("div", {className: failure ? "round has-failure" : "round"},
-    h(Head, {round, counts, isMain: waiting.length === 0, onAsk: setAsked, now}),
+    h(Head, {round, counts, isMain: approvals.total === 0, onAsk: setAsked, now}),
     h(Facts, {of: facts(round, now)}),
     h(DeadlineNotice, {of: round, now}),
     round.item?.skipped && h("p", {className: "notice"}, "A person has skipped this item. The audit log says who, and why."),
     round.lost_parts && h("p", {className: "notice"}, "Parts of this round are no longer stored, so it cannot be retried."),
     round.is_truncated && h("p", {className: "notice"}, "This round is too large to show in full: some steps, lines or outputs are left out."),
-    waiting.map(({execution_id: id}, i) => h(ApprovalOf, {key: id, id, isMain: i === 0, now})),
+    h(Approvals, {...approvals, isMain: true, now}),
+    held && h(ParentWait, {id: held.execution_id, job: firstJob, now}),
+    h(InvalidList, {steps, onResume: mayResume && onResume}),
     approved.map(({job_id: id}) => h(Paused, {key: id, job: id, now})),
     h("div", {className: "stage"},
-      failure && h(Failure, {key: failure.execution_id, step: failure, others: failed.length - 1, now}),
+      failure && h(Failure, {key: failure.execution_id, step: failure, others: failed.length - 1, onSkip, now}),
       h(Graph, {steps, boxes, chosen, onChoose: choose, now}),
     ),
     h(Chosen, {box, inner, staysPut: Boolean(step) && step === failure && job === first}, // a link to a failed step leads to its error
-      step && h(Step, {step, steps, mayResume: !round.lost_parts && mayChange(round), onResume: (resume) => setAsked({resume}), now}),
+      step && h(Step, {step, steps, mayResume, onResume, onSkip, now}),
       members?.length > 1 && h("div", {className: "members"}, h("h2", null, `${box.label}: ${tallyWords(tally(members))}`), h(StepList, {key: box.label, steps: members, span, onChoose: setInner, now})),
     ),
     h(Values, {title: "Parameters", of: round.params}),
     h(Times, {steps, span, now}),
-    round.job_id && h(OtherRounds, {round, boxes, steps, now}),
+    round.job_id && h(OtherRounds, {round, firstJob, boxes, steps, now}),
     asked?.resume && h(Resume, {round, ...asked.resume, onClose: () => setAsked(null)}),
-    asked?.isSkip && h(SkipItem, {round: round.id, name: round.item.name, onClose: () => setAsked(null)}),
+    asked?.skip && h(SkipItem, {round: asked.skip.round, name: asked.skip.name, onClose: () => setAsked(null)}),
     asked?.isCancel && h(Cancel, {round, onClose: () => setAsked(null)}),
   );
 }
 
 export function RoundView({name: id, query, now}) {
-  const [isLarge, setLarge] = useState(false); // and has ended: the runs of other jobs are no reason to read it again
-  const {data: round, error} = useApi(`rounds/${id}`, {topics: isLarge ? ["round"] : ["run", "round"]});
-  useEffect(() => setLarge(Boolean(round) && !isOpen(round) && round.steps.length > 1000), [round]);
+  const [ended, setEnded] = useState(0); // its size, once it has ended
+  const {data: round, error} = useApi(`rounds/${id}`, changesFor(ended));
+  useEffect(() => setEnded(round && !isOpen(round) ? Math.max(round.steps.length, round.items?.total ?? 0) : 0), [round]);
   useTitle(round && `Round of ${nameOf(round)} ${roundName(round, now)}`);
   return round ? h(Whole, {round, first: query.get("step"), now}) : h(Waiting, {what: "round with this id", error, list: "rounds"});
 }
