@@ -121,6 +121,7 @@ class Page(PageCase):
             page.sees("Failed 2 times in a row: the process exited with code 3")
             [problem] = node.get("/api/v1/problems").json["problems"]
             page.press("backup", "h3 a")
+            page.press("In a terminal")
             page.sees(f"chronosctl retry {problem['id']}")
             page.press(f"Dismiss: {problem['subject']}")
             page.write("Comment", "the disk is gone")

@@ -183,7 +183,7 @@ class Health(PageCase):
             page = self.show(node, "jobs/deploy")
             page.press("Retry: " + problem["subject"])
             page.sees("It cannot be retried")
-            page.press("Run it anyway (force)")
+            page.press("Run it anyway")
             self.assertTrue(page.until("return !document.querySelector('dialog [type=submit]').disabled"))
             page.press("Run this plan")
             page.sees(r"OK\.")

@@ -117,7 +117,7 @@ export async function send(method, path, options = {}) {
   throw new ApiError({status: response.status, code: "", ...problem});
 }
 
-const QUESTIONS = ["schedules/validate", "jobs:format", "jobs:check", "files:read", "lines:read", "crontabs:convert"]; // POSTs that change nothing
+const QUESTIONS = ["schedules/validate", "jobs:format", "jobs:check", "files:read", "lines:read", "crontabs:convert", "plans"]; // POSTs that change nothing
 
 const isChange = (method, path) => method !== "GET" && !QUESTIONS.includes(path.split("?")[0]) && !/[?&]dry_run=true/.test(path);
 
@@ -167,7 +167,7 @@ async function sendChange(method, path, options) {
 
 const MAKES_SECRET = /^(tokens|node-tokens|host-tokens|hosts\/[^/]+\/replace)$/;
 
-const WITH_VALUES = /^(executions|rounds|approvals|jobs|notifiers)/;
+const WITH_VALUES = /^(executions|rounds|approvals|jobs|notifiers|plans)/;
 
 /** In a file, the spelling of a number can count: the version 1.10 is no 1.1. */
 function keepSpelling(_name, value, context) {
@@ -206,7 +206,7 @@ export function call(method, path, body, options = {}) {
 }
 
 async function exchange(method, path, body, {headers = {}, signal = undefined}) {
-  const all = {...headers};
+  const all = /** @type {Record<string, string>} */ ({...headers});
   if (body) all["Content-Type"] = "application/json";
   if (method === "DELETE") all.Prefer = "return=representation";
   const options = {body: typeof body === "string" ? body : body && JSON.stringify(body), headers: all, signal};

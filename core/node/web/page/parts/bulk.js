@@ -1,16 +1,16 @@
 // What can be done to the chosen jobs of the list.
-import {h, useState} from "../h.js";
+import {Fragment, h, useState} from "../h.js";
 import {call, may, together} from "../api.js";
-import {readLabels} from "../document.js";
 import {DELETED_JOBS} from "../job-list.js";
 import {count, some} from "../words.js";
 import {createAgain, DeleteJobs} from "./deletion.js";
-import {Lines} from "./form.js";
+import {errorAt, Lines} from "./form.js";
 import {ManyProblems, problemsOf} from "./many-problems.js";
 import {MuteDialog} from "./mutes.js";
 import {Action, Ask, Button, Confirm, explain, REFUSAL, say, sayDisabled} from "./parts.js";
 import {RETRY_OR_RUN} from "./problems.js";
 import {PauseDialog} from "./pauses.js";
+import {readTags} from "./typed.js";
 
 const namesOf = (jobs) => jobs.map((job) => job.name);
 
@@ -44,13 +44,15 @@ function TagDialog({jobs, onDone, onClose}) {
   const [removed, setRemoved] = useState([]);
   const send = async () => {
     const keys = removed.map((line) => line.split("=")[0].trim()).filter(Boolean);
-    await toAll([jobs], "PATCH", "", "changed", null, say, {tags: {...Object.fromEntries(keys.map((key) => [key, null])), ...readLabels(added)}});
+    await toAll([jobs], "PATCH", "", "changed", null, say, {tags: {...Object.fromEntries(keys.map((key) => [key, null])), ...(await readTags(added))}});
     onDone();
   };
   return h(Ask, {title: `Tag ${count(jobs.length, "job")}`, action: "Save the tags", isReady: [...added, ...removed].some((line) => line.trim()), onConfirm: send, onClose},
-    h(Lines, {label: "Add tags, one per line", placeholder: "team=backend", value: added, onChange: setAdded}),
-    h(Lines, {label: "Remove the tags with these keys", placeholder: "team", value: removed, onChange: setRemoved}),
-    h(Names, {jobs}),
+    (problem) => h(Fragment, null,
+      h(Lines, {label: "Add tags, one per line", placeholder: "team=backend", value: added, error: errorAt(problem, "tags"), onChange: setAdded}),
+      h(Lines, {label: "Remove the tags with these keys", placeholder: "team", value: removed, onChange: setRemoved}),
+      h(Names, {jobs}),
+    ),
   );
 }
 

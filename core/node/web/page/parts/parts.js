@@ -328,6 +328,7 @@ function Dialog({id, title, children, action, isReady = true, otherwise, isCauti
   }, []);
 
   const submit = async () => {
+    if (!action || !isReady) return; // Enter in a field submits a form without a button, too
     setProblem(null);
     let isRefused = false;
     const showRefusal = (error) => {

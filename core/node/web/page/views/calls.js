@@ -29,13 +29,15 @@ function Add({job, onClose}) {
     const time = at ? {at} : {delay: "0s"};
     const old = draft.key && !draft.group ? await call("GET", `jobs/${job.id}/calls/${encodeURIComponent(draft.key)}`).catch(() => null) : null; // the POST says what is wrong
     const group = draft.group || (old?.status === "waiting" && old.group);
-    const answer = await call("POST", `jobs/${job.id}/calls`, {...(draft.key && {key: draft.key}), ...time, ...(group && {group}), ...values.body}).catch((error) => {
+    const answer = await call("POST", `jobs/${job.id}/calls`, {...(draft.key && {key: draft.key}), ...time, ...(group && {group}), ...values.body});
+    say(`The call ${answer.keys[0]} is saved${group ? ` in the group ${group}` : ""}${answer.replaced ? ", and replaces the one with this key" : ""}.`, null, noted(answer));
+  };
+  const onConfirm = () =>
+    send().catch((error) => {
       setProblem(error);
       throw error;
     });
-    say(`The call ${answer.keys[0]} is saved${group ? ` in the group ${group}` : ""}${answer.replaced ? ", and replaces the one with this key" : ""}.`, null, noted(answer));
-  };
-  return h(Ask, {title: `Call ${job.name}`, action: "Create the call", isReady: values.isReady, onConfirm: send, onClose},
+  return h(Ask, {title: `Call ${job.name}`, action: "Create the call", isReady: values.isReady, onConfirm, onClose},
     field("key", "Its key", "The key of a waiting call changes that call. Empty: it gets a new one."),
     field("when", "When", `A delay such as 72h, or a time such as tomorrow 9:00 (${zoneName()}). Empty: now.`),
     field("group", "Its group", "Groups start their calls in round-robin order. Empty: a waiting call with this key keeps its group."),

@@ -4,7 +4,8 @@ import {inPageWords, may, useApi} from "../api.js";
 import {after, asSentence, canTrigger, capital, count, duration, editable, endsInCommand, exactly, field, hasSchedule, kind, notedResult, number, openRuns, place, result, standingOf, value, when, workOf, zoneName} from "../words.js";
 import {childrenOf} from "../job-list.js";
 import {customerOf, foldKey, foldWords, paramWords} from "../run-list.js";
-import {SetNights, setsOf} from "../graph/nights.js";
+import {SetNights} from "../graph/nights.js";
+import {hasSets} from "../nights.js";
 import {returnsTo} from "../versions.js";
 import {Durations} from "../parts/durations.js";
 import {Change} from "../parts/table.js";
@@ -443,7 +444,7 @@ export function Job({name: key, tab, query, now}) {
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, isMain: needsApproval, isWatched: job.watched, now})),
     job.join && h(Join, {join: job.join, now}),
     h(Backfills, {name, now}),
-    setsOf(job) && h(SetNights, {job: name, sets: setsOf(job), now}),
+    hasSets(job) && h(SetNights, {job: name, now}),
     !job.ping && h(NewestOutput, {runs, problems, now}),
     runs.length > 2 && (!job.ping || runs.some((run) => run.duration_ms)) && h(Durations, {runs, typical: job.typical_ms}),
     h("div", {className: "sides cards"},
