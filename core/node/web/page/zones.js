@@ -17,7 +17,10 @@ const formats = new Map();
 /** "2026-12-15" @param {number} t @param {string} timeZone */
 export function dateIn(t, timeZone) {
   if (!formats.has(timeZone))
-    formats.set(timeZone, new Intl.DateTimeFormat("en-GB", {timeZone, year: "numeric", month: "2-digit", day: "2-digit"}));
+    formats.set(
+      timeZone,
+      new Intl.DateTimeFormat("en-GB", {timeZone, year: "numeric", month: "2-digit", day: "2-digit"}),
+    );
   return formats.get(timeZone).format(t).split("/").reverse().join("-");
 }
 
