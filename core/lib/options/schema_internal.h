@@ -136,5 +136,9 @@ struct value_text {
     struct buffer *spans; /* gets a struct chronos_span for each value */
 };
 must_use enum status value_text_write(const struct value_text *text, struct buffer *out, struct error *err);
+/* Appends one secret of that text, which starts at `begin` in `out`. It is escaped in a JSON string, and as the value
+ * of a pair in a URL's query or in a form. */
+must_use enum status value_text_add_secret(const struct value_text *text, const struct secret_piece *piece,
+                                           size_t begin, bool is_in_json_string, struct buffer *out, struct error *err);
 
 #endif

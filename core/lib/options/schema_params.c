@@ -61,14 +61,16 @@ enum status schema_resolve(const struct plugin_secret_resolver *resolver, const 
     return STATUS_OK;
 }
 
-static enum status write_with_secrets(struct builder *b, const char *at)
+static enum status write_with_secrets(struct builder *b, const struct value_text *text)
 {
+    const size_t begin = b->text.size;
+    const char *at = text->item->valuestring;
     for (struct secret_piece piece = secret_next(&at); piece.kind != SECRET_END; piece = secret_next(&at)) {
         enum status status = STATUS_OK;
         if (piece.kind == SECRET_LITERAL)
             buffer_append(&b->text, piece.text, piece.size);
         else
-            status = schema_resolve(b->resolver, &piece, &b->text, b->err);
+            status = value_text_add_secret(text, &piece, begin, false, &b->text, b->err);
         if (status != STATUS_OK)
             return status;
     }
@@ -91,7 +93,7 @@ static enum status write_string(struct builder *b, const struct schema_option *o
                                     .spans = &b->spans};
     enum status status = b->resolver->find_value != NULL && item != option->default_value
                              ? value_text_write(&text, &b->text, b->err)
-                             : write_with_secrets(b, item->valuestring);
+                             : write_with_secrets(b, &text);
     if (status != STATUS_OK)
         return status;
     char message[128];

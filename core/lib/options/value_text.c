@@ -61,19 +61,65 @@ static void add_literal(struct writer *w, const char *at, const char *end)
     }
 }
 
-static enum status add_secret(struct writer *w, const struct secret_piece *piece)
+/* Returns whether `written`, the text so far, ends in the value of a pair of a URL's query or of a form, as "?t=" does.
+ * Only an option that its plugin declares as a URL or a body has such pairs. */
+static bool ends_in_pair_value(const struct value_text *text, const char *written)
+{
+    if ((text->option->flags & CHRONOS_OPTION_VALUES_MASK) == 0)
+        return false;
+
+    const enum value_escape escape = value_escape_of(text->schema, text->config, text->option, text->item);
+    const char *pairs = escape == VALUE_IN_FORM ? written : NULL;
+    if (escape == VALUE_IN_URL && strchr(written, '#') == NULL)
+        pairs = strchr(written, '?');
+    if (pairs == NULL)
+        return false;
+
+    const char *last = strrchr(pairs, '&');
+    return strchr(last != NULL ? last : pairs, '=') != NULL;
+}
+
+/* Returns whether somebody has written this secret for a query: it has a further pair, or it is percent-encoded. */
+static bool is_query_text(const char *secret)
+{
+    const char *further = strchr(secret, '&');
+    if (further != NULL && strchr(further, '=') != NULL)
+        return true;
+
+    const char *percent = strchr(secret, '%');
+    if (percent == NULL)
+        return false;
+    for (; percent != NULL; percent = strchr(percent + 1, '%'))
+        if (strspn(percent + 1, "0123456789abcdefABCDEF") < 2)
+            return false;
+    return true;
+}
+
+enum status value_text_add_secret(const struct value_text *text, const struct secret_piece *piece, size_t begin,
+                                  bool is_in_json_string, struct buffer *out, struct error *err)
 {
     struct buffer secret;
-    buffer_init(&secret, w->out->limit);
-    enum status status = schema_resolve(w->job->resolver, piece, &secret, w->err);
-    if (status == STATUS_OK && secret.size > 0)
-        add_escaped(w->out, w->escapes_secrets && w->is_in_string ? VALUE_IN_JSON : VALUE_IN_TEXT, secret.data);
+    buffer_init(&secret, out->limit);
+    const enum status status = schema_resolve(text->resolver, piece, &secret, err);
+    if (status == STATUS_OK && secret.size > 0) {
+        const bool is_pair_value = out->size > begin && ends_in_pair_value(text, out->data + begin);
+        enum value_escape escape = is_in_json_string ? VALUE_IN_JSON : VALUE_IN_TEXT;
+        if (is_pair_value && !is_query_text(secret.data))
+            escape = VALUE_IN_URL;
+        add_escaped(out, escape, secret.data);
+    }
+
     if (secret.failed != STATUS_OK)
-        w->out->failed = secret.failed;
+        out->failed = secret.failed;
     if (secret.size > 0)
         explicit_bzero(secret.data, secret.size);
     buffer_deinit(&secret);
     return status;
+}
+
+static enum status add_secret(struct writer *w, const struct secret_piece *piece)
+{
+    return value_text_add_secret(w->job, piece, w->begin, w->escapes_secrets && w->is_in_string, w->out, w->err);
 }
 
 static enum status fail_at_reference(const struct writer *w, const struct value_reference *reference, const char *why)

@@ -103,6 +103,20 @@ class Masks(TestCase):
         self.assertIn("Basic " + base64.b64encode(b"ab:").decode() + MASK, output)
         self.assertEqual(output.count(MASK), 3, output)
 
+    def test_a_secret_in_a_query_or_a_form(self):
+        for value, sent in (("Xq7L+y/77= &%", "Xq7L%2By%2F77%3D%20%26%25"), ("Xq7L%2By", "Xq7L%2By"), ("Xq7L&page=2", "Xq7L&page=2")):
+            self.node.put("/api/v1/variables/PAIR", {"value": value, "secret": True})
+            self.node.put("/api/v1/variables/QUERY", {"value": "q=a+b"})
+            config = {"url": self.echo.url + "/?${var:QUERY}&t=${var:PAIR}", "body": "a=1&t=${var:PAIR}"}
+            for number, params in enumerate(({}, {"params": {"unused": {"default": "1"}}})):
+                name = f"pair-{number}"
+                self.node.create(name=name, schedule="@manually", executor="http", config=config, **params)
+                run = self.node.ended(self.node.trigger(name)["id"])
+                self.node.delete(f"/api/v1/jobs/{name}")
+                _, path, _, body = self.echo.received[-1]
+                self.assertEqual((path, body.decode()), (f"/?q=a+b&t={sent}", f"a=1&t={sent}"))
+                self.assertNotIn("Xq7L", run["output"])
+
     def test_the_path_of_a_chat(self):
         for form in ("slack", "teams"):
             path, config = f"/api/v1/notifiers/{form}", {"url": self.echo.url + HOOK, "form": form}
