@@ -391,7 +391,7 @@ jobs:
             self.show(node, "jobs/yearly/edit").sees("a pause leave out some of these times")
             node.put("/api/v1/calendars/holidays", {"days": ["12-25"]})
             node.patch("/api/v1/jobs/report", {"exclude": ["holidays"]})
-            self.show(node, "jobs/report/edit").sees("a pause leave out some of these times")
+            self.show(node, "jobs/report/edit").sees(r"When it runs\n+.*\n+.*03:00")
 
     def test_backups(self):
         with Node() as node:

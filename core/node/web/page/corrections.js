@@ -172,8 +172,14 @@ const longForm = (pointer) =>
 
 /** An error with the pointer of its control. The plugin ABI has no place for a field, so plugins begin their message with the option's name. */
 export function located(error, job) {
+  if (!job.config) return error;
+
   const [, option = "", rest] = /^([\w.]+): (.+)$/s.exec(error.message) ?? [];
   const path = option.split(".");
   const isOfOption = error.field === "/config" && valueAt(job.config, path) !== undefined;
   return isOfOption ? {field: `/config/${path.join("/")}`, message: rest} : {...error, field: longForm(error.field)};
 }
+
+/** A refusal whose errors have the pointers of their controls. @param {any} problem @param {any} job or another document */
+export const locatedIn = (problem, job) =>
+  Object.assign(problem, {errors: (problem.errors ?? []).map((error) => located(error, job))});

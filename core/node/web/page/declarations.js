@@ -3,11 +3,13 @@ import {parseExact, quoteValue, unquoteValue} from "./document.js";
 
 const text = (one) => (one === undefined ? "" : typeof one === "string" ? one : JSON.stringify(one));
 
-/** A text as a value of this type. What is not one stays text, and the daemon says why. */
+/** The value of a text, if JSON writes it back the same way. Any other text goes to the node, which reads it by its type. */
 function typed(type, written) {
-  if (type === "text" || type === "date" || (type !== "json" && /\d{16}/.test(written))) return written; // JavaScript would round such a number
+  if (type === "text" || type === "date") return written;
   try {
-    return parseExact(written);
+    const value = JSON.parse(written);
+    if (type === "json") return parseExact(`{"params": ${written}}`).params; // its numbers keep their spelling
+    return JSON.stringify(value) === written ? value : written;
   } catch {
     return written;
   }
@@ -52,18 +54,4 @@ export function readOutputs(lines) {
   const pairs = lines.map((line) => /^\s*([^\s:]+):?\s*(.*?)\s*$/s.exec(line)).filter(Boolean).map(([, name, pointer]) => [name, unquoteValue(pointer)]);
   if (pairs.length === 0) return undefined;
   return pairs.some(([, pointer]) => pointer) ? Object.fromEntries(pairs) : pairs.map(([name]) => name);
-}
-
-function readSet(line) {
-  if (line.startsWith("{")) return parseExact(line);
-  const pairs = line.split(/\s*,\s*(?=\w+=)/).map((pair) => /^(\w+)=(.*)$/s.exec(pair));
-  if (pairs.includes(null)) throw new Error("Write each set as name=value, name=value");
-  return Object.fromEntries(pairs.map(([, name, value]) => [name, value]));
-}
-
-/** The sets, or the reference to an output that has them. */
-export function readSets(lines) {
-  const texts = lines.map((line) => line.trim()).filter(Boolean);
-  if (texts.length === 1 && texts[0].startsWith("${")) return texts[0];
-  return texts.length > 0 ? texts.map(readSet) : undefined;
 }

@@ -15,6 +15,22 @@ export function withValue(document, path, value) {
   return Object.keys(changed).length > 0 ? changed : undefined;
 }
 
+/**
+ * The job with those fields of `base` that it leaves out and that have their default there. YAML leaves them out, which is no edit.
+ * @param {Record<string, any>} defaults by JSON pointer
+ */
+export function withOmittedDefaults(job, base, defaults) {
+  const isDefault = (path) => {
+    const value = valueAt(base, path);
+    const isEmpty = value === null || value?.length === 0 || (path[0] === "tags" && Object.keys(value).length === 0);
+    return isEmpty || value === defaults[`/${path.join("/")}`];
+  };
+  const ofRetries = Object.keys(base.retry_policy ?? {}).map((name) => ["retry_policy", name]);
+  return [...Object.keys(base).map((name) => [name]), ...ofRetries]
+    .filter((path) => valueAt(job, path) === undefined && isDefault(path))
+    .reduce((whole, path) => withValue(whole, path, valueAt(base, path)), job);
+}
+
 const UNIT_MS = {ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5};
 const toMs = (text) =>
   [...String(text).matchAll(/([\d.]+)(ms|[smhd])/g)].reduce((sum, [, n, unit]) => sum + Number(n) * UNIT_MS[unit], 0);

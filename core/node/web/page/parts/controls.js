@@ -1,16 +1,17 @@
 // The control for a value that the node describes: a job field, or an option of an executor.
 // An empty control means that the value is not set. Text that is no valid value goes to the node, which says why.
-import {Fragment, h, useState} from "../h.js";
+import {Fragment, h, useContext, useState} from "../h.js";
 import {parseExact} from "../document.js";
+import {Unfinished} from "./draft.js";
 import {Field, Items, TextBox, useWritten} from "./form.js";
 import {Button, Check, Icon} from "./parts.js";
+import {invalidIf} from "./save.js";
 import {valueText} from "./values.js";
 import {useVariables, VariablePicker} from "./variable-picker.js";
 
 const EXAMPLES = {
   duration: "such as 10m",
   size: "such as 512MiB",
-  time: "such as 2030-01-31T18:00:00Z",
   json: "JSON or text",
 };
 
@@ -30,11 +31,13 @@ function write(type, value) {
   return needsQuotes ? JSON.stringify(value) : valueText(value);
 }
 
-/** A reference replaces the text, but follows a word such as "Bearer". */
-const withReference = (text, reference) =>
-  /^(Bearer|Basic|Token) ?$/i.test(text) ? `${text.trim()} ${reference}` : reference;
+/** A reference follows the text of a value, with a blank after a word such as "Bearer". It replaces only a mask, or another reference at the end. */
+function withReference(text, reference) {
+  const kept = text.replace(/(\*{8}|\$\{var:\w+\})$/, "");
+  return /^(Bearer|Basic|Token)$/i.test(kept) ? `${kept} ${reference}` : kept + reference;
+}
 
-function Pairs({of: {label, help, type, noun = `${label} entry`}, value, error, onChange}) {
+function Pairs({of: {label, help, type, noun = `${label} entry`}, value, error, isRefused, onChange}) {
   const variables = useVariables();
   const [{text: rows}, setWritten] = useWritten(value, (map) =>
     Object.entries(map ?? {}).map(([name, one]) => [name, write(type, one)]),
@@ -59,12 +62,11 @@ function Pairs({of: {label, help, type, noun = `${label} entry`}, value, error, 
     const which = `${noun} ${i + 1}`;
     const set = (...next) => setRows(rows.map((one, k) => (k === i ? next : one)));
     const isTwice = name && rows.slice(0, i).some(([other]) => other.trim() === name.trim());
-    const validate = (input) => input?.setCustomValidity(isTwice ? "This name is in the list twice." : "");
     return h(
       "div",
       {key: i, className: "pair"},
       h("input", {
-        ref: validate,
+        ref: invalidIf(isTwice ? "This name is in the list twice." : ""),
         "aria-label": `Name of ${which}`,
         placeholder: "name",
         spellCheck: false,
@@ -75,6 +77,7 @@ function Pairs({of: {label, help, type, noun = `${label} entry`}, value, error, 
       }),
       h(TextBox, {
         "aria-label": `Value of ${which}`,
+        "aria-invalid": isRefused(name.trim()),
         placeholder: "value",
         spellCheck: false,
         rows: 1,
@@ -115,7 +118,14 @@ function Secret({attributes, label, name, onChange}) {
       type: attributes.value.startsWith("${") || name.endsWith("url") ? "text" : "password",
       autoComplete: "new-password",
     }),
-    h(VariablePicker, {label, suggestion: name, variables, onPick: (reference) => onChange(reference)}),
+    // The whole text is the secret, so a new variable takes it over.
+    h(VariablePicker, {
+      label,
+      suggestion: name,
+      text: /\*{8}|\$\{/.test(attributes.value) ? "" : attributes.value,
+      variables,
+      onPick: (reference) => onChange(reference),
+    }),
   );
 }
 
@@ -167,31 +177,54 @@ function Switch({of: {label, help, required, default: preset}, value, error, onC
   );
 }
 
-function List({of: {label, help, type}, value, error, onChange}) {
+/** A switch whose default the form does not know. `unset` says where it comes from. */
+function OpenSwitch({of: {label, help, unset}, value, error, onChange}) {
+  const set = ({target}) => onChange(target.value ? target.value === "true" : undefined);
+  return h(Field, {label, help, error}, (common) =>
+    h(
+      "select",
+      {...common, value: String(value ?? ""), onChange: set},
+      h("option", {value: ""}, unset),
+      h("option", {value: "true"}, "Yes"),
+      h("option", {value: "false"}, "No"),
+    ),
+  );
+}
+
+function List({of: {label, help, type}, value, error, isRefused, onChange}) {
   const [{text: texts}, setWritten] = useWritten(value, (all) => [].concat(all ?? []).map((one) => write(type, one)));
   const set = (next) => {
     const made = next.length > 0 ? next.map((text) => read(type, text)) : undefined;
     setWritten({text: next, of: JSON.stringify(made)});
     onChange(made);
   };
-  return h(Items, {label, help, error, value: texts, onChange: set});
+  return h(Items, {label, help, error, isRefused, value: texts, onChange: set});
 }
 
-function controlFor({type, list, map, choices}) {
+function controlFor({type, list, map, choices, unset}) {
+  if (unset) return OpenSwitch;
   if (map) return Pairs;
   if (list) return List;
   if (choices) return Select;
   return ["bool", "boolean"].includes(type) ? Switch : Text;
 }
 
-/** `of` is the description. `notes` appear below the control. */
-export const Control = ({of, value, error, notes = null, onChange}) =>
-  h(Fragment, null, h(controlFor(of), {of, value: value ?? undefined, error, onChange}), notes);
+/** `of` is the description. `notes` appear below the control. `errorIn` gives the error at a part of a JSON pointer: a key or an index. */
+export function Control({of, value, error, errorIn = (_part) => undefined, notes = null, onChange}) {
+  const isRefused = (key) => key !== "" && Boolean(errorIn(String(key).replaceAll("~", "~0").replaceAll("/", "~1")));
+  return h(Fragment, null, h(controlFor(of), {of, value: value ?? undefined, error, isRefused, onChange}), notes);
+}
 
-/** A closed part of a form. It opens when `isNeeded` becomes true, and only the person closes it. */
+/**
+ * A closed part of a form. It opens when `isNeeded` becomes true, and only the person closes it.
+ * Fields that may have a text stay in the closed part, so that an invalid one still blocks the form.
+ */
 export function Folded({title, isNeeded = false, children}) {
+  const hasUnfinished = useContext(Unfinished)?.size > 0;
   const [isOpen, setOpen] = useState(isNeeded);
+  const [hasFields, setHasFields] = useState(hasUnfinished);
   const [wasNeeded, setWasNeeded] = useState(isNeeded);
+  if (isOpen && !hasFields) setHasFields(true);
   if (isNeeded !== wasNeeded) {
     setWasNeeded(isNeeded);
     setOpen(isOpen || isNeeded);
@@ -200,6 +233,6 @@ export function Folded({title, isNeeded = false, children}) {
     "details",
     {className: "field", open: isOpen, onToggle: ({currentTarget}) => setOpen(currentTarget.open)},
     h("summary", null, title),
-    isOpen && children,
+    hasFields && children,
   );
 }

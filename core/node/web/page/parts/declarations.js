@@ -1,9 +1,10 @@
 // The editor's fields for pipelines: parameters, outputs, approval and calls.
 import {Fragment, h} from "../h.js";
-import {outputLines, readDeclarations, readOutputs, readSets, writeDeclarations} from "../declarations.js";
+import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../declarations.js";
 import {Choice, Field, Parsed, Texts, useWritten} from "./form.js";
-import {Folded} from "./controls.js";
+import {Control, Folded} from "./controls.js";
 import {Button, Check} from "./parts.js";
+import {readSets} from "./typed.js";
 import {setLine} from "./values.js";
 
 export const PIPELINE_FIELDS = ["params", "each", "only_new", "gather", "outputs", "skip_exit_codes", "approval", "calls"];
@@ -13,20 +14,24 @@ const ROLES = ["operator", "editor", "administrator"].map((role) => [role, role]
 /** An object with one member changed; without it if it is empty. */
 function withMember(object, name, value) {
   const {[name]: old, ...others} = object || {};
-  return value ? {...object, [name]: value} : others;
+  return value || value === 0 ? {...object, [name]: value} : others;
 }
 
-function Declaration({row, number, error, onChange, onRemove}) {
-  const field = (name, label, more) => h(Field, {label, value: row[name], onChange: (event) => onChange({...row, [name]: event.target.value}), ...more});
+const MEMBERS = ["default", "choices", "pattern", "min", "max", "description"];
+
+function Declaration({row, number, isTwice, errorOf, onChange, onRemove}) {
+  const errorIn = (member) => row.name && errorOf(`params/${row.name}/${member}`);
+  const error = row.name && !MEMBERS.some(errorIn) && errorOf(`params/${row.name}`);
+  const field = (name, label, more) => h(Field, {label, error: errorIn(name), value: row[name], onChange: (event) => onChange({...row, [name]: event.target.value}), ...more});
   const hasChoices = row.type !== "boolean" && row.type !== "json";
   const hasRange = row.type === "number" || row.type === "date";
   return h("fieldset", {className: "declaration"},
     h("legend", null, `Parameter ${number}`),
     h("div", {className: "row"},
-      field("name", "Its name", {required: true, placeholder: "region"}),
+      field("name", "Its name", {required: true, placeholder: "region", wrong: isTwice ? "Another parameter has this name." : ""}),
       h(Field, {label: "Type"}, (common) => h("select", {...common, value: row.type, onChange: (event) => onChange({...row, type: event.target.value})}, TYPES.map((one) => h("option", {key: one}, one)))),
       field("default", "Default", {rows: 1}),
-      hasChoices && h(Texts, {label: "Choices", value: row.choices, onChange: (choices) => onChange({...row, choices})}),
+      hasChoices && h(Texts, {label: "Choices", error: errorIn("choices"), value: row.choices, onChange: (choices) => onChange({...row, choices})}),
       hasChoices && field("pattern", "Pattern"),
       hasRange && field("min", "At least"),
       hasRange && field("max", "At most"),
@@ -47,7 +52,7 @@ function Declarations({params, errorOf, onChange}) {
   const isTwice = (row, i) => row.name && rows.findIndex((one) => one.name === row.name) < i;
   return h(Fragment, null,
     rows.map((row, i) =>
-      h(Declaration, {key: i, row, number: i + 1, error: isTwice(row, i) ? "Another parameter has this name, so this one is not saved." : row.name && errorOf(`params/${row.name}`),
+      h(Declaration, {key: i, row, number: i + 1, isTwice: isTwice(row, i), errorOf,
         onChange: (next) => set(rows.map((one) => (one === row ? next : one))), onRemove: () => set(rows.filter((one) => one !== row))}),
     ),
     h("div", {className: "field"},
@@ -59,7 +64,8 @@ function Declarations({params, errorOf, onChange}) {
   );
 }
 
-function ApprovalFields({approval, error, onChange}) {
+function ApprovalFields({approval, errorOf, onChange}) {
+  const error = !errorOf("approval/timeout") && errorOf("approval");
   const own = approval === true ? {} : approval;
   const set = (name, value) => onChange({role: "operator", ...withMember(own, name, value)});
   return h("div", {className: "field"},
@@ -67,7 +73,7 @@ function ApprovalFields({approval, error, onChange}) {
     own &&
       h(Fragment, null,
         h(Choice, {legend: "By the role", name: "approver", options: ROLES, chosen: own.role || "operator", onChange: (role) => set("role", role)}),
-        h(Field, {label: "Refuse it after", help: "Such as 4h. Empty: it waits without a limit.", value: own.timeout || "", onChange: (event) => set("timeout", event.target.value)}),
+        h(Field, {label: "Refuse it after", help: "Such as 4h. Empty: it waits without a limit.", error: errorOf("approval/timeout"), value: own.timeout || "", onChange: (event) => set("timeout", event.target.value)}),
         h(Check, {text: "The person who started the round cannot approve", checked: Boolean(own.others_only), onChange: (isOn) => set("others_only", isOn)}),
       ),
     error && h("p", {className: "problem"}, error),
@@ -75,13 +81,14 @@ function ApprovalFields({approval, error, onChange}) {
 }
 
 function CallFields({calls, errorOf, onChange}) {
+  const limitError = errorOf("calls/group_max_concurrent");
   const set = (name, value) => {
     const next = withMember(calls, name, value);
     onChange(Object.keys(next).length > 0 ? next : undefined);
   };
   return h(Fragment, null,
-    h(Field, {label: "Rate of calls in each group", help: "Such as 10/s. Empty: no limit.", value: calls?.group_rate || "", error: errorOf("calls"), onChange: (event) => set("group_rate", event.target.value)}),
-    h(Field, {label: "Calls of one group at once", type: "number", min: 1, value: calls?.group_max_concurrent || "", onChange: (event) => set("group_max_concurrent", Number(event.target.value))}),
+    h(Field, {label: "Rate of calls in each group", help: "Such as 10/s. Empty: no limit.", value: calls?.group_rate || "", error: !limitError && errorOf("calls"), onChange: (event) => set("group_rate", event.target.value)}),
+    h(Control, {of: {label: "Calls of one group at once", type: "integer"}, value: calls?.group_max_concurrent, error: limitError, onChange: (limit) => set("group_max_concurrent", limit)}),
     h(Check, {text: "A call also runs the jobs that depend on this one", checked: Boolean(calls?.dependents), onChange: (isOn) => set("dependents", isOn)}),
   );
 }
@@ -96,11 +103,11 @@ function readCodes([line = "", ...more]) {
 const setLines = (each) => (Array.isArray(each) ? each.map((one) => setLine(one ?? {})) : [].concat(each ?? []));
 
 function OnlyNew({job, set, errorOf}) {
-  const error = errorOf("only_new") || errorOf("only_new/settle");
+  const error = !errorOf("only_new/settle") && errorOf("only_new");
   return h("div", {className: "field"},
     h(Check, {text: "Run only for new items", checked: Boolean(job.only_new), onChange: (isOn) => set("only_new", isOn ? {} : undefined)}),
     job.only_new &&
-      h(Field, {label: "Wait until unchanged for", help: "Such as 1m, for files that may still be growing. Empty: no wait.", value: job.only_new.settle || "",
+      h(Field, {label: "Wait until unchanged for", help: "Such as 1m, for files that may still be growing. Empty: no wait.", error: errorOf("only_new/settle"), value: job.only_new.settle || "",
         onChange: ({target}) => set("only_new", target.value ? {settle: target.value} : {})}),
     error && h("p", {className: "problem"}, error),
   );
@@ -125,7 +132,7 @@ export function PipelineFields({job, set, errorOf}) {
     h(Parsed, {label: "Outputs, one per line", help: `${help} Write name? for an optional one. Jobs below use \${output:${job.name || "job"}.name}, or .name:-default.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),
     (["shell", "kubernetes", "ssh"].includes(job.executor) || job.skip_exit_codes) &&
       h(Parsed, {label: "Exit codes that skip the steps below", help: "The run counts as a success.", value: job.skip_exit_codes, toLines: (codes) => [[].concat(codes || []).join(", ")], fromLines: readCodes, ...own("skip_exit_codes")}),
-    h(ApprovalFields, {approval: job.approval, ...own("approval")}),
+    h(ApprovalFields, {approval: job.approval, errorOf, onChange: (next) => set("approval", next)}),
     h(CallFields, {calls: job.calls, errorOf, onChange: (next) => set("calls", next)}),
   );
 }

@@ -64,6 +64,7 @@ function Described({executor, described, config, isStored = false, errorOf, note
       of: option,
       value: valueAt(config, option.path),
       error: errorOf(pointer(option)),
+      errorIn: (part) => errorOf(`${pointer(option)}/${part}`),
       notes: notesOf(pointer(option)),
       onChange: (value) => onChange(withValue(config, option.path, value) ?? {}, option.name),
     });

@@ -3,7 +3,9 @@ import {h} from "../h.js";
 import {valueAt, withValue} from "../edits.js";
 import {Control, Folded} from "./controls.js";
 import {PIPELINE_FIELDS} from "./declarations.js";
+import {ParsedText} from "./form.js";
 import {Check} from "./parts.js";
+import {readComingTime} from "./times.js";
 
 export const ALERTS = ["notify_after_failures", "notify_after", "warn_after", "max_silence"];
 export const RETRIES = ["retry_policy/max_attempts", "retry_policy/initial_interval"];
@@ -35,6 +37,7 @@ const ELSEWHERE = [
     "on_excluded",
     "locks",
     "depends_on",
+    "start_when",
     "deadline",
     "expect",
     "ping",
@@ -45,6 +48,13 @@ const ELSEWHERE = [
 const pathOf = (field) => field.pointer.slice(1);
 const isWithin = (field, path) => `${pathOf(field)}/`.startsWith(`${path}/`);
 const withoutMarkup = (text) => text.replace(/\[([^\]]*)\]\([^)]*\)/g, "$1").replace(/`/g, "");
+
+/** The node reads a date when it saves the job, in the zone that the job has then. Words such as "tomorrow 9:00" count from now. */
+function Time({of: {label, help, pointer}, timezone, value, error, onChange}) {
+  const fromText = (text) => (/^\d{4}-/.test(text) ? text : readComingTime(text, pointer, {timezone}));
+  const placeholder = "such as tomorrow 9:00 or 2030-01-31 18:00";
+  return h(ParsedText, {label, help, placeholder, error, value, toText: (time) => time ?? "", fromText, onChange});
+}
 
 /** `form` has the job, `setJob`, the described fields, `errorOf` and `notesOf`. */
 export function JobFields({paths, form: {job, setJob, described, errorOf, notesOf}, hasHelp = true}) {
@@ -62,11 +72,13 @@ export function JobFields({paths, form: {job, setJob, described, errorOf, notesO
       };
       const keptHook = job.hook && {hook: {}}; // an empty hook is still a hook
       const onChange = (value) => setJob({...keptHook, ...withValue(job, path.split("/"), value)});
-      return h(Control, {
+      return h(field.type === "time" ? Time : Control, {
         key: path,
+        timezone: job.timezone ?? job.round_timezone,
         of,
         value: valueAt(job, path.split("/")),
         error: errorOf(path),
+        errorIn: (part) => errorOf(`${path}/${part}`),
         notes: notesOf(path),
         onChange,
       });

@@ -1,9 +1,10 @@
 // Where a job runs, in its form: on nodes or on hosts, and how a rollout goes over its hosts.
 import {Fragment, h} from "../h.js";
 import {may} from "../api.js";
-import {labelLines, readLabels, readPlacement, withOption, writePlacement} from "../document.js";
+import {labelLines, readPlacement, withOption, writePlacement} from "../document.js";
 import {Choice, Field, Names, Parsed} from "./form.js";
 import {Check} from "./parts.js";
+import {readTags} from "./typed.js";
 
 const WHERE = [
   ["any", "One of the nodes"],
@@ -60,7 +61,7 @@ export function Placement({job, setJob, errorOf}) {
     setJob({...job, placement: writePlacement(next), autonomous: next.where.startsWith("host") ? job.autonomous : undefined, rollout: kept.length > 0 ? Object.fromEntries(kept) : undefined});
   };
   if (job.cron_entry) return h("p", {className: "field quiet"}, `It runs on ${job.autonomous ? "each" : "any"} host that has adopted its line. Adopt and release change these hosts.`);
-  const labels = {toLines: labelLines, fromLines: readLabels};
+  const labels = {toLines: labelLines, fromLines: readTags};
   return h(Fragment, null,
     h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: change("where")}),
     isOnHosts &&

@@ -43,7 +43,8 @@ function goToRefusal(form) {
 export function askBeforeUnload() {
   const wasSignedIn = signedIn();
   const ask = (/** @type {Event} */ event) => {
-    if (signedIn() || !wasSignedIn) event.preventDefault();
+    const mayAsk = /** @type {any} */ (navigator).userActivation?.hasBeenActive ?? true; // else the browser logs an error
+    if (mayAsk && (signedIn() || !wasSignedIn)) event.preventDefault();
   };
   addEventListener("beforeunload", ask);
   return () => removeEventListener("beforeunload", ask);

@@ -7,6 +7,7 @@ import {formatJob} from "./job-file.js";
 import {Output} from "./output-box.js";
 import {Action, Button, CancelRun, explain, Mark} from "./parts.js";
 import {checkJob, CheckResult} from "./preflight.js";
+import {goToUnfinished} from "./save.js";
 
 function describe(run) {
   if (!run.completed_at) return `${capital(result(run, Date.now()))}.`;
@@ -38,7 +39,8 @@ export function Trial({job, saved}) {
   const [values, setValues] = useState({});
   const send = (file, query) =>
     call("POST", `jobs:try?${new URLSearchParams({...(saved && {job: saved}), ...query})}`, file);
-  const step = (next) => async () => {
+  const step = (next) => async (event) => {
+    if (goToUnfinished(event.currentTarget.form)) return; // the job lacks the text of that field
     setState({isBusy: true});
     setState(await next().catch((error) => ({error})));
   };

@@ -2,15 +2,14 @@
 import {createPortal, Fragment, h, useState} from "../h.js";
 import {call, manages, ownTags, useApi} from "../api.js";
 import {refusal} from "../document.js";
-import {withLineFeeds} from "../line-ends.js";
-import {Field} from "./form.js";
+import {errorAt, Field, keepingLines} from "./form.js";
 import {Ask, noted, say} from "./parts.js";
 
 const NEW = "+"; // no variable has this name
 
-function NewSecret({suggestion, onMade, onClose}) {
+function NewSecret({suggestion, text, onMade, onClose}) {
   const [name, setName] = useState(suggestion.toUpperCase().replace(/\W/g, "_"));
-  const [value, setValue] = useState("");
+  const [value, setValue] = useState(text);
   const save = async () => {
     const body = {value, secret: true, tags: ownTags()};
     const made = await call("PUT", `variables/${encodeURIComponent(name)}`, body, {
@@ -22,29 +21,30 @@ function NewSecret({suggestion, onMade, onClose}) {
     onMade(name);
   };
 
-  // A password field drops line breaks, which ruins a private key. With them, the field becomes a text area.
-  const keepLines = (event) => {
-    const text = withLineFeeds(event.clipboardData.getData("text"));
-    if (!text.trim().includes("\n") || event.target.type !== "password") return;
-    event.preventDefault();
-    setValue(value.slice(0, event.target.selectionStart) + text + value.slice(event.target.selectionEnd));
-  };
-
-  const dialog = h(
-    Ask,
-    {title: "New secret", action: "Save the secret", onConfirm: save, onClose},
-    h(Field, {label: "Secret name", required: true, value: name, onChange: ({target}) => setName(target.value)}),
-    h(Field, {
-      label: "Secret value",
-      help: "Chronos stores it encrypted, and never shows it again.",
-      type: "password",
-      autoComplete: "new-password",
-      required: true,
-      autoFocus: value.includes("\n"),
-      value,
-      onPaste: keepLines,
-      onChange: ({target}) => setValue(target.value),
-    }),
+  const dialog = h(Ask, {title: "New secret", action: "Save the secret", onConfirm: save, onClose}, (problem) =>
+    h(
+      Fragment,
+      null,
+      h(Field, {
+        label: "Secret name",
+        required: true,
+        error: errorAt(problem, "name"),
+        value: name,
+        onChange: ({target}) => setName(target.value),
+      }),
+      h(Field, {
+        label: "Secret value",
+        help: "Chronos stores it encrypted, and never shows it again.",
+        type: "password",
+        autoComplete: "new-password",
+        required: true,
+        autoFocus: value.includes("\n"),
+        error: errorAt(problem, "value"),
+        value,
+        onPaste: keepingLines(setValue),
+        onChange: ({target}) => setValue(target.value),
+      }),
+    ),
   );
   // A form cannot contain a form, and React passes events through a portal.
   const keep = (event) => event.stopPropagation();
@@ -53,8 +53,8 @@ function NewSecret({suggestion, onMade, onClose}) {
 
 export const useVariables = () => useApi("variables?limit=1000", {topics: []}).data?.variables ?? [];
 
-/** `onPick` gets the reference and the name. `suggestion` is the name of a new secret. */
-export function VariablePicker({label, suggestion, variables, onPick}) {
+/** `onPick` gets the reference and the name. `suggestion` is the name of a new secret, and `text` its value. */
+export function VariablePicker({label, suggestion, text = "", variables, onPick}) {
   const [isAdding, setAdding] = useState(false);
   const pick = (name) => onPick(`\${var:${name}}`, name);
   const choose = ({target}) => (target.value === NEW ? setAdding(true) : pick(target.value));
@@ -68,6 +68,6 @@ export function VariablePicker({label, suggestion, variables, onPick}) {
       variables.map(({name, secret}) => h("option", {key: name, value: name}, secret ? name : `${name} (not secret)`)),
       manages() && h("option", {value: NEW}, "New secret"),
     ),
-    isAdding && h(NewSecret, {suggestion, onMade: pick, onClose: () => setAdding(false)}),
+    isAdding && h(NewSecret, {suggestion, text, onMade: pick, onClose: () => setAdding(false)}),
   );
 }

@@ -48,7 +48,6 @@ export const Calendar = ({name}) =>
       ...(timezone.trim() && {timezone: timezone.trim()}),
       ...(dismissed && {dismissed_end: dismissed}),
     }),
-    losing: ["While a job names it, it is not deleted."],
     children: ({draft, set, errorOf}) =>
       h(Fragment, null,
         h(Lines, {

@@ -1,5 +1,5 @@
 // A whole crontab as jobs. The node converts its lines, and a plan checks the jobs before one click stores them.
-import {Fragment, h, useRef, useState} from "../h.js";
+import {Fragment, h, useState} from "../h.js";
 import {together} from "../api.js";
 import {asSentence, capital, count, exactly, workOf, zone, zoneName} from "../words.js";
 import {convert, PASTE} from "../parts/crontab.js";
@@ -9,6 +9,7 @@ import {Action, explain, Mark, Title, useRested} from "../parts/parts.js";
 import {askPlan, Remarks} from "../parts/plan.js";
 import {useQuestion} from "../parts/question.js";
 import {ignoring, ZONES} from "../parts/refusals.js";
+import {Form} from "../parts/save.js";
 
 const COLUMNS = [
   [false, "No, as crontab -l prints them"],
@@ -104,7 +105,6 @@ export function Crontab({now}) {
   const [draft, setDraft] = useDraft(PASTE);
   const [saved, setSaved] = useState({times: 0, text: "", isDone: false});
   const [isBusy, setBusy] = useState(false);
-  const isSaving = useRef(false); // The second click of a double click comes before the button is disabled.
   const {text = "", user = "", timezone = zone(), hasColumn} = draft ?? {};
   const wanted =
     text.trim() && JSON.stringify({request: {text, user, timezone, user_column: hasColumn}, after: saved.times});
@@ -120,16 +120,13 @@ export function Crontab({now}) {
     setDraft({...draft, ...values});
     setSaved({...saved, text: ""});
   };
-  const save = async (event) => {
-    event.preventDefault();
-    if (isSaving.current || !canStore) return;
-    isSaving.current = true;
+  const save = async () => {
+    if (!canStore) return;
     setBusy(true);
     const outcome = await store(fresh);
     if (outcome.isDone && left === 0) forgetDraft(PASTE);
     setSaved({isDone: false, ...outcome, times: saved.times + 1});
     setBusy(false);
-    isSaving.current = false;
   };
   return h(
     Fragment,
@@ -141,7 +138,7 @@ export function Crontab({now}) {
       "Jobs from a crontab",
     ),
     h(
-      "form",
+      Form,
       {className: "form", onSubmit: save},
       h(Field, {
         label: "Crontab",

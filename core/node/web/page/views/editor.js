@@ -1,20 +1,20 @@
 // The form of a job: what its schedule means while it is typed, and the same job as YAML.
-import {Fragment, h, useEffect, useRef, useState} from "../h.js";
-import {call, manages, useAccess, useApi, useServer} from "../api.js";
-import {after, capital, exactly, executorLabel, field, hasSchedule, value, warningsWithout, workOf, zone, zoneName} from "../words.js";
-import {Action, Button, copy, explain, Help, NextTimes, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
+import {Fragment, h, useRef, useState} from "../h.js";
+import {call, manages, useApi, useServer} from "../api.js";
+import {after, asSentence, capital, exactly, executorLabel, field, hasSchedule, value, warningsWithout, workOf, zone, zoneName} from "../words.js";
+import {Action, Button, copy, explain, Help, NextTimes, notDone, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
 import {PipelineFields} from "../parts/declarations.js";
 import {deletedJobs} from "../parts/deletion.js";
-import {forgetDraft, OldDraft, useDraft} from "../parts/draft.js";
+import {forgetDraft, KeepUnfinished, OldDraft, useDraft} from "../parts/draft.js";
 import {UndoneByApply} from "../parts/drift.js";
 import {Choice, errorAt, Field, isAt, Names, Parsed, Texts} from "../parts/form.js";
 import {leavesOut, useAllPauses} from "../parts/pauses.js";
 import {Placement} from "../parts/placement.js";
 import {BeforeSave, useSavePlan} from "../parts/plan.js";
 import {NewNotifier, test} from "./notifiers.js";
-import {cloned, fromFile, gainsNull, labelLines, leaves, mergePatch, ownFields, parentLines, readLabels, readParents, withChanges} from "../document.js";
-import {located} from "../corrections.js";
-import {withRoomForDelay} from "../edits.js";
+import {cloned, fromFile, gainsNull, labelLines, leaves, mergePatch, ownFields, parentLines, readParents, refusal, withChanges} from "../document.js";
+import {locatedIn} from "../corrections.js";
+import {withOmittedDefaults, withRoomForDelay} from "../edits.js";
 import {NAME_LISTS} from "../fields.js";
 import {Advice} from "../parts/advice.js";
 import {Folded} from "../parts/controls.js";
@@ -24,7 +24,9 @@ import {ALERTS, HookFields, JobFields, OtherFields, RETRIES} from "../parts/job-
 import {defaultsOf, formatJob, readFile, useFormatted, useJobFields} from "../parts/job-file.js";
 import {useQuestion} from "../parts/question.js";
 import {ignoring, refusalsAt, useEarlyErrors, ZONES} from "../parts/refusals.js";
+import {Form, goToUnfinished} from "../parts/save.js";
 import {Trial} from "../parts/trial.js";
+import {readTags} from "../parts/typed.js";
 
 const EXAMPLES = [
   ["every 15 minutes", "*/15 * * * *"],
@@ -63,6 +65,17 @@ function withImpliedDefaults(described, job, base) {
   return described.map((field) => (implied[field.pointer] ? {...field, default: implied[field.pointer]} : field));
 }
 
+/** The node turns these switches on if they are left out, so the form must be able to write `false`. */
+function withImpliedSwitches(described, job, base, isStored) {
+  const hasOwnLimit = job.max_concurrent !== undefined && job.max_concurrent !== defaultsOf(described)["/max_concurrent"];
+  const isNewStep = job.depends_on?.length > 0 && !hasSchedule(job) && !(isStored && base.depends_on?.length > 0);
+  const more = {
+    "/hook/in_order": {required: true, default: !(isStored && base.hook) && job.concurrency !== "allow" && !hasOwnLimit},
+    "/every_run_counts": isNewStep && {unset: "As in the first job of its pipeline"},
+  };
+  return described.map((field) => ({...field, ...more[field.pointer]}));
+}
+
 /** A new job begins inside the scope of the caller. */
 const fresh = (query, caller) => ({
   name: query.get("name") || caller?.name_prefix || "",
@@ -77,22 +90,28 @@ const fresh = (query, caller) => ({
 });
 
 const rulesOf = ({dst_gap, dst_overlap, day_match}) => ({dst_gap, dst_overlap, day_match});
+const boundsOf = ({exclude, only, on_excluded, start_at, end_at}) => ({exclude, only, on_excluded, start_at, end_at});
 
-/** What the schedule means, asked of the daemon while it is typed. It has no times if calendars, bounds or a pause leave some out: only the plan knows those. */
+/** If the node refuses only the calendars or the bounds, the schedule still has its words, but no times. */
+async function askMeaning(question, signal) {
+  const {schedule, bounds} = JSON.parse(question);
+  try {
+    return await call("POST", "schedules/validate", {...schedule, ...bounds}, {signal});
+  } catch (error) {
+    if (!error.status || Object.keys(bounds).length === 0) throw error;
+    return {...(await call("POST", "schedules/validate", schedule, {signal})), isNarrowed: true};
+  }
+}
+
+/** What the schedule means, asked of the node while it is typed. `isNarrowed`: some of its times may not come, as during a pause. */
 function useMeaning(job, name) {
   const pauses = useAllPauses();
-  const asked = useRested(job ? JSON.stringify({schedule: job.schedule || "", timezone: job.timezone || "UTC", ...rulesOf(job), count: 5}) : "");
-  const [meaning, setMeaning] = useState(null);
-  const hasAccess = useAccess();
-  useEffect(() => {
-    if (!asked || !hasAccess) return undefined;
-    const stop = new AbortController();
-    call("POST", "schedules/validate", JSON.parse(asked), {signal: stop.signal}).then((answer) => setMeaning({error: null, ...answer}), (error) => stop.signal.aborted || setMeaning({error}));
-    return () => stop.abort();
-  }, [asked, hasAccess]);
+  const schedule = job && {schedule: job.schedule || "", timezone: job.timezone || "UTC", ...rulesOf(job), count: 5};
+  const {data, error} = useQuestion(useRested(job ? JSON.stringify({schedule, bounds: boundsOf(job)}) : ""), askMeaning);
+  if (!data) return error && {error};
+
   const isPaused = (time) => pauses.some((pause) => leavesOut(pause, {...job, name: name || job?.name}, time));
-  const isNarrowed = meaning?.next?.some(isPaused) || job?.exclude?.length > 0 || job?.only?.length > 0 || job?.start_at || job?.end_at;
-  return isNarrowed && meaning?.next ? {...meaning, isNarrowed: true} : meaning;
+  return {error: null, isNarrowed: data.next.some(isPaused), ...data};
 }
 
 const NOT_WITH_PINGS = ["retry_policy", "placement", "autonomous", "rollout", "locks", "params", "each", "only_new", "gather", "outputs", "skip_exit_codes", "approval", "calls", "expect"];
@@ -171,7 +190,7 @@ const Limits = ({form, defaults, set}) =>
     form.notesOf("concurrency"),
   );
 
-function Notifiers({job, set, onNew}) {
+function Notifiers({job, set, error, onNew}) {
   const known = useApi("notifiers", {topics: []}).data?.notifiers || [];
   const chosen = job.notify || [];
   const alerting = known.filter((one) => one.on.some((event) => ["failed", "missed", "recovered"].includes(event)));
@@ -187,6 +206,7 @@ function Notifiers({job, set, onNew}) {
         isForAll(name) ? `${name} (for all jobs)` : name,
       ),
     ),
+    error && h("p", {className: "problem"}, error),
     h("p", {className: "examples"},
       manages() && h("button", {type: "button", onClick: onNew}, "New notifier"),
       alerting.filter((one) => manages(one.tags) && (isForAll(one.name) || chosen.includes(one.name))).map(({name}) => h("button", {key: name, type: "button", onClick: () => test(name)}, `Test ${name}`)),
@@ -195,7 +215,7 @@ function Notifiers({job, set, onNew}) {
 }
 
 /** Names of a list of the settings, of which a job chooses some. */
-function Some({legend, known, chosen = [], onChange}) {
+function Some({legend, known, chosen = [], error, onChange}) {
   const all = [...new Set([...known, ...chosen])];
   return all.length > 0 && h("fieldset", {className: "field options"},
     h("legend", null, legend),
@@ -205,6 +225,7 @@ function Some({legend, known, chosen = [], onChange}) {
         name,
       ),
     ),
+    error && h("p", {className: "problem"}, error),
   );
 }
 
@@ -234,23 +255,24 @@ function withParents(job, parents, isSuggested) {
   return {...job, depends_on: parents, ...(follows && {schedule: to}), ...(follows && job.timezone === fromZone && {timezone: toZone})};
 }
 
-const MORE = ["tags", "placement", "autonomous", "rollout", "exclude", "only", "on_excluded", "locks", "depends_on"];
+const MORE = ["tags", "placement", "autonomous", "rollout", "exclude", "only", "on_excluded", "locks", "depends_on", "start_when"];
 
 /** What most jobs leave as it is. */
 function More({form, isFresh, set}) {
   const {job, setJob, errorOf} = form;
   const calendars = (useApi("calendars?limit=1000", {topics: []}).data?.calendars || []).map((one) => one.name);
   const lists = (name) => ({error: errorOf(name), onChange: (next) => set(name, next)});
-  const tags = h(Parsed, {label: "Tags, one per line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readLabels, ...lists("tags")});
+  const tags = h(Parsed, {label: "Tags, one per line", placeholder: "team=backend", value: job.tags, toLines: labelLines, fromLines: readTags, ...lists("tags")});
   if (job.watched) return tags;
   return h(Folded, {title: "More: tags, placement, calendars, locks, dependencies", isNeeded: Boolean(job.placement?.hosts || errorOf(...MORE))},
     tags,
     !job.ping && h(Placement, {job, setJob, errorOf}),
-    h(Some, {legend: "Excluded calendars", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
-    h(Some, {legend: "Allowed calendars", known: calendars, chosen: job.only, onChange: (next) => set("only", next)}),
+    h(Some, {legend: "Excluded calendars", known: calendars, chosen: job.exclude, ...lists("exclude")}),
+    h(Some, {legend: "Allowed calendars", known: calendars, chosen: job.only, ...lists("only")}),
     (job.exclude?.length > 0 || job.only?.length > 0 || job.on_excluded) && h(JobFields, {paths: ["on_excluded"], form}),
     !job.ping && h(Names, {label: "Locks, one per line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, ...lists("locks")}),
     h(Parsed, {label: "Runs after these jobs, one per line", help: "After their success. Add a word for another end, as in \"report failed\": failed, any, always (a cleanup), or not_failed (also if it had nothing to do).", value: job.depends_on, toLines: parentLines, fromLines: readParents, error: errorOf("depends_on"), onChange: (next) => setJob(withParents(job, next, isFresh))}),
+    ((job.depends_on?.length > 0 && hasSchedule(job)) || job.start_when || errorOf("start_when")) && h(JobFields, {paths: ["start_when"], form}),
   );
 }
 
@@ -274,10 +296,11 @@ function Yaml({job, formatted, written, setJob}) {
   const shown = useRef(null);
   const [isOpen, setOpen] = useState(Boolean(written));
   const text = written?.text ?? formatted.data?.[isOpen ? "yaml" : "short_yaml"] ?? "";
-  const problem = written?.error && `${capital(written.error.message)}. Until then it does not count.`;
+  const problem = written?.error && asSentence(written.error.message);
   const isEditable = isOpen && (written || (formatted.isCurrent && formatted.data)); // an older text would undo a change in the form
   const write = ({target}) => setJob(job, {text: target.value});
-  const turn = () => {
+  const turn = ({currentTarget}) => {
+    if (goToUnfinished(currentTarget.form)) return; // the other side would lack that text
     if (written) setJob(job);
     setOpen(!isOpen);
   };
@@ -286,13 +309,14 @@ function Yaml({job, formatted, written, setJob}) {
       h("h2", null, "As YAML"),
       h("div", {className: "actions"},
         h(Button, {onClick: turn, disabled: Boolean(written && !written.isCurrent)}, isOpen ? "Done" : "Edit as YAML"),
+        problem && h(Button, {onClick: () => setJob(job)}, "Undo my invalid YAML"),
         !isOpen && h(Button, {onClick: () => copy(shown.current)}, "Copy"),
       ),
     ),
     formatted.error && h("p", {className: "problem"}, explain(formatted.error)),
     isEditable
-      ? h(Field, {label: "Fields that you leave out get their defaults", error: problem}, (common) =>
-          h("textarea", {...common, className: "long", rows: text.split("\n").length + 1, value: text, onChange: write}),
+      ? h(Field, {label: "Fields that you leave out get their defaults", error: problem, wrong: written?.isCurrent && problem ? problem : ""}, (common) =>
+          h("textarea", {...common, className: "long", rows: text.split("\n").length + 1, value: text, onChange: write, "data-reading": written && !written.isCurrent ? true : undefined}),
         )
       : h("pre", {className: "code", ref: shown}, text),
   );
@@ -308,6 +332,7 @@ function Preview({job, formatted, outcome, written, setJob, meaning, now}) {
         h(Fragment, null,
           h("p", {className: "sentence"}, `${capital(times.description)}, ${zoneName(times.timezone)}.`),
           times.isNarrowed ? h("p", {className: "quiet"}, "Its calendars, its first and last day or a pause leave out some of these times.") : h(NextTimes, {times: times.next, timezone: times.timezone, now}),
+          times.next.length === 0 && hasSchedule(job) && Object.values(boundsOf(job)).some((one) => one?.length > 0) && h("p", {className: "quiet"}, "Its calendars, or its first and last day, leave no time."),
           (job.autonomous ? warningsWithout(times, "reboot_needs_autonomous") : times.warnings).map((warning) => h("p", {key: warning, className: "quiet"}, `Advice: ${warning}.`)),
         ),
       job.ping?.every && h("p", {className: "sentence"}, `A ping is due ${job.ping.every} after the last one.`),
@@ -319,8 +344,7 @@ function Preview({job, formatted, outcome, written, setJob, meaning, now}) {
 }
 
 /** Somebody else has saved the job meanwhile: both versions, and what to do. */
-function Conflict({conflict, mine, onTheirs, onBoth}) {
-  const {base, theirs} = conflict;
+function Conflict({base, theirs, mine, onTheirs, onBoth}) {
   const own = new Map(leaves(mine));
   return h("div", {className: "notice", role: "alert"},
     h("p", null, h("strong", null, `${theirs.updated_by || "Somebody"} has changed this job meanwhile.`), " Your text is still here, and is not saved yet."),
@@ -375,21 +399,26 @@ function JobForm({name, query, described, now}) {
   const original = name ? "" : query.get("from");
   const deleted = deletedJobs.get(original);
   const source = !deleted && (name || original);
-  const {data: loaded, error: missing} = useApi(source ? `jobs/${encodeURIComponent(source)}` : null, {topics: []});
+  const {data: loaded, error: missing} = useApi(source ? `jobs/${encodeURIComponent(source)}` : null, {topics: name ? ["job"] : []});
   const stored = deleted ?? loaded;
   const place = name ? `jobs/${name}` : `new?${query}`;
   const [edit, setEdit, isOld] = useDraft(place); // {base, job, written}: what was read when the first key was pressed, what it has become, and the text as YAML
   const {caller} = useServer();
   const [problem, setProblem] = useState(null);
-  const [conflict, setConflict] = useState(null);
+  const [conflict, setConflict] = useState(null); // the job of the other person
   const [isAdding, setAdding] = useState(false); // a notifier
   const base = edit?.base || (name ? stored : original ? stored && {...cloned(stored, described), ...(deleted && {name: deleted.name})} : fresh(query, caller));
-  const read = useQuestion(edit?.written?.text || "", readJob);
+  const read = useQuestion(edit?.written ? edit.written.text || " " : "", readJob);
   const job = read.isCurrent && read.data ? fromFile(read.data.job, edit.job) : edit?.job || base;
   const meaning = useMeaning(job, name);
   const formatted = useFormatted(job && withRoomForDelay(job, base));
-  const review = useSavePlan(name, formatted.data?.file);
-  const earlyErrors = useEarlyErrors(review.plan?.refused[0]?.problem, job, Boolean(job) && formatted.isCurrent && review.isCurrent);
+  const theirs = name && [stored, conflict].filter((one) => one?.version > base?.version).sort((a, b) => b.version - a.version)[0];
+  const mine = theirs && withOmittedDefaults(job, base, defaultsOf(described));
+  const merged = theirs ? withChanges(theirs, base, mine) : null; // saving keeps their changes, so the plan has them, too
+  const formattedMerge = useFormatted(merged && withRoomForDelay(merged, theirs));
+  const planned = merged ? formattedMerge : formatted;
+  const review = useSavePlan(name, planned.data?.file);
+  const earlyErrors = useEarlyErrors(review.plan?.refused[0]?.problem, job, Boolean(job) && planned.isCurrent && review.isCurrent);
   if (!job) return h(Waiting, {what: `job ${name || original}`, error: missing});
   const fileWarnings = (edit?.written ? read.data?.warnings : edit?.fileWarnings) ?? [];
   /** Warnings about the YAML outlast its text, until the form changes the executor's options. */
@@ -405,24 +434,24 @@ function JobForm({name, query, described, now}) {
   const errors = problem?.errors ?? (edit ? earlyErrors : []);
   const errorOf = (...paths) => refusalsAt(paths, errors, {job, setJob, described});
   const {warnings} = review;
-  const advice = (some) => some.length > 0 && h(Advice, {warnings: some, job, setJob, isCurrent: formatted.isCurrent && review.isCurrent});
+  const advice = (some) => some.length > 0 && h(Advice, {warnings: some, job, setJob, isCurrent: planned.isCurrent && review.isCurrent});
   const isNoted = (one) => !job.watched && (one.field?.startsWith("/config/") || NOTED.some((path) => isAt(one.field, path)));
   const notesOf = (path) => advice(warnings.filter((one) => isNoted(one) && isAt(one.field, path)));
   const otherNotes = advice(warnings.filter((one) => !isNoted(one)).map((one) => ({...one, message: one.field ? `${field(one.field)}: ${one.message}` : one.message})));
-  const form = {job, setJob, described: withImpliedDefaults(withDefaultTimeout(described, job), job, base), errorOf, notesOf};
-  const save = async (from) => {
+  const form = {job, setJob, described: withImpliedSwitches(withImpliedDefaults(withDefaultTimeout(described, job), job, base), job, base, Boolean(name)), errorOf, notesOf};
+  const save = async (from, to) => {
     setProblem(null);
     try {
-      const last = edit?.written && (await readJob(edit.written.text)); // the node may not have read the last key yet
       const isLine = Boolean(edit?.line) && edit.line === workOf(job); // cron runs it, so Chronos does too
-      const newest = withRoomForDelay(last ? fromFile(last.job, job) : ignoring(job, isLine ? errors : []), base);
-      const saved = await store(name, from, from === base ? newest : {...newest, version: from.version});
+      const saved = await store(name, from, withRoomForDelay(ignoring(to, isLine ? errors : []), from));
       forgetDraft(place);
-      sayChanged(saved, `${saved.name} is saved.`, null, {...noted({warnings: [...(last?.warnings ?? fileWarnings), ...(saved.warnings ?? [])]}), label: "Advice"});
+      sayChanged(saved, `${saved.name} is saved.`, null, {...noted({warnings: [...fileWarnings, ...(saved.warnings ?? [])]}), label: "Advice"});
       location.hash = `#/jobs/${saved.name}`;
     } catch (error) {
-      if (error.code === "VERSION_MISMATCH") setConflict({base, theirs: await call("GET", `jobs/${name}`)});
-      else setProblem({message: error.message, errors: (error.errors || []).map((one) => located(one, job))});
+      const other = error.code === "VERSION_MISMATCH" && (await call("GET", `jobs/${name}`).catch(() => null));
+      if (other) setConflict(other);
+      if (other && !edit) setEdit({base, job}); // else the form would follow their job
+      setProblem(other ? refusal("", "Somebody has changed this job meanwhile.") : locatedIn(error, job));
     }
   };
   /** A stored job gets it at once, and other edits stay a draft. If that is refused, "Save" tries again and says why. */
@@ -433,59 +462,64 @@ function JobForm({name, query, described, now}) {
     if (saved) setEdit({base: {...notified(base), version: saved.version}, job: {...notified(job), version: saved.version}, written: null});
     else setJob(notified(job));
   };
-  const saveBoth = () => {
-    const next = {base: {...base, version: conflict.theirs.version}, job: {...job, version: conflict.theirs.version}};
+  const saveBoth = ({currentTarget: {form: element}}) => {
+    if (goToUnfinished(element) || !element.reportValidity()) return undefined;
     setConflict(null);
-    setEdit(next);
-    save(next.base);
+    change({base: theirs, job: merged});
+    return save(theirs, merged);
   };
   const showTheirs = () => {
-    setEdit({base: conflict.theirs, job: conflict.theirs});
+    forgetDraft(place); // with its unfinished texts
+    setEdit({base: theirs, job: theirs});
     setConflict(null);
+    setProblem(null);
   };
+  const isYamlWrong = Boolean(edit?.written && read.error);
+  const fields = h(Fragment, null,
+    h("div", {className: "row halves"},
+      h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
+      h(Field, {label: "Description", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
+    ),
+    !job.ping?.every && !job.watched && h(Card, {title: "When", page: "guides/schedules"}, h(Schedule, {job, set, onLine, meaning, errorOf, notes: notesOf("schedule"), now})),
+    h(Card, {title: "What runs", page: job.ping ? "guides/notifications?section=monitor-a-job-that-runs-elsewhere" : "guides/commands-and-webhooks"},
+      job.watched ? h("p", {className: "field quiet"}, "The cluster only watches this line. Change its command and schedule in the crontab.") : h(WorkChoice, {job, isNew: !name, onChange: chooseWork}),
+      job.executor && !job.watched && h(ExecutorOptions, {executor: job.executor, config: job.config ?? {}, isStored: "dst_gap" in job, errorOf, notesOf, onChange: setConfig}),
+      job.executor && !job.watched && !job.cron_entry && h(Trial, {job: withRoomForDelay(job, base), saved: name}),
+      job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
+    ),
+    !job.watched && h(Card, {title: "Retries and limits", page: "guides/failures"}, h(Limits, {form, defaults: defaultsOf(form.described), set})),
+    h(Card, {title: "Alerts", page: "guides/notifications"},
+      h(Notifiers, {job, set, error: errorOf("notify"), onNew: () => setAdding(true)}),
+      h(Folded, {title: "Thresholds: failures in a row, slow runs, silence", isNeeded: Boolean(job.watched) || ALERTS.some((one) => job[one] || errorOf(one))}, h(JobFields, {paths: ALERTS, form})),
+      h(Expectations, {key: base.version, job, set, errorOf}),
+    ),
+    h(Card, {title: "Other settings", page: "index"},
+      h(More, {key: base.version, isFresh: !name && !original, form, set}),
+      !job.ping && !job.watched && h(Fragment, null, h(PipelineFields, {key: base.version, job, set, errorOf}), h(HookFields, {form})),
+      !job.watched && h(OtherFields, {form}),
+    ),
+  );
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), name && h(Fragment, null, " / ", h("a", {href: `#/jobs/${name}`}, name))),
     h(Title, {lead: original ? cloneNotes(job) : !name && h(Fragment, null, "Or take jobs ", h("a", {href: "#/import"}, "from files"), " or ", h("a", {href: `#/${PASTE}`}, "from a crontab"), ".")}, name ? `Edit ${name}` : deleted ? `Create ${deleted.name} again` : original ? `Clone ${original}` : "New job"),
     isAdding && h(NewNotifier, {onMade: addNotifier, onClose: () => setAdding(false)}),
     name && stored?.managed_by && h(UndoneByApply, {of: stored.managed_by}),
     isOld && h(OldDraft, {onDrop: () => setEdit(null)}),
-    conflict && h(Conflict, {conflict, mine: mergePatch(base, job), onBoth: saveBoth, onTheirs: showTheirs}),
-    h("div", {className: "sides editor"},
-      h("form", {
-          onSubmit: (event) => {
-            event.preventDefault();
-            save(base);
-          },
-        },
-        h("div", {className: "row halves"},
-          h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
-          h(Field, {label: "Description", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
+    h(Form, {onSubmit: () => save(base, job), problem},
+      conflict && theirs && h(Conflict, {base, theirs, mine: mergePatch(base, mine), onBoth: saveBoth, onTheirs: showTheirs}),
+      isYamlWrong && h("p", {className: "notice", role: "status"}, "The YAML has an error. Correct or undo it before you use the other fields."),
+      h("div", {className: "sides editor"},
+        h("div", null,
+          // An edit here would replace a YAML text that the job does not have yet.
+          h("fieldset", {disabled: isYamlWrong, inert: read.isCurrent ? undefined : ""}, h(KeepUnfinished, {place}, fields)),
+          h("div", {className: "actions save"},
+            problem && h("p", {className: "problem", role: "alert"}, notDone(problem, "Not saved.")),
+            h(Action, {needs: "editor", primary: true, type: "submit"}, "Save"),
+            h("a", {className: "button", href: source ? `#/jobs/${source}` : "#/jobs", onClick: () => forgetDraft(place)}, "Cancel"),
+          ),
         ),
-        !job.ping?.every && !job.watched && h(Card, {title: "When", page: "guides/schedules"}, h(Schedule, {job, set, onLine, meaning, errorOf, notes: notesOf("schedule"), now})),
-        h(Card, {title: "What runs", page: job.ping ? "guides/notifications?section=monitor-a-job-that-runs-elsewhere" : "guides/commands-and-webhooks"},
-          job.watched ? h("p", {className: "field quiet"}, "The cluster only watches this line. Change its command and schedule in the crontab.") : h(WorkChoice, {job, isNew: !name, onChange: chooseWork}),
-          job.executor && !job.watched && h(ExecutorOptions, {executor: job.executor, config: job.config ?? {}, isStored: "dst_gap" in job, errorOf, notesOf, onChange: setConfig}),
-          job.executor && !job.watched && !job.cron_entry && h(Trial, {job: withRoomForDelay(job, base), saved: name}),
-          job.ping && h(Ping, {job, schedule: base.schedule, setJob, errorOf}),
-        ),
-        !job.watched && h(Card, {title: "Retries and limits", page: "guides/failures"}, h(Limits, {form, defaults: defaultsOf(form.described), set})),
-        h(Card, {title: "Alerts", page: "guides/notifications"},
-          h(Notifiers, {job, set, onNew: () => setAdding(true)}),
-          h(Folded, {title: "Thresholds: failures in a row, slow runs, silence", isNeeded: Boolean(job.watched) || ALERTS.some((one) => job[one] || errorOf(one))}, h(JobFields, {paths: ALERTS, form})),
-          h(Expectations, {key: base.version, job, set, errorOf}),
-        ),
-        h(Card, {title: "Other settings", page: "index"},
-          h(More, {key: base.version, isFresh: !name && !original, form, set}),
-          !job.ping && !job.watched && h(Fragment, null, h(PipelineFields, {key: base.version, job, set, errorOf}), h(HookFields, {form})),
-          !job.watched && h(OtherFields, {form}),
-        ),
-        h("div", {className: "actions save"},
-          problem && h("p", {className: "problem", role: "alert"}, `Not saved. ${problem.errors.length > 0 ? explain(problem) : problem.message}`),
-          h(Action, {needs: "editor", primary: true, type: "submit", disabled: Boolean(meaning?.error && !job.depends_on && !job.ping?.every)}, "Save"),
-          h("a", {className: "button", href: source ? `#/jobs/${source}` : "#/jobs", onClick: () => forgetDraft(place)}, "Cancel"),
-        ),
+        h(Preview, {job, formatted, outcome: review.plan && (edit || otherNotes) && h(BeforeSave, {name, plan: review.plan, fileWarnings, notes: otherNotes}), written: edit?.written && {...edit.written, ...read}, setJob, meaning, now}),
       ),
-      h(Preview, {job, formatted, outcome: review.plan && (edit || otherNotes) && h(BeforeSave, {name, plan: review.plan, fileWarnings, notes: otherNotes}), written: edit?.written && {...edit.written, ...read}, setJob, meaning, now}),
     ),
   );
 }

@@ -9,6 +9,7 @@ import {readFile} from "../parts/job-file.js";
 import {Action, Button, Check, explain, Mark} from "../parts/parts.js";
 import {wholeUrl} from "../parts/ping.js";
 import {askPlan, Fields, Remarks} from "../parts/plan.js";
+import {Form} from "../parts/save.js";
 
 const SHOWN = 50;
 
@@ -112,8 +113,7 @@ export function Import() {
     setKeeps(next);
     if (items && !isDone) compare(() => items, next);
   };
-  const save = async (event) => {
-    event.preventDefault();
+  const save = async () => {
     setState({...state, isBusy: true});
     try {
       setState({...NOTHING, isDone: true, plan: await together(() => askPlan("plans:apply", request(items, keeps, plan.stamps)))});
@@ -127,7 +127,7 @@ export function Import() {
     h("h1", null, "Jobs from files"),
     h("p", {className: "lead"}, "You see what they change before anything is stored. A file is YAML or JSON, as this page and chronosctl write it. It may have calendars, locks, variables, notifiers and teams, too."),
     h("p", {className: "quiet"}, "You can also ", h("a", {href: `#/${PASTE}`}, "paste a crontab"), "."),
-    h("form", {className: "form", onSubmit: save},
+    h(Form, {className: "form", onSubmit: save, problem},
       h(Field, {label: "File", type: "file", multiple: true, disabled: isBusy, onChange: read, onClick: forgetChoice}),
       h(Check, {text: "Only add what is missing: leave what exists as it is", checked: keeps, disabled: isBusy, onChange: changeKeeps}),
       problem && h("p", {className: "field problem", role: "alert"}, whyStopped(problem, mayHaveStored)),

@@ -2,7 +2,8 @@
 import {h} from "../h.js";
 import {useApi} from "../api.js";
 import {count} from "../words.js";
-import {changed, DocumentForm, Field} from "../parts/form.js";
+import {Control} from "../parts/controls.js";
+import {changed, DocumentForm} from "../parts/form.js";
 import {List, LISTED, served} from "../parts/lists.js";
 import {RunLinks} from "../parts/parts.js";
 
@@ -28,8 +29,9 @@ export const Lock = ({name}) =>
     noun: "lock",
     name,
     fresh: {name: "", capacity: 1},
-    toBody: ({capacity}) => ({capacity: Number(capacity)}),
-    losing: ["Jobs that name it share it still, one run at a time.", "Active runs are not cancelled."],
+    toBody: ({capacity}) => ({capacity}),
+    losing: ["Active runs are not cancelled."],
+    unaffected: "No job names it.",
     children: ({draft, set, errorOf}) =>
-      h(Field, {label: "Capacity", help: "How many runs may hold the lock at once.", type: "number", min: 1, max: 1000, required: true, value: draft.capacity, error: errorOf("capacity"), onChange: (event) => set({capacity: event.target.value})}),
+      h(Control, {of: {label: "Capacity", help: "How many runs may hold the lock at once.", type: "integer", required: true}, value: draft.capacity, error: errorOf("capacity"), onChange: (capacity) => set({capacity})}),
   });

@@ -2,15 +2,17 @@
 import {Fragment, h, useState} from "../h.js";
 import {call, manages, ownTags, useApi} from "../api.js";
 import {kind, result, shownOf, when, zone} from "../words.js";
-import {labelLines, readLabels, refusal} from "../document.js";
+import {locatedIn} from "../corrections.js";
+import {labelLines, refusal} from "../document.js";
 import {EVENTS, FORMS} from "../fields.js";
 import {notifierType, receiver, TYPES, typesWith} from "../notifier-types.js";
-import {Choice, DocumentForm, Field, Lines, Texts} from "../parts/form.js";
+import {Choice, DocumentForm, errorAt, Field, Lines, Texts} from "../parts/form.js";
 import {Control} from "../parts/controls.js";
 import {ExecutorOptions} from "../parts/executor-options.js";
 import {Health} from "../parts/health.js";
 import {List, LISTED, served} from "../parts/lists.js";
-import {act, Action, Ask, Check, Mark, REFUSAL, say} from "../parts/parts.js";
+import {act, Action, Ask, Check, Mark, noted, REFUSAL, say} from "../parts/parts.js";
+import {readTags} from "../parts/typed.js";
 
 const namesOf = (events) => events.map(({name}) => name);
 const USUAL = namesOf(EVENTS.filter(({isDefault}) => isDefault));
@@ -65,24 +67,28 @@ function eventWords({on}) {
 }
 const HEALTH_REFRESH = {topics: [], everyMs: 3000}; // no event announces a failed attempt
 const TEST_POLL_MS = 500;
-const TEST_POLLS = 60;
+const TEST_SLOW_MS = 5000; // then the message says what the test waits for
+const TEST_WAIT_MS = 90000; // longer than the timeout of an attempt
 
-/** Sends a test message with the saved settings, and says how its first attempt ended. */
-export async function test(name) {
+/** Sends a test message with the stored settings, and says how its first attempt ended. `saved` is the response if they were just saved. */
+export async function test(name, saved = null) {
   let run = await act("POST", `notifiers/${encodeURIComponent(name)}/test`);
   if (!run) return;
   const link = {href: `#/runs/${run.id}`, text: "See the result"};
+  const head = saved ? `${name} is saved. ` : "";
+  const notes = noted(saved ?? {});
   const ended = () => run.attempts.find((attempt) => attempt.outcome);
-  say(`Sending a test message to ${name}.`, null, {stays: true});
-  for (let left = TEST_POLLS; left > 0 && !ended() && !run.completed_at; left--) {
+  say(`${head}Sending a test message to ${name}.`, null, {stays: true});
+  for (let waited = 0; waited < TEST_WAIT_MS && !ended() && !run.completed_at; waited += TEST_POLL_MS) {
+    if (waited === TEST_SLOW_MS && run.status === "running") say(`${head}${name} has not responded to the test message yet. The test waits for up to a minute.`, link, {stays: true});
     await new Promise((resolve) => setTimeout(resolve, TEST_POLL_MS));
     run = await call("GET", `executions/${run.id}`).catch(() => run);
   }
   const first = ended();
-  if (first?.outcome === "success") say(`Test message sent to ${name}${first.status_code ? `: the server answered ${first.status_code}` : ""}.`, link);
-  else say(`Test message not sent to ${name}${first ? `: ${first.error || first.outcome}` : " yet"}.`, link, REFUSAL);
+  if (first?.outcome === "success") say(`${head}Test message sent to ${name}${first.status_code ? `: the server answered ${first.status_code}` : ""}.`, link, notes);
+  else say(`${head}Test message not sent to ${name}: ${first ? first.error || first.outcome : result(run, Date.now())}.`, link, {...notes, ...REFUSAL});
 }
-const Test = ({name, ...rest}) => h(Action, {needs: "editor", onClick: () => test(name), ...rest}, "Send a test message");
+const TEST = {text: "Send a test message", run: test};
 
 export const Notifiers = () =>
   h(List, {
@@ -100,7 +106,7 @@ export const Notifiers = () =>
         receiver(one),
         eventWords(one),
         served(one),
-        manages(one.tags) && h(Test, {name: one.name, "aria-label": `Send a test message to ${one.name}`}),
+        manages(one.tags) && h(Action, {needs: "editor", onClick: () => test(one.name), "aria-label": `${TEST.text} to ${one.name}`}, TEST.text),
       ],
     }),
   });
@@ -113,8 +119,12 @@ function Type({draft, set, errorOf}) {
   const isListed = executors.some(({name}) => name === draft.executor);
   const types = typesWith(isListed ? executors : [...executors, {name: draft.executor}]);
   const choose = (next) => {
-    setWhole(!FIELDS[next]);
-    set({executor: types[next].executor, config: types[next].config, on: draft.on.filter((event) => !NOTES.includes(event) || next !== "pagerduty")});
+    // The draft keeps what a type removes, for the way back.
+    const configs = {...draft.configs, [type]: config};
+    const on = [...new Set([...draft.on, ...(draft.droppedEvents ?? [])])];
+    const droppedEvents = next === "pagerduty" ? on.filter((event) => NOTES.includes(event)) : [];
+    setWhole(!FIELDS[next] || Boolean(configs[next]?.argv));
+    set({executor: types[next].executor, config: configs[next] ?? types[next].config, configs, droppedEvents, on: on.filter((event) => !droppedEvents.includes(event))});
   };
   const change = (name) => (value) => set({config: {...config, [name]: value}});
   const fieldOf = ([name, label, help, isOptional = false, typed]) => {
@@ -140,18 +150,21 @@ export function NewNotifier({onMade, onClose}) {
   const mayName = Object.keys(ownTags()).length === 0;
   const [isOwn, setOwn] = useState(mayName);
   const save = async () => {
-    const tags = isOwn ? {notify: draft.name} : readLabels(draft.labels);
+    const tags = isOwn ? {notify: draft.name} : await readTags(draft.labels);
     const made = await call("PUT", `notifiers/${encodeURIComponent(draft.name)}`, {...toBody(draft), tags}, {headers: {"If-None-Match": "*"}}).catch((error) => {
-      throw error.code === "VERSION_MISMATCH" ? refusal("/name", "a notifier has this name already") : error;
+      throw error.code === "VERSION_MISMATCH" ? refusal("/name", "a notifier has this name already") : locatedIn(error, draft);
     });
     await onMade(made);
-    test(made.name);
+    test(made.name); // the dialog closes meanwhile
   };
   return h(Ask, {title: "New notifier", action: "Save and test", onConfirm: save, onClose},
-    h(Field, {label: "Notifier's name", required: true, value: draft.name, onChange: (event) => set({name: event.target.value})}),
-    h(Type, {draft, set, errorOf: () => undefined}),
-    mayName && h(Check, {text: "Only for this job", checked: isOwn, onChange: setOwn}),
-    !isOwn && h(Lines, {label: "Only for jobs with these tags, one per line", help: UNTAGGED, placeholder: "team=backend", value: draft.labels, onChange: (labels) => set({labels})}),
+    (problem) =>
+      h(Fragment, null,
+        h(Field, {label: "Notifier's name", required: true, error: errorAt(problem, "name"), value: draft.name, onChange: (event) => set({name: event.target.value})}),
+        h(Type, {draft, set, errorOf: (path) => errorAt(problem, path)}),
+        mayName && h(Check, {text: "Only for this job", checked: isOwn, onChange: setOwn}),
+        !isOwn && h(Lines, {label: "Only for jobs with these tags, one per line", help: UNTAGGED, placeholder: "team=backend", error: errorAt(problem, "tags"), value: draft.labels, onChange: (labels) => set({labels})}),
+      ),
   );
 }
 
@@ -189,8 +202,9 @@ export const Notifier = ({name, now}) =>
       fresh: FRESH,
       unlabelled: UNTAGGED,
       toBody,
-      losing: ["Messages that are not sent yet are cancelled.", "While a job names it, it is not deleted."],
-      actions: h(Test, {name}),
+      losing: ["Messages that are not sent yet are cancelled.", "Its address and secrets cannot be brought back."],
+      unaffected: "No job loses its alerts.",
+      test: TEST,
       children: ({draft, set, errorOf}) => {
         const tell = (event) => (isTold) => set({on: isTold ? [...draft.on, event] : draft.on.filter((one) => one !== event)});
         return h(Fragment, null,
@@ -198,6 +212,7 @@ export const Notifier = ({name, now}) =>
           h("fieldset", {className: "field in-lines"},
             h("legend", null, "It sends when a job"),
             EVENTS.map(({name: event, label: text}) => h(Check, {key: event, text, checked: draft.on.includes(event), onChange: tell(event)})),
+            errorOf("on") && h("p", {className: "problem"}, errorOf("on")),
           ),
           h(Check, {text: "Notify of each failure, not only the first in a row", checked: draft.repeat, onChange: (repeat) => set({repeat})}),
           h(Check, {text: "Send the last lines of the output, too", checked: Boolean(draft.output), onChange: (output) => set({output})}),

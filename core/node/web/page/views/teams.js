@@ -2,9 +2,11 @@
 import {Fragment, h} from "../h.js";
 import {may, useApi} from "../api.js";
 import {count} from "../words.js";
-import {labelLines, readLabels, scopeText} from "../document.js";
+import {labelLines, scopeText} from "../document.js";
+import {Control} from "../parts/controls.js";
 import {changed, DocumentForm, Field, Lines} from "../parts/form.js";
 import {List, LISTED} from "../parts/lists.js";
+import {readTags} from "../parts/typed.js";
 
 const LIMITS = [
   ["max_jobs", "Job limit"],
@@ -39,11 +41,11 @@ export const Teams = ({now}) =>
   });
 
 /** @param {any} draft */
-const toBody = (draft) => ({
-  ...Object.fromEntries(LIMITS.map(([field]) => [field, draft[field] ? Number(draft[field]) : null])),
+const toBody = async (draft) => ({
+  ...Object.fromEntries(LIMITS.map(([field]) => [field, draft[field] ?? null])),
   ...Object.fromEntries(TEXTS.map(([field]) => [field, draft[field] || null])),
-  node_tags: readLabels(draft.nodes),
-  shares: readLabels(draft.shareLines, "/shares"),
+  node_tags: await readTags(draft.nodes, "/node_tags"),
+  shares: await readTags(draft.shareLines, "/shares"),
 });
 
 /** @param {{name?: string}} props */
@@ -58,10 +60,11 @@ export const Team = ({name}) =>
     toBody,
     unlabelled: "Without tags and a name prefix: the jobs with the tag team=NAME.",
     losing: ["Its jobs stay, without its limits.", "They run as the user of all jobs, on any node."],
+    unaffected: "It has no job.",
     children: ({draft, set, errorOf}) => {
       const bound = (field) => ({key: field, value: draft[field] ?? "", error: errorOf(field), onChange: (event) => set({[field]: event.target.value})});
       return h(Fragment, null,
-        h("div", {className: "row"}, LIMITS.map(([field, label]) => h(Field, {...bound(field), label, type: "number", min: 1, placeholder: "no limit"}))),
+        h("div", {className: "row"}, LIMITS.map(([field, label]) => h(Control, {...bound(field), of: {label, type: "integer", default: "no limit"}, value: draft[field], onChange: (limit) => set({[field]: limit})}))),
         h(Lines, {label: "Only on nodes with these tags, one per line", placeholder: "zone=a", value: draft.nodes, error: errorOf("node_tags"), onChange: (nodes) => set({nodes})}),
         h(Lines, {label: "Quotas, one per line", help: "Empty: the default quotas.", placeholder: "call_bytes=2GiB", value: draft.shareLines, error: errorOf("shares"), onChange: (shareLines) => set({shareLines})}),
         TEXTS.map(([field, label, help]) => h(Field, {...bound(field), label, help})),

@@ -2,10 +2,12 @@
 import {Fragment, h, useRef, useState} from "../h.js";
 import {call, may, server, useApi} from "../api.js";
 import {distance, when} from "../words.js";
-import {readLabels, scopeText} from "../document.js";
+import {scopeText} from "../document.js";
 import {Choice, errorAt, Field, Lines} from "../parts/form.js";
 import {Back, List, LISTED} from "../parts/lists.js";
-import {act, Action, Ask, Button, Confirm, copy, explain, Mark, say} from "../parts/parts.js";
+import {act, Action, Ask, Button, Confirm, copy, Mark, notDone, say} from "../parts/parts.js";
+import {Form} from "../parts/save.js";
+import {readTags} from "../parts/typed.js";
 
 const ROLES = [
   ["viewer", "Viewer: sees jobs, runs and their output"],
@@ -75,7 +77,7 @@ export function Tokens({now}) {
       list: "tokens",
       noun: "token",
       mayAdd: may("administrator"),
-      lead: "Give each person and each program a token of its own. Those in the configuration of the nodes are not in this list.",
+      lead: "Give each person and each program a token of its own. A token from the tokens file of a node is listed only if that node has shared the file with the cluster, as it does when you add nodes.",
       answer,
       columns: ["Token", "Role", "Jobs", "Last used", "Expires", ""],
       toRow: (token) => ({
@@ -119,11 +121,10 @@ export function NewToken({query}) {
   const typed = (name) => (event) => set(name)(event.target.value);
   const {name, role, labels, prefix, ends} = draft;
   const isForAll = role === "administrator";
-  const create = async (event) => {
-    event.preventDefault();
+  const create = async () => {
     setProblem(null);
     try {
-      const limits = isForAll ? {} : {tags: readLabels(labels), name_prefix: prefix};
+      const limits = isForAll ? {} : {tags: await readTags(labels), name_prefix: prefix};
       setMade(await call("POST", "tokens", {name, role, ...limits, ...(ends && {expires_in: ends})}));
     } catch (error) {
       setProblem(error);
@@ -133,13 +134,13 @@ export function NewToken({query}) {
   return h(Fragment, null,
     h(Back, {list: "tokens"}),
     h("h1", null, "New token"),
-    h("form", {className: "form", onSubmit: create},
+    h(Form, {className: "form", onSubmit: create, problem},
       h(Field, {label: "Name", help: "Changes that are made with it show this name.", required: true, autoFocus: true, value: name, error: errorAt(problem, "name"), onChange: typed("name")}),
       h(Choice, {legend: "Role", name: "role", inLines: true, options: ROLES, chosen: role, onChange: set("role")}),
       !isForAll && h(Lines, {label: "Only for jobs with these tags, one per line", placeholder: "team=backend", value: labels, error: errorAt(problem, "tags"), onChange: set("labels")}),
       !isForAll && h(Field, {label: "Only for jobs whose names begin with", value: prefix, error: errorAt(problem, "name_prefix"), onChange: typed("prefix")}),
       h(Choice, {legend: "Expires", name: "ends", options: ENDS, chosen: ends, onChange: set("ends")}),
-      problem && h("p", {className: "field problem", role: "alert"}, `Not made. ${explain(problem)}`),
+      problem && h("p", {className: "field problem", role: "alert"}, notDone(problem, "Not made.")),
       h("div", {className: "actions"},
         h(Action, {needs: "administrator", primary: true, type: "submit"}, "Create the token"),
         h("a", {className: "button", href: "#/settings/tokens"}, "Cancel"),

@@ -1,8 +1,8 @@
 // Variables: values and secrets that jobs share.
-import {Fragment, h, useState} from "../h.js";
+import {Fragment, h, useRef, useState} from "../h.js";
 import {call, manages, useApi} from "../api.js";
 import {count} from "../words.js";
-import {changed, DocumentForm, Field} from "../parts/form.js";
+import {changed, DocumentForm, Field, keepingLines} from "../parts/form.js";
 import {List, LISTED, served} from "../parts/lists.js";
 import {Action, Check, Confirm, say} from "../parts/parts.js";
 
@@ -66,6 +66,28 @@ export function Variables({now}) {
   });
 }
 
+/** It has one line until somebody asks for more or pastes them, because Enter would add a line break that ruins a token. */
+function Value({draft: {value, isKept}, error, onChange}) {
+  const [isLong, setLong] = useState(false);
+  const lines = value.split("\n").length;
+  if (lines > 1 && !isLong) setLong(true);
+
+  const help = lines > 1 ? `It has ${lines} lines.` : isKept && "It is not shown. Leave this empty to keep it.";
+  const refocus = useRef(false); // the text area is a new element
+  const paste = keepingLines((text) => {
+    refocus.current = true;
+    onChange(text);
+  });
+  const lengthen = () => {
+    refocus.current = true;
+    setLong(true);
+  };
+  return h(Fragment, null,
+    h(Field, {label: "Value", error, help, rows: isLong ? 3 : 0, autoFocus: refocus.current, value, onPaste: paste, onChange: ({target}) => onChange(target.value)}),
+    !isLong && h("p", {className: "examples"}, h("button", {type: "button", onClick: lengthen}, "Enter several lines")),
+  );
+}
+
 export const Variable = ({name}) =>
   h(DocumentForm, {
     list: "variables",
@@ -76,10 +98,10 @@ export const Variable = ({name}) =>
     toDraft: (one) => ({...one, value: one.secret ? "" : one.value, isKept: one.secret}),
     // Unless the user chooses, the server decides: a variable stays what it is, and the name of a new one counts.
     toBody: ({value, secret, isKept, isChosen}) => ({value: isKept && !value ? MASK : value, ...(isChosen && {secret})}),
-    losing: ["Its value cannot be brought back.", "While a job or a notifier names it, it is not deleted."],
+    losing: ["Its value cannot be brought back."],
     children: ({draft, set, errorOf}) =>
       h(Fragment, null,
-        h(Field, {label: "Value", error: errorOf("value"), help: draft.isKept && "It is not shown. Leave this empty to keep it.", rows: 1, value: draft.value, onChange: (event) => set({value: event.target.value})}),
+        h(Value, {draft, error: errorOf("value"), onChange: (value) => set({value})}),
         h(Check, {text: "Secret: stored encrypted, and never shown", checked: draft.secret, onChange: (secret) => set({secret, isChosen: true})}),
         !name && !draft.isChosen && h("p", {className: "quiet"}, "A name such as DB_PASSWORD also makes it a secret."),
       ),
