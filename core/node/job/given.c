@@ -369,6 +369,20 @@ enum status given_read_taken(struct state_view *view, uint64_t serial, const str
 
 /* --- for forms --- */
 
+/* A trigger runs one item, so it needs the list of the items only if the config refers to it, too. */
+static bool is_only_list(const struct taken *t, const char *use)
+{
+    struct job_row row;
+    struct error ignored; /* the form then offers the output */
+    if (!texts_have(t->own.rules.list_output, use))
+        return false;
+    if (state_get_job(t->above.view, &t->own.id, &row, &ignored) != STATUS_OK)
+        return false;
+
+    const struct bytes config = document_member(row.document, "config");
+    return config.size == 0 || memmem(config.data, config.size, use, strlen(use)) == NULL;
+}
+
 static void write_outputs(struct taken *t, struct json_writer *w)
 {
     char text[JOB_NAME_TEXT_SIZE + KEY_SIZE];
@@ -376,6 +390,9 @@ static void write_outputs(struct taken *t, struct json_writer *w)
     json_key(w, "outputs");
     json_array_begin(w);
     for (const char *use = NULL; (use = texts_next(t->own.rules.value_uses, use)) != NULL;) {
+        if (is_only_list(t, use))
+            continue;
+
         const char *dot = strrchr(use, '.');
         if (dot == NULL || !lineage_find(&t->above, (struct bytes){use, (size_t)(dot - use)}, &spec))
             continue;

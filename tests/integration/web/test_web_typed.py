@@ -202,6 +202,15 @@ class Typed(PageCase):
         page.press("Run customers, and then all items")
         self.assertCountEqual([run["params"]["customer"] for run in self.ended_runs("invoice", 2)], ["a", "b"])
 
+        page = self.show(self.node, "jobs/extract/trigger")
+        page.write("customer", "c")
+        self.assertNotIn("Output", page.text())
+        page.press("Run it now")
+        self.assertEqual(self.ended_runs("invoice", 3)[0]["params"], {"customer": "c"})
+
+        self.node.patch("/api/v1/jobs/extract", {"env": {"ALL": "${output:customers.list}"}})
+        self.assertEqual(self.fields("jobs/extract/params", "outputs"), {"outputs": ["customers.list"]})
+
     def test_a_wrong_filter_of_the_forecast_names_no_route(self):
         page = self.show(self.node, "forecast?pipeline=nosuch")
         page.sees("no job .?nosuch")

@@ -63,7 +63,7 @@ function RestOfDay({end, now, at, onChange}) {
   if (!end || clock(t, at) !== "00:00" || t > now) return null;
 
   const wholeDay = dateIn(t, at) === dateIn(now, at) ? "now" : `${dateIn(t, at)} 23:59:59`;
-  return h("p", {className: "notice"},
+  return h("p", {className: "notice field"},
     `The range ends when ${day(t, at)} begins, so the later times of that day are left out. `,
     h("button", {type: "button", onClick: () => onChange(wholeDay)}, `Include ${day(t, at)}`),
   );
@@ -126,7 +126,7 @@ function BackfillForm({name, job, query, now}) {
           h("a", {className: "button", href: `#/jobs/${name}`}, "Cancel"),
         ),
       ),
-      h("div", {className: "preview"}, h("section", {"aria-live": "polite"}, h("h2", null, "What will run"), question && h(Plan, {...plan, now, at}))),
+      h("div", {className: "preview"}, h("section", {"aria-live": "polite"}, h("h2", null, at === zone() ? "What will run" : `What will run, in ${zoneName(at)}`), question && h(Plan, {...plan, now, at}))),
     ),
   );
 }
