@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 import {describe} from "../../core/node/web/page/audit-entries.js";
-import {differences, labelLines, parentLines, readLabels, readParents, readPlacement, writePlacement} from "../../core/node/web/page/document.js";
+import {differences, labelLines, parentLines, readParents, readPlacement, writePlacement} from "../../core/node/web/page/document.js";
 import {notifierType, receiver, TYPES, typesWith} from "../../core/node/web/page/notifier-types.js";
 import {chooseZone, editable, stamp} from "../../core/node/web/page/words.js";
 import {lastDate, toLines} from "../../core/node/web/page/calendar.js";
@@ -47,9 +47,7 @@ test("what differs between two documents", () => {
 });
 
 test("labels as lines", () => {
-  assert.deepEqual(readLabels(["team=a=b", " ", "tier = c"]), {team: "a=b", tier: "c"});
   assert.deepEqual(labelLines({team: "a=b"}), ["team=a=b"]);
-  assert.throws(() => readLabels(["team"]), /is not a tag/);
 });
 
 test("where a job runs, and after which", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {labelLines, readLabels} from "../../core/node/web/page/document.js";
+import {quoteValue, unquoteValue} from "../../core/node/web/page/document.js";
 import {withEdit, withLineFeeds} from "../../core/node/web/page/line-ends.js";
 
 const PIECES = ["a", " ", "\n", "\r", "\r\n", '"', "\\", "=", "\u2028", "\u{1F600}"];
@@ -19,10 +19,10 @@ test("an edit keeps the line ends around it", () => {
   }
 });
 
-test("the line of a tag gives back its value", () => {
+test("a value at the end of a line can be read back", () => {
   const next = randomTexts(2);
   for (let i = 0; i < 1000; i++) {
-    const tags = {team: next()};
-    assert.deepEqual(readLabels(withLineFeeds(labelLines(tags)[0]).split("\n")), tags);
+    const value = next();
+    assert.deepEqual(withLineFeeds(quoteValue(value)).split("\n").map((line) => unquoteValue(line.trim())), [value]);
   }
 });

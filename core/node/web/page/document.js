@@ -132,13 +132,7 @@ export function unquoteValue(text) {
   }
 }
 
-/** Tags as lines such as "team=backend", and back. */
+/** Tags as lines such as "team=backend". The node reads such lines: see parts/typed.js. */
 export const labelLines = (tags) => Object.entries(tags || {}).map(([name, value]) => `${name}=${quoteValue(value)}`);
 /** @param {{tags?: object, name_prefix?: string}} scope of a token or a team */
 export const scopeText = ({tags, name_prefix: prefix}) => [...labelLines(tags), prefix && `${prefix}...`].filter(Boolean).join(", ");
-export function readLabels(lines, field = "/tags") {
-  const all = lines.map((line) => line.trim()).filter(Boolean).map((line) => /^([^=]+)=(.*)$/s.exec(line) || [line]);
-  const wrong = all.find(([, name]) => name === undefined);
-  if (wrong) throw refusal(field, `"${wrong[0]}" is not a tag: write one like team=backend`);
-  return Object.fromEntries(all.map(([, name, value]) => [name.trim(), unquoteValue(value.trim())]));
-}
