@@ -7,11 +7,15 @@ import {inPageWords, withPageWords} from "../../core/node/web/page/wording.js";
 
 const EXAMPLES = {
   'there is no job "nosuch"; GET /api/v1/jobs lists them': 'there is no job "nosuch"',
-  'the job "a" is disabled; to start it: POST /api/v1/jobs/a/enable': 'the job "a" is disabled; to start it: "Enable" on the page of a',
+  'the job "a" is disabled; to start it: POST /api/v1/jobs/a/enable':
+    'the job "a" is disabled; to start it: "Enable" on the page of a',
   "wait for its end, or retry with force (--force)": 'wait for its end, or retry with "Run it anyway"',
-  "if they may, run `chronosctl job update a.b --concurrency allow`": 'if they may, use "Edit" on the page of a.b (concurrency: allow)',
-  "to repeat all items: chronosctl round retry exec_1 --from load --all.": 'to repeat all items: "Retry from here" at the step load, with the items that have succeeded.',
-  "the job runs nowhere until chronosctl cron adopt gives it hosts": 'the job runs nowhere until "Adopt" on the page Cron gives it hosts',
+  "if they may, run `chronosctl job update a.b --concurrency allow`":
+    'if they may, use "Edit" on the page of a.b (concurrency: allow)',
+  "to repeat all items: chronosctl round retry exec_1 --from load --all.":
+    'to repeat all items: "Retry from here" at the step load, with the items that have succeeded.',
+  "the job runs nowhere until chronosctl cron adopt gives it hosts":
+    'the job runs nowhere until "Adopt" on the page Cron gives it hosts',
   "run: sudo chronosctl job update a --cwd /": "run: sudo chronosctl job update a --cwd /",
   'there is no program "tar --force"; add `curl --fail`': 'there is no program "tar --force"; add `curl --fail`',
 };
@@ -24,7 +28,10 @@ test("advice keeps the command that it quotes", () => {
   const message = "`chronosctl job trigger b` hides a failure";
   const response = withPageWords({warnings: [message, message], warning_details: [{message, advice: true}, {message}]});
   assert.deepEqual(response.warnings, [message, '"Run now" on the page of b hides a failure']);
-  assert.deepEqual(response.warning_details.map((one) => one.message), response.warnings);
+  assert.deepEqual(
+    response.warning_details.map((one) => one.message),
+    response.warnings,
+  );
 });
 
 /** The texts of C files, with "x" for each value. */
@@ -33,15 +40,21 @@ function* textsIn(directory) {
   for (const name of readdirSync(root, {recursive: true}).filter((one) => one.endsWith(".c"))) {
     const source = readFileSync(new URL(name, root), "utf8").replace(/\/\*.*?\*\//gs, "");
     for (const [text] of source.matchAll(/"(?:[^"\\\n]|\\.|"\s*")*"/g))
-      yield text.replace(/(?<!\\)"\s*"/g, "").slice(1, -1).replaceAll('\\"', '"').replace(/%[.*\d]*[a-z]/g, "x");
+      yield text
+        .replace(/(?<!\\)"\s*"/g, "")
+        .slice(1, -1)
+        .replaceAll('\\"', '"')
+        .replace(/%[.*\d]*[a-z]/g, "x");
   }
 }
 
-const ONLY_TERMINAL = /^(does the|job renew-x-url|cluster join|executor release|job (allow-sandbox|apply|export|import)|migrate|node join|plugin list|token (create|generate))/;
+const ONLY_TERMINAL =
+  /^(does the|job renew-x-url|cluster join|executor release|job (allow-sandbox|apply|export|import)|migrate|node join|plugin list|token (create|generate))/;
 
 test("the page has words for each command that a message of the node names", () => {
   const texts = ["node/api", "node/job", "node/views"].flatMap((directory) => [...textsIn(directory)]);
-  const commands = (text) => [...text.matchAll(/(?<!sudo )chronosctl ([a-z]+ [a-z-]{3,}(?![\w-]))/g)].map((match) => match[1]);
+  const commands = (text) =>
+    [...text.matchAll(/(?<!sudo )chronosctl ([a-z]+ [a-z-]{3,}(?![\w-]))/g)].map((match) => match[1]);
   assert.ok(texts.flatMap(commands).length > 100);
 
   const left = texts.flatMap((text) => commands(inPageWords(text))).filter((command) => !ONLY_TERMINAL.test(command));
@@ -49,7 +62,8 @@ test("the page has words for each command that a message of the node names", () 
 });
 
 test("a message stands to the right of its buttons, else above, else below, and on the screen", () => {
-  const place = (left, top) => beside({left, right: left + 100, top, bottom: top + 40}, {width: 300, height: 40}, {width: 1000, height: 800});
+  const place = (left, top) =>
+    beside({left, right: left + 100, top, bottom: top + 40}, {width: 300, height: 40}, {width: 1000, height: 800});
   assert.deepEqual(place(100, 400), {left: 208, top: 400});
   assert.deepEqual(place(850, 400), {left: 650, top: 352});
   assert.deepEqual(place(850, 20), {left: 650, top: 68});

@@ -99,7 +99,8 @@ function watchClick(event) {
     const button = event.target.closest("button");
     firstClick = {button, decision: null};
   }
-  if (!event.defaultPrevented && !event.target.closest("dialog, .said")) opener = standIn(event.target.closest("button"));
+  if (!event.defaultPrevented && !event.target.closest("dialog, .said"))
+    opener = standIn(event.target.closest("button"));
 }
 
 /** A key that is held down would press the button again and again. @param {any} event */

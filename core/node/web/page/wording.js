@@ -12,7 +12,9 @@ const FIELDS = {"run-timeout": "timeout", node: "placement.node", "skip-exit-cod
 /** @type {Phrase} */
 function editJob(name, flags) {
   if ("add-accepted-warning" in flags) return ofJob("Accept as harmless")(name, flags);
-  const fields = Object.entries(flags).map(([flag, text]) => `${FIELDS[flag] ?? flag.replaceAll("-", "_")}: ${text || true}`);
+  const fields = Object.entries(flags).map(
+    ([flag, text]) => `${FIELDS[flag] ?? flag.replaceAll("-", "_")}: ${text || true}`,
+  );
   return ofJob("Edit")(name, flags) + (fields.length > 0 ? ` (${fields.join(", ")})` : "");
 }
 
@@ -34,7 +36,8 @@ const COMMANDS = {
   "cron list": "the page Cron",
   "cron release": `"Release" on the page Cron`,
   "host delete": `"Delete" on the page of the host`,
-  "host drain": (name, flags) => `"${"undo" in flags ? "Stop draining" : "Drain"}" on the page of ${name || "the host"}`,
+  "host drain": (name, flags) =>
+    `"${"undo" in flags ? "Stop draining" : "Drain"}" on the page of ${name || "the host"}`,
   "host drop": `"Drop" among the jobs on hosts`,
   "host import": `"Import" among the jobs on hosts`,
   "host jobs": "the jobs on hosts",
@@ -57,7 +60,8 @@ const COMMANDS = {
   "lock set": "the lock's form in Settings",
   "mute list": "the list of mutes",
   "mute delete": "the list of mutes",
-  "node drain": (name, flags) => `"${"undo" in flags ? "Stop draining" : "Drain"}"${name && ` at ${name}`} on the page Cluster`,
+  "node drain": (name, flags) =>
+    `"${"undo" in flags ? "Stop draining" : "Drain"}"${name && ` at ${name}`} on the page Cluster`,
   "node list": "the page Cluster",
   "node token": `"Add a node" on the page Cluster`,
   "notifier list": "the list of notifiers",
@@ -89,10 +93,20 @@ const COMMANDS = {
 };
 
 /** Messages name these without "chronosctl", too. */
-const BARE = ["round retry", "round get", "cron adopt", "cron release", "host import", "host drop", "host delete", "run give-up"];
+const BARE = [
+  "round retry",
+  "round get",
+  "cron adopt",
+  "cron release",
+  "host import",
+  "host drop",
+  "host delete",
+  "run give-up",
+];
 
 /** The words with which a sentence goes on after a command. */
-const PROSE = "and|attaches|before|can|change|encrypts|ends|first|gives|has|keeps|leaves|lists|makes|on|or|repeats|replaces|sets|shows?|takes|tries|use";
+const PROSE =
+  "and|attaches|before|can|change|encrypts|ends|first|gives|has|keeps|leaves|lists|makes|on|or|repeats|replaces|sets|shows?|takes|tries|use";
 const WORD = String.raw`[^\s,;()\x60"]*[^\s,;().:\x60"]`;
 const ARGUMENTS = String.raw`(?: (?!(?:${PROSE})(?![\w-]))${WORD})*`;
 const NAMES = Object.keys(COMMANDS).join("|");
@@ -108,7 +122,10 @@ const PARTS = [
   [/ \((--[a-z]|chronosctl |(round|job|host|run) [a-z]+ --)[^()]*\)/g, ""],
   [/POST \/api\/v1\/jobs\/([^/\s]+)\/(enable|resume)/g, "chronosctl job $2 $1"],
   [/DELETE \/api\/v1\/pauses\/\w+/g, "chronosctl pause delete"],
-  [/by its id from round get --items, and add --with-output (\S+)=VALUE/g, "in its own round, and give it the output $1"],
+  [
+    /by its id from round get --items, and add --with-output (\S+)=VALUE/g,
+    "in its own round, and give it the output $1",
+  ],
   [/\buse --from /g, "use round retry --from "],
   [/--include-lost\b|(?<=with )include_lost\b/g, `"Also retry lost work"`],
   [/(?<=(with|give) )include_done\b/g, `"Also times that have succeeded"`],
@@ -124,7 +141,9 @@ const PARTS = [
 
 function phraseOf(_all, verb, _quote, command, bare, rest) {
   const [name, ...options] = rest.split(/ --(?=[a-z])/).map((part) => part.trim());
-  const flags = Object.fromEntries(options.map((option) => [option.split(" ")[0], option.split(" ").slice(1).join(" ")]));
+  const flags = Object.fromEntries(
+    options.map((option) => [option.split(" ")[0], option.split(" ").slice(1).join(" ")]),
+  );
   const phrase = COMMANDS[command ?? bare];
   return (verb ? "use " : "") + (typeof phrase === "string" ? phrase : phrase(name, flags));
 }

@@ -54,7 +54,13 @@ export function Accept({warning: live}) {
       },
       h("p", null, `${capital(plain(warning.warning))}.`),
       h(LinesOfWarning, {warning}),
-      h("p", null, id === warning.warning_kind ? "No error word of this job causes a warning any more." : "Later runs with the same text get no warning, even if its numbers differ."),
+      h(
+        "p",
+        null,
+        id === warning.warning_kind
+          ? "No error word of this job causes a warning any more."
+          : "Later runs with the same text get no warning, even if its numbers differ.",
+      ),
     );
   return h(
     Fragment,

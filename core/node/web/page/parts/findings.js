@@ -42,11 +42,20 @@ function DismissEnd({calendar: name}) {
   const path = `calendars/${encodeURIComponent(name)}`;
   const onConfirm = async () => {
     const calendar = await call("GET", path);
-    const saved = await call("PUT", path, {...calendar, dismissed_end: calendar.last_date}, {headers: {"If-Match": `"${calendar.version}"`}});
+    const saved = await call(
+      "PUT",
+      path,
+      {...calendar, dismissed_end: calendar.last_date},
+      {headers: {"If-Match": `"${calendar.version}"`}},
+    );
     say(`${name} ends on ${saved.dismissed_end} without a warning.`);
   };
   const text = "The warning ends for all jobs with this calendar. It returns when the calendar has another last date.";
-  return h(Risky, {needs: "editor", title: `Does ${name} have all its dates?`, text, action: "End the warning", onConfirm}, "No date is missing");
+  return h(
+    Risky,
+    {needs: "editor", title: `Does ${name} have all its dates?`, text, action: "End the warning", onConfirm},
+    "No date is missing",
+  );
 }
 
 function Row({finding, now}) {
@@ -104,8 +113,7 @@ function Kind({findings, isMain, now}) {
 /** A box with these findings. `isMain`: "Approve" is the main action of the view. */
 export function Findings({findings, title = "", isMain = false, now}) {
   const kinds = [...new Set(findings.map(({kind}) => kind))];
-  const rowsOf = (kind) =>
-    h(Kind, {key: kind, findings: findings.filter((one) => one.kind === kind), isMain, now});
+  const rowsOf = (kind) => h(Kind, {key: kind, findings: findings.filter((one) => one.kind === kind), isMain, now});
   return h(
     "section",
     {className: "findings"},

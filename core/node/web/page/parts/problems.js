@@ -8,7 +8,7 @@ import {Action, Button, enable, JobLink, joined, Mark, runNow} from "./parts.js"
 
 export const PROBLEM_TOPICS = ["job", "run", "cluster", "host"];
 const DIFFERENCES = ["order", "clock", "clone", "cron_lines", "agent_settings", "cron_daemon"];
-export const CLUSTER_KINDS = ["node_down", "node_behind", "node_disk", "node_clock", "node_drained", "node_clone", "node_flapping", "node_returned", "certificate", "secrets_key", "backup", "upgrade", "agent_failover"];
+export const CLUSTER_KINDS = ["node_down", "node_behind", "node_disk", "node_clock", "node_drained", "node_clone", "node_flapping", "node_returned", "certificate", "secrets_key", "backup", "upgrade", "agent_failover", "plugin", "setting", "node_output"];
 const FIRST = 10; // rows before "Show more"
 const MOST = 1000; // of one request
 const BLOCKS = 8; // names in a list
