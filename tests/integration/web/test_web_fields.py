@@ -101,7 +101,7 @@ class Fields(PageCase):
             page.press_moving("Edit as YAML")
             page.write(YAML_FIELD, "name: [")
             page.press_moving("Save")
-            page.sees("Not saved. YAML:")
+            page.sees("The YAML has an error")
 
             page.write(YAML_FIELD, "name: a\nschedule: '@manually'\ncommand: make\nenv: {OLD: &version 1.10, NEW: *version}\n")
             self.save("a")

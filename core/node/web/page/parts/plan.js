@@ -1,14 +1,13 @@
 // Plans: the node says what documents would change, and what follows from that.
 import {Fragment, h} from "../h.js";
-import {send} from "../api.js";
-import {parseExact} from "../document.js";
+import {call} from "../api.js";
 import {asSentence} from "../words.js";
 import {explain, Mark, useRested} from "./parts.js";
 import {useQuestion} from "./question.js";
 import {Change} from "./table.js";
 
 /** `route`: "plans" or "plans:apply". `body`: JSON. */
-export const askPlan = async (route, body, signal) => parseExact(await (await send("POST", route, {headers: {"Content-Type": "application/json"}, body, signal})).text());
+export const askPlan = (route, body, signal) => call("POST", route, body, {signal});
 
 const isSecret = ({from, to}) => JSON.stringify(from) === JSON.stringify(to); // the same mask on both sides
 
