@@ -380,7 +380,7 @@ class Page(PageCase):
             page.write("Command", "true")
             page.press("More: tags, placement, calendars, locks, dependencies")
             page.write("Tags", "team")
-            page.sees('"team" is not a tag')
+            page.sees('"team" is not of the form key=value')
             page.write("Tags", "team=backend")
             page.write("Only nodes with these tags", "zone=b")
             page.press("Each of them")
