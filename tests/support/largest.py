@@ -336,6 +336,7 @@ def rounds(c, admin):
     ended = lambda: c.ask("GET", f"rounds?job={name}").json["rounds"][0]["completed_at"]
     wait_for(ended, "the round", DEADLINE_S)
     c.get(path, f"{path}/items?limit=1000&steps=true", "rounds?limit=1000&steps=true", "rounds?job=busy-0&status=failed", "rounds?job=busy-0&limit=1000", "jobs/join-0/pipeline")
+    c.get(f"jobs/{name}/grid?rows=1000&columns=30", f"jobs/{name}/grid?steps=true&columns=30", "jobs/busy-0/grid?columns=30")
     c.get("pipelines?limit=1000", "pipelines?problems=true", "pipelines/join-0")
     for query in ("?dry_run=true", ""):
         c.ask("POST", f"{path}/resume{query}", {"from": [name]})

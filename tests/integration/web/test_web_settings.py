@@ -75,7 +75,7 @@ class Settings(PageCase):
             page.press("is missed")
             page.write("Only for jobs with these tags", "team")
             page.press("Save")
-            page.sees('"team" is not a tag')
+            page.sees('"team" is not of the form key=value')
             page.write("Only for jobs with these tags", "team=backend")
             page.press("Save")
             page.sees("ops is saved")
@@ -123,8 +123,8 @@ class Settings(PageCase):
             node.create(name="a", schedule="@manually", command="true", env={"HOST": "${var:DB_HOST}"})
             page.press("DB_HOST")
             page.press("Delete")
-            page.press("Delete DB_HOST")
-            page.sees("Not done: .*a")
+            page.sees("This cannot be done. A job names the variable: a")
+            page.press("Go back")
             page.write("Value", "db-1")
             page.press("Save")
             page.sees("DB_HOST is saved")
@@ -256,7 +256,7 @@ class Settings(PageCase):
             page.sees("deleted just now")
             self.problem(node.get("/api/v1/session", **own), 401, "UNAUTHENTICATED")
             root = {"headers": {"Authorization": f"Bearer {node.token}"}}
-            node.post("/api/v1/jobs", {"name": "report", "schedule": "@manually", "command": MARKUP}, **root)
+            node.post("/api/v1/jobs", {"name": "report", "schedule": "@manually", "command": f"echo '{MARKUP}'"}, **root)
             node.patch("/api/v1/jobs/report", {"timeout": "5m"}, **root)
             for i in range(50):
                 node.put("/api/v1/locks/many", {"capacity": i + 1}, **root)
@@ -306,7 +306,7 @@ class Settings(PageCase):
             file.write_text(f"""calendars: [{{name: holidays, days: ["12-25"]}}]
 jobs:
   - {{name: last, depends_on: [first], command: "true"}}
-  - {{name: first, schedule: "@daily", exclude: [holidays], command: "{MARKUP}", env: {{VERSION: 1.10}}}}
+  - {{name: first, schedule: "@daily", exclude: [holidays], command: "echo '{MARKUP}'", env: {{VERSION: 1.10}}}}
   - {{name: old, schedule: "@hourly", command: exit 1, timeout: 5m, depends_on: [first], start_when: either}}
   - {{name: same, schedule: "@daily", command: "true"}}
   - {{name: wrong, schedule: 61 * * * *, command: "true"}}
@@ -370,7 +370,7 @@ jobs:
             page.press("Save")
             page.sees("a is saved")
             job = node.get("/api/v1/jobs/a").json
-            self.assertEqual((job["schedule"], job["config"], job["max_runs"], job.get("jitter", "0s")), ("30 2 * * *", {"command": "echo new"}, 7, "0s"))
+            self.assertEqual((job["schedule"], job["config"], job["max_runs"], job.get("jitter", "0s")), ("30 2 * * *", {"command": "echo new", "strict": True}, 7, "0s"))
 
     def test_the_plan_before_save_and_drift(self):
         with Node() as node:
@@ -410,7 +410,7 @@ jobs:
             wait_for(file.exists, "the file")
             self.assertEqual(file.read_bytes(), node.get(f"/api/v1/cluster/snapshots/{snapshot['id']}").body)
             node.create(name="kept", schedule="@daily", command="true")
-            node.create(name="lost", schedule="@daily", command=MARKUP)
+            node.create(name="lost", schedule="@daily", command=f"echo '{MARKUP}'")
             page.press("Download the jobs")
             page.sees(r"jobs-.* is downloaded")
             [file] = wait_for(lambda: list(folder.glob("jobs-*.ndjson")), "the jobs")
@@ -420,7 +420,7 @@ jobs:
             page.sees("1 is new, 1 stays as it is")
             page.press("Create 1")
             page.sees("1 is created")
-            self.assertEqual(node.get("/api/v1/jobs/lost").json["config"]["command"], MARKUP)
+            self.assertEqual(node.get("/api/v1/jobs/lost").json["config"]["command"], f"echo '{MARKUP}'")
         with Node("backup:\n  schedule: 15 3 * * *\n  command: cat >/dev/null\n") as node:
             wait_for(lambda: node.get("/api/v1/jobs/chronos:backup").status == 200, "the job of the backups")
             node.ended(node.trigger("chronos:backup")["id"])
