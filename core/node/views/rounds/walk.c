@@ -3,18 +3,29 @@
 
 #include "state/sets/items.h"
 
+/* Reads an ended or open run. Of an open one, only `trigger`, `previous` and `round` are set. */
+static enum status read_run(struct round_reader *r, const struct id *id, struct execution_row *ret)
+{
+    const enum status status = state_get_execution(r->view, id, ret, r->err);
+    if (status != STATUS_NOT_FOUND)
+        return status;
+
+    struct open_run open;
+    TRY(state_get_open(r->view, id, &open, r->err));
+    *ret = (struct execution_row){.trigger = open.trigger, .previous = open.previous, .round = open.extras.round};
+    return STATUS_OK;
+}
+
 /* Moves past one run. NOT_FOUND: it stands for no round of its own. Under `placement: all`, the first run does. */
 static enum status take_run(struct round_reader *r, struct round_position *at)
 {
-    struct open_run open;
     struct execution_row run = {.trigger = TRIGGER_SCHEDULE};
     const struct id id = at->run;
-    enum status status = state_get_execution(r->view, &id, &run, r->err);
-    if (status == STATUS_NOT_FOUND && (status = state_get_open(r->view, &id, &open, r->err)) == STATUS_OK)
-        run = (struct execution_row){.trigger = open.trigger, .previous = open.previous, .round = open.extras.round};
+    const enum status status = read_run(r, &id, &run);
     at->run = run.previous;
-    if (status != STATUS_OK || (status = state_find_round(r->view, &id, &r->round, r->err)) != STATUS_OK)
-        return status;
+    TRY(status);
+    TRY(state_find_round(r->view, &id, &r->round, r->err));
+
     const bool is_first = id_is_zero(&run.round) || id_compare(&run.round, &id) == 0;
     const bool is_left = r->round.is_single && (run.trigger == TRIGGER_REPLAY || run.trigger == TRIGGER_DEPENDENCY);
     const bool is_elsewhere = r->round.row.is_listed || round_is_item(&r->round.row);
