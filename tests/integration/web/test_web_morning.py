@@ -61,7 +61,7 @@ class Morning(GridCase):
             (ROOT / "docs/guides/web-page.png").write_bytes(base64.b64decode(page.devtools("Page.captureScreenshot")["data"]))
         self.audit()
 
-        page.press("Approve deploy-production")
+        page.press("Approve deploy-production for ref=v1.4.2")
         page.sees(r"ref \(given by the hook of deploy-staging\)")
         page.keys("Escape")
 

@@ -79,11 +79,12 @@ class Pipelines(PageCase):
         ben = node.post("/api/v1/tokens", {"name": "ben", "role": "operator"}).json["token"]
         node.patch("/api/v1/jobs/publish", {"command": "true # edited"})
         pause = node.post("/api/v1/pauses", {"jobs": ["publish"], "reason": "audit"}).json
-        self.visit("", ben).press("Approve publish")
-        page.sees(r"(?s)Approve publish\?.*publish is paused.*changed since. This run keeps version 1.*region \(given by \w+\)\s+us.*dump.file\s+<img")
+        named = f"publish for note={' '.join(HOSTILE.split())[:31]}…, region=us, rows=9"
+        self.visit("", ben).press(f"Approve {named}")
+        page.sees(r"(?s)Approve publish for .*rows=9\?.*publish is paused.*changed since. This run keeps version 1.*region \(given by \w+\)\s+us.*dump.file\s+<img")
         page.write("Comment", MARKUP)
         page.press("Approve it")
-        page.sees("publish is approved. Note: .*changed")
+        page.sees("rows=9 is approved. Note: .*changed")
         page.press("See the run", ".said a")
         held = "publish is paused until somebody resumes: audit. An approved run starts when"
         page.sees(f"(?s){held}.*Approved")
@@ -103,7 +104,7 @@ class Pipelines(PageCase):
         page.sees(r"Runs again\s+orders\s+Follows\s+publish")
         page.press("Retry it")
         page.sees("publish waits for approval")
-        self.visit(f"runs/{node.get('/api/v1/approvals').json['approvals'][0]['id']}").press("Refuse publish")  # the link of a notifier
+        self.visit(f"runs/{node.get('/api/v1/approvals').json['approvals'][0]['id']}").press(f"Refuse {named}")  # the link of a notifier
         page.press("Refuse it")
         page.sees("the approval was refused")
 
@@ -142,7 +143,7 @@ class Pipelines(PageCase):
         wait_for(lambda: self.node.get(f"/api/v1/rounds/{first}").json["status"] == "failed", "the failed round")
         page = self.visit("jobs/sink/trigger")
         page.press("Run it now")
-        page.sees("sink was started. Note: the run repairs the round .*region=us")
+        page.sees("sink for region=us was started. Note: the run repairs the round .*region=us")
 
     def test_mark_and_cancel(self):
         node = self.node

@@ -112,6 +112,7 @@ class DueTimes(GridCase):
             page.sees(r"(?s)Each due time waits for\s+nightly-load.*bill wait[^\n]*nightly-load.*waits for its parents")
             page.script("document.querySelector('.shown a').click()")
             page.sees(r"(?s)The round of bill waits for its parents.*See nightly-load")
+            self.assertNotIn("chronosctl", page.text())
             self.audit()
 
 
@@ -123,7 +124,7 @@ class Items(GridCase):
             node.await_approvals("invoice", 5)
 
             page = self.show(node, f"rounds/{parent}")
-            page.sees(r"(?s)The round of customers waits for approval.*Items\s+5 to approve.*2 more runs wait for approval.*invoice\s+5 of 5 to approve")
+            page.sees(r"(?s)The round of customers waits for approval.*Items\s+5 to approve.*2 more runs wait for approval.*invoice\s+5 to approve")
             self.assertEqual(page.script("return [...document.querySelectorAll('.box')].map((box) => box.classList[1])"), ["is-success", "is-success", "is-approval", "is-waiting"])
             self.grid_begins("acme approval")
             self.audit()
@@ -169,6 +170,18 @@ class Items(GridCase):
             page.script("document.querySelector('.nights td a').click()")
             page.sees("The round of extract was skipped by a person")
 
+    def test_an_invalid_list_is_made_again(self):
+        with Node() as node:
+            billing = Billing(node)
+            page = self.show(node, f"rounds/{billing.run('acme acme')}")
+            page.sees("The list for extract is invalid")
+            billing.prepare("acme wonka")
+            page.press("Retry from customers")
+            page.sees(r"Runs again\s+customers")
+            page.press("Retry it")
+            page.sees("The round of customers succeeded")
+            self.grid_begins("acme succeeded", "wonka succeeded")
+
     def test_new_items(self):
         with Node() as node:
             billing = Billing(node, extract={"only_new": True})
@@ -177,8 +190,8 @@ class Items(GridCase):
             empty = billing.run("a.csv b.csv c.csv")
 
             page = self.show(node, f"rounds/{empty}")
-            page.sees(r"(?s)extract\s+no new items.*1 of these 3 new items failed.*not new")
-            self.grid_begins("b.csv failed new new", "c.csv new succeeded new", "a.csv succeeded new new")
+            page.sees(r"(?s)extract\s+no new items.*1 of these 3 new items failed.*not among the new items")
+            self.grid_begins("b.csv failed items items", "c.csv items succeeded items", "a.csv succeeded items items")
             self.audit()
 
 

@@ -6,7 +6,7 @@ export const GAPS = {
   missed: "missed",
   paused: "paused",
   idle: "did not run",
-  old: "not new",
+  old: "not among the new items",
   deleted: "deleted by retention",
 };
 

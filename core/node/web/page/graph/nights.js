@@ -50,5 +50,3 @@ export function useFirstJob(name) {
   const {data, error} = useApi(name ? `jobs/${name}` : null, {topics: ["job"]});
   return name && !data && !error ? undefined : data;
 }
-
-export {hasSets as setsOf} from "../nights.js";

@@ -12,7 +12,7 @@ const STATES = {
   running: ["run", "running"],
   cancelled: ["off", "cancelled"],
   skipped: ["miss", "skipped"],
-  parents: ["open", "waits for its parents", "waiting for parents"],
+  parents: ["open", "waits for parents", "waiting for parents"],
   pending: ["open", "pending"],
   waiting: ["open", "waiting"],
   success: ["good", "succeeded"],
@@ -118,7 +118,7 @@ const noItems = (items) => `no ${itemNoun(items)}s`;
 function itemShare(items) {
   const {total, counts, approvals = 0} = items;
   if (total === 0) return noItems(items);
-  return approvals > 0 ? `${number(approvals)} of ${number(total)} to approve` : `${number({...counts}.success ?? 0)} of ${number(total)}`;
+  return approvals > 0 ? `${number(approvals)} to approve` : `${number({...counts}.success ?? 0)} of ${number(total)}`;
 }
 
 /** "12 items: 2 failed, 10 succeeded" */

@@ -1,6 +1,6 @@
 // What a round or a pipeline waits for: the approvals of its steps and items, and the parents of a job with "both".
 import {Fragment, h} from "../h.js";
-import {useApi} from "../api.js";
+import {inPageWords, useApi} from "../api.js";
 import {count, result, told} from "../words.js";
 import {ApprovalOf} from "../parts/approval.js";
 import {JobLink, joined, Mark} from "../parts/parts.js";
@@ -20,7 +20,7 @@ export function Approvals({ids, total, isMain, shown = SHOWN, now}) {
       more > 0 &&
       h(
         "p",
-        {className: "quiet"},
+        {className: "quiet more-approvals"},
         `${count(more, "more run waits", "more runs wait")} for approval. The next one appears here after a decision.`,
       ),
   );
@@ -43,7 +43,7 @@ export function ParentWait({id, job, now}) {
     {className: "notice going"},
     h(Mark, {of: "open"}),
     h("strong", null, h(RunName, {run})),
-    ` ${told(result(run, now))}.`,
+    ` ${told(inPageWords(result(run, now)))}.`,
     parents && h(Fragment, null, " See ", parents, "."),
   );
 }

@@ -51,7 +51,7 @@ const backfill = (job) => (location.hash = `#/jobs/${job}/backfill`);
 function ChooseFirst({firsts, joins = [], verb, start, onClose}) {
   const choose = (job) => {
     onClose();
-    start(job);
+    return start(job);
   };
   return h(Confirm, {title: `${verb} which job?`, action: null, onConfirm: null, onClose},
     h("p", null, `The pipeline begins with ${some(firsts)}. `, joins.length > 0 ? `Backfill each of them, and then ${some(joins)}.` : "A step that joins them waits for each."),
