@@ -1,6 +1,5 @@
 # ctest: tier=ci once release timeout=600
 """One way to save a form: an invalid field blocks it and gets the focus, typed text survives, and a test uses what the screen shows."""
-import json
 import threading
 import unittest
 
@@ -13,13 +12,13 @@ PIPELINE = "Parameters, outputs, approval, rate limits"
 ADVANCED = "Advanced: missed runs, backoff, start and end dates"
 EXPECT = "Deadline and expectations"
 YAML = "Fields that you leave out"
+HOST_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIF4d9PhH32DybYLS7NE1CXIaQs8ZLSFIGqgDe8S/xSpN"
 SETS = {"params": {"region": {}}, "each": [{"region": "eu"}, {"region": "us"}]}
 # The focus counts only if a person sees the control, and no bar covers it.
-HAS_FOCUS = """
-const field = (function () {%s}).apply(null, arguments);
+HAS_FOCUS = "const field = (function () {" + FIELD + """}).apply(null, arguments);
 const box = field?.getBoundingClientRect();
 return field === document.activeElement && document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2) === field;
-""" % FIELD
+"""
 ASKS_BEFORE_RELOAD = "return !dispatchEvent(new Event('beforeunload', {cancelable: true}))"
 PASTE = """
 const clipboardData = new DataTransfer();
@@ -71,7 +70,7 @@ class Forms(PageCase):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.node = cls.enterClassContext(Node())
+        cls.node = cls.enterClassContext(Node("executors: {ssh: {}}\n"))
 
     def job(self, name, **fields):
         self.node.create(**{"name": name, "schedule": "@yearly", "command": "true", **fields})
@@ -105,7 +104,7 @@ class Forms(PageCase):
                 page.look(390 if number % 2 else 1280)
                 self.show(self.node, "jobs/kinds/edit")
                 for button in buttons:
-                    page.press_moving(button) if button == "Edit as YAML" else page.press(button)
+                    (page.press_moving if button == "Edit as YAML" else page.press)(button)
                 page.write(label, text)
                 self.refused(label)
         self.assertEqual(self.stored("jobs/kinds")["version"], 1)
@@ -161,7 +160,7 @@ class Forms(PageCase):
         self.refused(YAML, "Done")
 
         page.write(YAML, text)
-        page.until("return !document.querySelector('fieldset:is([inert], :disabled)')")
+        self.assertTrue(page.until("return !document.querySelector('fieldset:is([inert], :disabled)')"))
         page.write("Timeout", "5m")
         job = self.save("yaml")
         self.assertEqual((job["description"], job["timeout"]), ("mine", "5m"))
@@ -226,6 +225,47 @@ class Forms(PageCase):
         load = self.save("load")
         self.assertEqual((load["hook"].get("in_order", False), load.get("concurrency_covers", "run"), load["on_node_loss"]), (False, "run", "retry"))
 
+    def test_files_ssh_and_oauth(self):
+        page = self.show(self.node, "new?name=inbox&schedule=@yearly")
+        page.press("A list of files")
+        page.write("Pattern", f"{self.node.work}/*.csv")
+        self.assertEqual(self.save("inbox")["executor"], "files")
+
+        self.show(self.node, "new?name=import&command=true").press(MORE)
+        page.write("Runs after these jobs", "inbox")
+        page.press(PIPELINE)
+        page.press("Add a parameter")
+        page.write("Its name", "path")
+        page.write("Sets of values", "${output:inbox.list}")
+        page.press("Run only for new items")
+        page.write("Wait until unchanged for", "soon")
+        self.refused("Wait until unchanged for")
+        page.write("Wait until unchanged for", "1m")
+        self.assertEqual(self.save("import")["only_new"], {"settle": "1m"})
+
+        self.node.put("/api/v1/variables/CLIENT", {"value": "not a secret"})
+        with Receiver() as server:
+            self.show(self.node, "new?name=api&schedule=@manually").press("A web request")
+            page.write("URL", server.url)
+            page.press("More options")
+            token_url = server.url.replace("http:", "https:") + "/token"
+            page.write("Oauth token URL", token_url)
+            page.write("Oauth client ID", "chronos")
+            page.choose("Use a secret: Oauth client secret", "CLIENT (not secret)")
+            self.assertEqual(self.save("api")["config"]["oauth"], {"token_url": token_url, "client_id": "chronos", "client_secret": "${var:CLIENT}"})
+
+            self.show(self.node, "new?name=remote&schedule=@manually").press("A command over SSH")
+            page.press("More options")
+            for label, text in ("Host key", HOST_KEY), ("Host", "127.0.0.1"), ("Port", server.url.rpartition(":")[2]), ("Command", "true"):
+                page.write(label, text)
+            page.choose("Use a secret: Key", "New secret")
+            page.write("Secret value", "a private key")
+            page.press("Save the secret")
+            page.sees("The secret KEY is saved")
+            page.press("Strict")
+            config = self.save("remote")["config"]
+            self.assertEqual((config["key"], config["host_key"], config["strict"]), ("${var:KEY}", HOST_KEY, False))
+
     def test_a_reload_asks_and_no_secret_is_stored(self):
         page = self.job("typed", env={"A": "1"})
         self.node.put("/api/v1/variables/S2", {"value": "1"})
@@ -252,7 +292,10 @@ class Forms(PageCase):
             page.write("Name", name)
             page.write("Value", "")
             page.script(PASTE, pasted)
-            page.keys("Enter") if name == "ONE" else page.press("Save")
+            if name == "ONE":
+                page.keys("Enter")
+            else:
+                page.press("Save")
             page.sees(f"{name} is saved")
             self.assertEqual(self.stored(f"variables/{name}")["value"], stored)
             page.press("New variable")
@@ -291,7 +334,7 @@ class Forms(PageCase):
         page.press("Save")
         page.sees("mail is saved")
         after = self.stored("notifiers/mail")
-        self.assertEqual((after["config"], sorted(after["on"])), (before["config"], sorted(before["on"])), json.dumps(after))
+        self.assertEqual((after["config"], sorted(after["on"])), (before["config"], sorted(before["on"])))
 
 
 if __name__ == "__main__":
