@@ -108,6 +108,7 @@ class Tasks(PageCase):
             self.show(node).sees(r"(?s)1 job has a warning.*deploy succeeded with a warning: the shell did not find a command")
             self.show(node, "jobs").sees(r"warning\s+the shell did not find a command")
             self.show(node, "jobs/deploy").press("Accept as harmless")
+            self.browser.press("Accept it")
             wait_for(lambda: "run_warnings" not in node.get("/api/v1/attention").json, "the acceptance")
             self.assertRegex(node.get("/api/v1/jobs/deploy").json["accepted_warnings"][0], "^missing_command-")
 

@@ -61,13 +61,21 @@ function remaining(left) {
 
 const drainOf = (id) => ["PATCH", `cluster/nodes/${id}`, {drained: true}];
 
-/** The notifiers that have not shown that they work on each node. Only a failover makes that matter. */
+const testEverywhere = (name) =>
+  act("POST", `notifiers/${name}/test?all_nodes=true`, undefined, ({executions}) =>
+    say(`${name} sends a test message from ${count(executions.length, "node")}.`, {href: `#/settings/notifiers/${name}`, text: "See the results"}),
+  );
+
+/** The notifiers that have not shown that they work on each node. `node`: in the dialog about that node, which has no button for them. */
 function NotifierDoubts({node = ""}) {
-  const {data} = useApi(`cluster/failover?${new URLSearchParams({node})}`, {topics: ["cluster", "job"]});
+  const {data} = useApi(`cluster/failover?${new URLSearchParams({node})}`, {topics: ["cluster"], everyMs: 10000});
   const doubts = data?.nodes > 1 ? data.obstacles.filter((one) => one.kind === "notifier") : [];
-  return doubts.length > 0 && h("p", {className: "notice"},
-    h("strong", null, "Alerts may not arrive from every node. "),
-    doubts.map(({name, summary}) => h(Fragment, {key: name}, `${asSentence(inPageWords(summary))} `, h("a", {href: `#/settings/notifiers/${name}`}, `Open ${name}`), ". ")),
+  return doubts.map(({name, summary}) =>
+    h("p", {key: name, className: "notice"},
+      h("strong", null, "Alerts may not arrive from every node. "),
+      asSentence(inPageWords(summary.replace(/; try: .*$/, ""))),
+      !node && h(Action, {needs: "editor", "aria-label": `Test ${name} on all nodes`, onClick: () => testEverywhere(name)}, "Test it on all nodes"),
+    ),
   );
 }
 
@@ -176,7 +184,7 @@ function Drain({node: {node_id: id, drained_at: drained}, isLast, isNeeded}) {
       : h(Action, {needs: "administrator", "aria-label": `Drain ${id}`, onClick: () => setAsking(true)}, "Drain"),
     isAsking &&
       h(ConfirmChange, {...question, onDone: () => say(`${id} gets no new runs.`), onClose: () => setAsking(false)},
-        h("p", null, `It gets no new runs, and its active runs finish. ${stop}${isLast ? " No other node can take its runs, so they wait." : ""}`),
+        h("p", null, `The node gets no new runs, and its active runs finish. ${stop}${isLast ? " No other node can take its runs, so they wait." : ""}`),
         h(NotifierDoubts, {node: id}),
       ),
   );

@@ -92,7 +92,7 @@ function Actions({host: {name, status, draining, running, autonomous_jobs: copie
       ...["Replace", "Delete"].map((verb) => [verb, () => setAsked(verb), "administrator"]),
     ]}),
     asked === "Mute" && h(MuteDialog, {targets: [{host: name}], onClose}),
-    ask("Drain", ["PATCH", path, {draining: true}], onDrained, "It gets no new runs until you stop draining it. Runs that have started will finish."),
+    ask("Drain", ["PATCH", path, {draining: true}], onDrained, "The host gets no new runs until you stop draining it. Runs that have started will finish."),
     ask("Replace", ["POST", `${path}/replace`, {}], onReplaced,
       h(Fragment, null, lockedOut, " The host runs no job until another one has joined."),
       "You get a token with which one new or reinstalled machine joins under this name, within an hour.",
