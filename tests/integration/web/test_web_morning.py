@@ -307,6 +307,25 @@ if os.environ.get("CHRONOS_TEST_SCALE") == "full":
                 self.go("pipelines/first", "(?s)Items of items.*failed for 1 of 1,000.*999 of 1,000")
                 self.grid_begins("c987 failed", "c0 succeeded")
 
+        def test_the_last_of_10000_items(self):
+            """The items wait for approval, so that only one command runs."""
+            with Node() as node:
+                node.create(name="first", schedule="@manually", outputs=["list"], command='(echo "list<<END"; seq -f c%.0f 10000; echo END) >>"$CHRONOS_OUTPUTS"')
+                node.create(name="items", depends_on=["first"], params=["c"], each="${output:first.list}", command="false", approval=True)
+                node.trigger("first")
+                wait_for(lambda: node.get("/api/v1/pipelines/first").json.get("approvals") == 10000, "the items", 300)
+
+                page = self.show(node, "pipelines/first")
+                page.sees("(?s)9,997 more runs wait for approval.*12 of 10,000")
+                page.rows(12)
+                page.write("Find c", "c10000")
+                self.grid_begins("c10000 approval")
+                page.script("document.querySelector('.nights td a').click()")
+                page.press("Approve items for c=c10000")
+                page.press("Approve it")
+                page.sees("failed for 1 of 10,000")
+                self.grid_begins("c10000 failed", "c1 approval")
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
