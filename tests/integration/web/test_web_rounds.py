@@ -182,6 +182,13 @@ class Items(GridCase):
             page.sees("The round of customers succeeded")
             self.grid_begins("acme succeeded", "wonka succeeded")
 
+    def test_a_lock_names_its_customers(self):
+        with Node() as node:
+            each = [{"customer": "acme"}, {"customer": "globex"}]
+            node.create(name="import", schedule="@manually", params=["customer"], each=each, locks=["database"], command="exec sleep 600")
+            node.trigger("import")
+            self.show(node, "settings/locks").sees(r"(?s)database.*import for customer=(acme|globex).*import for customer=(?!\1)\w+")
+
     def test_new_items(self):
         with Node() as node:
             billing = Billing(node, extract={"only_new": True})
