@@ -93,8 +93,8 @@ must_use bool job_document_lift(cJSON *patch, const struct plugin_component *com
 must_use bool job_adapt_texts(cJSON *job);
 void job_document_deinit(struct job_document *document); /* accepts a zeroed one */
 
-/* Compiles the fields schedule, timezone, dst_gap, dst_overlap and day_match of an object, which may have no others,
- * and checks that the schedule has a future run. NULL with errors. */
+/* Compiles the fields schedule, timezone, dst_gap, dst_overlap and day_match of an object, and checks that the
+ * schedule has a future run. The object may also have the fields of draft_rules_read. NULL with errors. */
 struct schedule *job_document_schedule(const cJSON *object, const struct job_defaults *defaults,
                                        struct warnings *warnings, struct field_errors *errors);
 /* Compiles the schedule of a stored job. */
