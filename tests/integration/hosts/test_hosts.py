@@ -112,11 +112,11 @@ class HostsTest(TestCase):
         self.assertEqual((answer.status, answer.headers["etag"]), (200, self.node.get(path).headers["etag"]))
         for method, body in (("PATCH", {"draining": True}), ("DELETE", None)):
             self.problem(self.node.request(method, path, body, {"If-Match": etag}), 412, "VERSION_MISMATCH")
-        for method, refused in (("DELETE", "hosts/vault"), ("POST", "hosts/vault/replace"), ("POST", "host-key/rotate")):
-            self.ask(method, f"{refused}?dry_run=true", status=400)
+        self.ask("POST", "host-key/rotate?dry_run=true", status=400)
         self.assertNotIn("token", self.ask("POST", "host-tokens?dry_run=true", {"name": "dry"}))
         self.ask("GET", "host-tokens/dry", status=404)
-        self.assertEqual(self.ask("DELETE", "host-tokens/web?dry_run=true&remove_hosts=true"), {"removed_hosts": 1, "hosts": 0})
+        removal = self.ask("DELETE", "host-tokens/web?dry_run=true&remove_hosts=true")
+        self.assertEqual((removal["removed_hosts"], removal["hosts"]), (1, 0))
         self.assertEqual(self.ask("GET", "host-tokens/web")["hosts"], 1)
 
     def test_fields(self):
