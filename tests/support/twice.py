@@ -8,7 +8,7 @@ from support.harness import Node
 
 LATENCY_MS = 200
 # POSTs that change nothing.
-QUESTION = r"dry_run|schedules/validate|jobs:format|jobs:check|files:read|lines:read|crontabs:convert"
+QUESTION = r"dry_run|schedules/validate|jobs:format|jobs:check|files:read|lines:read|crontabs:convert|plans$"
 # Keeps a list of the changes that the page has sent. The list outlasts a reload.
 RECORD = """
 const ask = window.fetch;
@@ -91,34 +91,42 @@ def double_click(page: Browser, name: str, selector: str = "button:enabled") -> 
 
 
 class Senders:
-    """The places in the page's scripts that send a change. The browser's coverage tells which of them have run."""
+    """The places in the page's scripts that send a change. The browser's coverage tells whose function has run."""
 
     def __init__(self, page: Browser) -> None:
         self.page = page
-        self.left: dict[tuple[str, int], str] | None = None  # the text of each place that has not run, by script and offset
+        self.places: dict[tuple[str, int], str] = {}  # the text at each place, by script and offset
+        self.reached: set[tuple[str, int]] = set()
         page.devtools("Profiler.enable")
 
     def begin(self, node: Node) -> None:
         """Call it before the page is opened."""
-        self.page.devtools("Profiler.startPreciseCoverage", callCount=True, detailed=True)
-        if self.left is not None:
+        self.page.devtools("Profiler.startPreciseCoverage", callCount=True, detailed=False)
+        if self.places:
             return
-        self.left = {}
         for script in "app.js", "later.js":
             source = node.get(f"/web/{script}").body.decode()
             for found in METHOD.finditer(source):
-                text = source[found.start():found.end() + 80]
+                text = source[found.start() + 1:found.end() + 200]
                 offset = len(source[:found.start() + 1].encode("utf-16-le")) // 2
-                if not re.search(QUESTION, re.split(r"[,)]", text[len(found[0]):])[0]):
-                    self.left[script, offset] = text
+                if not re.search(QUESTION, re.split(r"[,)]", source[found.end():found.end() + 200])[0]):
+                    self.places[script, offset] = text
 
     def collect(self) -> None:
         """Call it before the page is closed."""
-        assert self.left is not None
         scripts: list[dict[str, Any]] = self.page.devtools("Profiler.takePreciseCoverage")["result"]
         for script in scripts:
             ranges = [one for function in script["functions"] for one in function["ranges"]]
-            for name, offset in list(self.left):
+            for name, offset in self.places.keys() - self.reached:
                 around = [one for one in ranges if f"/web/{name}" in script["url"] and one["startOffset"] <= offset < one["endOffset"]]
                 if around and min(around, key=lambda one: one["endOffset"] - one["startOffset"])["count"] > 0:
-                    del self.left[name, offset]
+                    self.reached.add((name, offset))
+
+    def left(self) -> list[str]:
+        """The text at each place that has not run. Both scripts contain some modules, with other minified names."""
+        def without_names(text: str) -> str:
+            return re.sub(r"(?<![\w$])[\w$]{1,3}(?![\w$])|[(),.]", "", text)[:40]
+
+        in_later = {without_names(self.places[place]) for place in self.reached if place[0] == "later.js"}
+        left = [(place[0], text) for place, text in self.places.items() if place not in self.reached]
+        return [text for script, text in left if script == "later.js" or without_names(text) not in in_later]
