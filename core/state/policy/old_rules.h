@@ -253,6 +253,7 @@ enum rule {
     RULE_SKIP_COVERS_NO_FAILURE = 10, /* a superseded step takes a newer skip, although it has failed on another node */
 
     RULE_UNCONFIRMED_CANCEL = 10, /* a run ends as cancelled although its executor says that the work may continue */
+    RULE_DRIFT_ENDS = 10,         /* an edit that brings back the deployed document is drift, too */
     RULE_SILENT_SSH = 10,         /* the output of a usually silent job of the executor `ssh` is no warning */
 };
 

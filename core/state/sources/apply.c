@@ -308,7 +308,7 @@ enum status source_prepare_put(struct apply *a, unsigned kind, const char *name,
     const struct deployment deployment = deployment_of(a);
     if (deployment.source[0] != '\0' && source_field(a, kind).data != NULL)
         return note_move(a, place, deployment.source);
-    if (*is_edit && has_rule(a, RULE_DISABLED_BY))
+    if (*is_edit && has_rule(a, RULE_DRIFT_ENDS))
         TRY(note_deployed(a, place));
     if (!has_rule(a, RULE_SOURCE_RECORDS) || kind != MANAGED_RESOURCE(RESOURCE_VARIABLE))
         return STATUS_OK;
