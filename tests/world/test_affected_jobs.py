@@ -97,6 +97,18 @@ class AffectedJobs(TestCase):
         self.assertEqual(self.affected("DELETE", "notifiers/ops"), {})
         self.assertEqual(self.affected("DELETE", "notifiers/good-news"), {})
 
+    def test_a_failing_notifier_is_no_substitute(self):
+        self.job("a")
+        self.notifier("works")
+        self.notifier("broken", config={"command": "false"})
+        self.node.ended(self.node.post("/api/v1/notifiers/broken/test").json["id"])
+        self.assertEqual(self.affected("DELETE", "notifiers/broken"), {})
+        self.assertEqual(self.affected("DELETE", "notifiers/works"), {"loses_alerts": ["a"]})
+
+        self.node.delete("/api/v1/notifiers/works")
+        self.assertEqual([job["name"] for job in self.node.get("/api/v1/jobs?alerts_nobody=true").json["jobs"]], ["a"])
+        self.assertEqual(self.affected("DELETE", "notifiers/broken"), {"loses_alerts": ["a"]})  # it could recover
+
     def test_a_lock_and_a_team(self):
         self.put("locks/db", {"capacity": 3})
         self.put("teams/ops", {"tags": OPS})

@@ -157,6 +157,19 @@ static enum status judge_hosts(struct search *search, const struct job_spec *job
 
 /* --- documents that are deleted --- */
 
+/* The other notifiers count as they do for the finding `alerts_nobody`. The deleted one counts even if it fails now,
+ * because it could recover. */
+static enum status load_notifiers(struct search *search)
+{
+    struct recipients *recipients = &search->recipients;
+    TRY(recipients_load(search->view, RECIPIENTS_NOW, recipients, search->err));
+
+    const struct recipient *deleted = recipients_find(recipients, search->subject.data);
+    if (deleted != NULL)
+        recipients->items[deleted - recipients->items].can_send = true;
+    return STATUS_OK;
+}
+
 static enum status judge_notifier(struct search *search, const struct job_spec *job)
 {
     if (!job->enabled)
@@ -205,7 +218,7 @@ static enum status find_jobs(struct search *search)
     case DISRUPTION_HOST_LOSS:
         return judge_all_jobs(search, judge_hosts);
     case DISRUPTION_NOTIFIER:
-        TRY(recipients_load(search->view, RECIPIENTS_AS_CONFIGURED, &search->recipients, search->err));
+        TRY(load_notifiers(search));
         return judge_all_jobs(search, judge_notifier);
     case DISRUPTION_LOCK:
         return judge_all_jobs(search, judge_lock);
