@@ -23,20 +23,15 @@ KEYS = {"Enter": "\ue007", "Tab": "\ue004", "Escape": "\ue00c", "Right": "\ue014
 ARGUMENTS = ["--disable-gpu", "--disable-quic", "--disable-dev-shm-usage", "--no-first-run", "--disable-background-networking",
              "--disable-component-update", "--disable-sync", "--disable-extensions", "--hide-scrollbars", "--lang=en",
              "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
-# What a person would press: a visible control with this name.
+# What a person would press: a visible control with this name. The name may leave out a due time.
 FIND = """
 const [name, selector] = arguments;
 if ([...document.querySelectorAll("[aria-busy=true]")].some((e) => e.checkVisibility())) return null; // controls are about to move
 if (document.querySelector("dialog[open] [aria-disabled=true]")) return null; // the dialog waits for a response
 const text = (e) => (e.getAttribute("aria-label") || e.innerText || e.value || "").trim();
-const all = [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility() && text(e) === name);
+const all = [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility() && [text(e), text(e).split(", due ")[0]].includes(name));
 if (!all[0] || all[0].ariaDisabled === "true") return null;
 all[0].scrollIntoView({block: "center"}); // a message at the lower edge may cover it
-// So may a message beside another button, which gives way to the focus.
-if (document.querySelector(".said.anchored")) {
-  dispatchEvent(new Event("scroll"));
-  all[0].dispatchEvent(new FocusEvent("focusin", {bubbles: true}));
-}
 return all[0];
 """
 FIELD = """

@@ -6,6 +6,12 @@ from typing import Any, NamedTuple
 from support.browser import ELEMENT, FIND, Browser
 from support.harness import Node
 
+# Where the outcome is: "beside" its button, or a "bar" across the lower edge, from under which each row can scroll.
+OUTCOME = """
+const box = document.querySelector(".said").getBoundingClientRect(), {clientWidth, clientHeight} = document.documentElement;
+if (box.left <= 0 && box.right >= clientWidth && Math.abs(box.bottom - clientHeight) <= 1) return "bar";
+return document.querySelector(".said.anchored") ? "beside" : JSON.stringify(box);
+"""
 LATENCY_MS = 200
 # POSTs that change nothing.
 QUESTION = r"dry_run|schedules/validate|jobs:format|jobs:check|files:read|lines:read|crontabs:convert|plans$"

@@ -61,11 +61,15 @@ test("the page has words for each command that a message of the node names", () 
   assert.deepEqual(left, []);
 });
 
-test("a message stands to the right of its buttons, else above, else below, and on the screen", () => {
-  const place = (left, top) =>
-    beside({left, right: left + 100, top, bottom: top + 40}, {width: 300, height: 40}, {width: 1000, height: 800});
+test("a message stands to the right or left of its buttons, where nothing else is", () => {
+  const room = {left: 0, right: 1000, top: 0, bottom: 800};
+  const place = (left, top, isFree = (_area) => true) =>
+    beside({left, right: left + 100, top, bottom: top + 40}, {width: 300, height: 40}, room, isFree);
   assert.deepEqual(place(100, 400), {left: 208, top: 400});
-  assert.deepEqual(place(850, 400), {left: 650, top: 352});
-  assert.deepEqual(place(850, 20), {left: 650, top: 68});
-  assert.deepEqual(place(100, -500), {left: 208, top: 8});
+  assert.deepEqual(place(850, 400), {left: 542, top: 400});
+  assert.equal(
+    place(850, 400, (area) => area.left > 600),
+    null,
+  );
+  assert.equal(place(100, -500), null);
 });

@@ -6,6 +6,7 @@ from support.cases.bad_morning import DAY_S, FIRST_NIGHT
 from support.cases.web_grid import TEXTS, GridCase
 from support.clock import Clock
 from support.harness import Node, instant, rfc3339, wait_for
+from support.twice import OUTCOME
 
 HEADINGS = ".history thead .due"
 OVERLAPS = """
@@ -137,6 +138,34 @@ class Items(GridCase):
                 wait_for(lambda left=left: len(node.executions("invoice", status="success")) == 5 - left, "the approved run")
                 self.assertTrue(page.until("return !document.querySelector('dialog')"))
             page.sees("2 runs wait for approval")
+            self.audit()
+
+    def test_approvals_of_two_due_times(self):
+        with Clock(FIRST_NIGHT + DAY_S + 3600) as clock, Node(clock=clock) as node:
+            Billing(node, "0 2 * * *", invoice={"approval": True}).prepare("acme")
+            node.trigger("customers")
+            node.await_approvals("invoice", 1)
+            node.post("/api/v1/jobs/customers/backfill", {"from": rfc3339(FIRST_NIGHT), "to": rfc3339(FIRST_NIGHT + DAY_S + 1)})
+            node.await_approvals("invoice", 2)
+
+            older = "Approve invoice for customer=acme, due yesterday 02:00"
+            for view in "", "pipelines/customers":
+                page = self.show(node, view)
+                for due in "yesterday 02:00", "today 03:00":
+                    page.sees(f"waits for approval.* Due {due}")
+                names = page.script("return [...document.querySelectorAll('.notice.title button[aria-label]')].map((one) => one.ariaLabel)")
+                self.assertEqual(len(set(names)), 4, names)
+
+            page.look(375, 700)
+            page.press(next(name for name in names if name.startswith("Approve") and name != older))
+            page.press("Approve it")
+            wait_for(lambda: node.executions("invoice", status="success"), "the approved run")
+            page.until("return document.querySelectorAll('.notice.title').length === 1 && document.querySelector('.said span')")
+            self.assertEqual(page.script(OUTCOME), "bar")
+
+            page.press(older)
+            page.sees("(?s)Approve invoice for customer=acme\\?.*has succeeded for a later time; this older work may overwrite that result.*Approve it")
+            node.await_approvals("invoice", 1)
             self.audit()
 
     def test_a_failed_item_is_marked_or_skipped(self):

@@ -3,7 +3,7 @@
 import unittest
 
 from support.harness import Node, wait_for
-from support.twice import aim, changes_of, click, record_changes
+from support.twice import OUTCOME, aim, changes_of, click, record_changes
 from support.web_page import PageCase
 
 # The server gets the request, and the page gets no response.
@@ -57,7 +57,9 @@ class OneNode(PageCase):
             page.look(width)
             page.press("Run now")
             self.assertTrue(page.until("return pressed.ariaDisabled !== 'true'"))
-            self.assertTrue(0 <= page.script(DISTANCE, ".head .actions") <= 16, "the outcome is beside the button")
+            self.assertEqual(page.script(OUTCOME), "beside" if width > 390 else "bar")
+            if width > 390:
+                self.assertTrue(0 <= page.script(DISTANCE, ".head .actions") <= 16, "the outcome is beside the button")
         self.assertEqual(len(self.node.executions("quick")), 3)
 
     def test_a_press_after_a_lost_response_is_the_same_decision(self):

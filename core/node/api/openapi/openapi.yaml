@@ -750,8 +750,9 @@ routes:
   POST /api/v1/executions/{execution}/approve:
     id: approveRun
     summary: Approve a waiting run. The job can require a higher role than operator, with its field `approval.role`
+    takes: dry_run
     body?: Decision
-    "200": StartedRun
+    "200": StartedRun or DroppedWork - a dry run returns only the warnings
     refuses: 409
   POST /api/v1/executions/{execution}/refuse:
     id: refuseRun

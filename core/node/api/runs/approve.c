@@ -1,6 +1,7 @@
 /* POST /executions/{execution}/approve and /refuse. */
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/job_scope.h"
@@ -164,6 +165,17 @@ static enum status warn_of_age(struct state_view *view, const struct id *executi
     return warn_of_old_version(warnings, view, run.serial, run.job_version, "job trigger uses the present one", err);
 }
 
+static enum status build_approval(struct change *change, struct state_view *view, struct error *err)
+{
+    TRY(build_decision(change, view, err));
+    if (!change->is_dry_run)
+        return STATUS_OK;
+
+    struct id run;
+    TRY(execution_parse(&change->match, &run, err));
+    return warn_of_age(view, &run, &change->warnings, err);
+}
+
 static enum status answer_approval(struct change *change, struct state_view *view, struct error *err)
 {
     struct warnings warnings;
@@ -180,13 +192,21 @@ static enum status answer_approval(struct change *change, struct state_view *vie
 }
 
 #define DECISION                                                                                                       \
-    .fields = CHANGE_NAMES("comment", "revision"), .http_status = 200, .build = build_decision,                        \
-    .applied = judge_decision, .refusal = "the cluster has refused the decision"
+    .fields = CHANGE_NAMES("comment", "revision"), .http_status = 200, .applied = judge_decision,                      \
+    .refusal = "the cluster has refused the decision"
 
-static const struct change_type approval = {DECISION, .action = "execution.approve", .answer = answer_approval,
+static const struct change_type approval = {DECISION,
+                                            .action = "execution.approve",
+                                            .query = CHANGE_NAMES("dry_run"),
+                                            .build = build_approval,
+                                            .answer = answer_approval,
                                             .variant = APPROVES};
-static const struct change_type refusal = {DECISION, .action = "execution.refuse", .answer = run_answer_of_path,
-                                           .variant = REFUSES, .is_removal = true};
+static const struct change_type refusal = {DECISION,
+                                           .action = "execution.refuse",
+                                           .build = build_decision,
+                                           .answer = run_answer_of_path,
+                                           .variant = REFUSES,
+                                           .is_removal = true};
 
 const struct route approve_routes[] = {
     {METHOD_POST, "/api/v1/executions/:execution/approve", change_handle, ROLE_OPERATOR, &approval},

@@ -1,25 +1,31 @@
 // Where a message stands beside a button. Pure.
 
+/** @typedef {{left: number, right: number, top: number, bottom: number}} Rectangle */
+
 const GAP = 8;
 
-const within = (value, most) => Math.max(GAP, Math.min(value, most - GAP));
+/** @param {Rectangle} a @param {Rectangle} b */
+export const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 
 /**
- * Returns the upper left corner of the message: to the right of the buttons if it fits there, else above or below them.
- * People work down a list, so it covers the row before rather than the next one. It never leaves the screen.
- * @param {{left: number, right: number, top: number, bottom: number}} buttons
+ * Returns the upper left corner of the message, to the right or left of the buttons; null if neither side has room.
+ * Above or below them it could seem to belong to another row.
+ * @param {Rectangle} buttons
  * @param {{width: number, height: number}} message
- * @param {{width: number, height: number}} screen
+ * @param {Rectangle} room the visible part of the view
+ * @param {(area: Rectangle) => boolean} isFree gets the message's area with a margin on both sides
  */
-export function beside(buttons, message, screen) {
-  const fitsRight = buttons.right + message.width + 2 * GAP <= screen.width;
-  const fitsAbove = buttons.top >= message.height + 2 * GAP;
+export function beside(buttons, message, room, isFree) {
+  const top = (buttons.top + buttons.bottom - message.height) / 2;
+  const bottom = top + message.height;
+  if (top < room.top || bottom > room.bottom) return null;
 
-  let left = buttons.right - message.width;
-  let top = fitsAbove ? buttons.top - GAP - message.height : buttons.bottom + GAP;
-  if (fitsRight) {
-    left = buttons.right + GAP;
-    top = (buttons.top + buttons.bottom - message.height) / 2;
-  }
-  return {left: within(left, screen.width - message.width), top: within(top, screen.height - message.height)};
+  const fits = (left) => {
+    const right = left + message.width;
+    return (
+      left >= room.left && right <= room.right && isFree({left: left - 2 * GAP, right: right + 2 * GAP, top, bottom})
+    );
+  };
+  const left = [buttons.right + GAP, buttons.left - GAP - message.width].find(fits);
+  return left === undefined ? null : {left, top};
 }

@@ -2,7 +2,7 @@
 import {Fragment, h, useState} from "../h.js";
 import {may, server, useApi} from "../api.js";
 import {runName} from "../run-list.js";
-import {capital, distance, when} from "../words.js";
+import {capital, distance, exactly, when} from "../words.js";
 import {Later} from "./later.js";
 import {Action, Mark} from "./parts.js";
 import {Who} from "./who.js";
@@ -20,13 +20,15 @@ export function Approval({run, head = null, isNamed = false, isMain = true, now}
   if (approval?.state === "approved" && run.status === "pending" && run.attempts.length === 0) return h(Later, {part: "Paused", job: run.job_id, now});
   if (approval?.state !== "waiting") return null;
   const values = Object.entries(run.params || {}).map(([key, value]) => `${key}=${typeof value === "string" ? value : JSON.stringify(value)}`.slice(0, 80));
-  const button = (one, more) => h(Action, {needs: approval.role, "aria-label": `${capital(one)} ${runName(run)}`, onClick: () => setVerb(one), ...more}, capital(one));
+  const due = exactly(Date.parse(run.scheduled_time), now);
+  const button = (one, more) => h(Action, {needs: approval.role, "aria-label": `${capital(one)} ${runName(run)}, due ${due}`, onClick: () => setVerb(one), ...more}, capital(one));
   return h("div", {className: "notice title"},
     h("p", null,
       h(Mark, {of: head ? "unusual" : "slow"}),
       head ?? h("strong", null, isNamed ? h("a", {href: `#/runs/${run.id}`}, name) : "This run", " waits for approval. "),
       isNamed && !head && values.length > 0 && `With ${values.join(", ")}. `,
-      approval.triggered_by ? h(Fragment, null, "Started by ", h(Who, {principal: approval.triggered_by}), ". ") : !head && `Due ${when(Date.parse(run.scheduled_time), now)}. `,
+      `Due ${due}. `,
+      approval.triggered_by && h(Fragment, null, "Started by ", h(Who, {principal: approval.triggered_by}), ". "),
       approval.expires_at && `Without a decision it is refused ${distance(Date.parse(approval.expires_at), now)}. `,
       approval.inputs?.some((input) => input.kind === "config") && "Its trigger has replaced options of the job. ",
       obstacle(approval),

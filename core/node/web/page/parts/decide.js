@@ -4,6 +4,7 @@ import {call, useApi} from "../api.js";
 import {runName} from "../run-list.js";
 import {capital, when} from "../words.js";
 import {outputsAbove} from "../graph/steps.js";
+import {DryRun, useDryRun} from "./effects.js";
 import {Ask, noted, REFUSAL, say} from "./parts.js";
 import {pauseTerms, usePauses} from "./pauses.js";
 import {Inputs, Values} from "./values.js";
@@ -38,17 +39,21 @@ export function Decide({run: live, verb, now, onClose}) {
   const isUsed = (name) => run.approval.inputs?.some((input) => input.kind === "output" && `${input.job}.${input.name}` === name);
   const outputs = round ? outputsAbove(round.steps, run.job_id).filter(([name]) => !isUsed(name)) : [];
   const isYes = verb === "approve";
+  const path = `executions/${run.id}/${verb}`;
+  const revision = run.approval.revision ?? 0;
+  const asked = useDryRun(isYes ? ["POST", path, {revision}] : null);
   const send = async () => {
     isUndecided.current = false;
-    const answer = await call("POST", `executions/${run.id}/${verb}`, {comment: comment || undefined, revision: run.approval.revision ?? 0});
+    const answer = await call("POST", path, {comment: comment || undefined, revision});
     say(`${runName(run)} is ${verb}d.`, {href: `#/runs/${run.id}`, text: "See the run"}, isYes ? noted(answer) : {});
   };
   const close = () => {
     isUndecided.current = false;
     onClose();
   };
-  return h(Ask, {title: `${capital(verb)} ${runName(run)}?`, action: `${capital(verb)} it`, onConfirm: send, onClose: close},
+  return h(Ask, {title: `${capital(verb)} ${runName(run)}?`, action: !isYes || asked.isCurrent ? `${capital(verb)} it` : null, onConfirm: send, onClose: close},
     h("p", null, `The run of ${when(Date.parse(run.scheduled_time), now)} ${isYes ? "may start" : round?.steps.length > 1 ? "is cancelled, and the steps below it are skipped" : "is cancelled"}. The audit log records your decision.`),
+    isYes && h(DryRun, {asked, isBinding: false, without: ["old_version_runs"]}),
     isYes && h(Paused, {job: run.job_id, now}),
     job?.version > run.job_version && h("p", {className: "notice"}, h("strong", null, "The job has changed since."), ` This run keeps version ${run.job_version}; the job has version ${job.version}.`),
     (run.config || whole) && h(Inputs, {run: whole || run, level: "h3"}),

@@ -88,7 +88,7 @@ function ApprovalRows({findings, isMain, now}) {
   return findings.map((finding, i) => {
     const run = runs.find(({id}) => id === finding.execution_id);
     if (!run) return h(Row, {key: finding.execution_id, finding, now});
-    const head = h(Sentence, {finding, now});
+    const head = h(Sentence, {finding: {...finding, time: null}, now}); // the row has the due time
     return h(Approval, {key: run.id, run, head, isNamed: true, isMain: isMain && i === 0, now});
   });
 }

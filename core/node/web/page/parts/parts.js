@@ -1,10 +1,10 @@
 // Small pieces that every view uses.
-import {Component, forwardRef, Fragment, h, useEffect, useLayoutEffect, useRef, useState} from "../h.js";
+import {Component, forwardRef, Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, currentDecision, isLost, may, server, useApi} from "../api.js";
-import {beside} from "../beside.js";
 import {now} from "../clock.js";
 import {runName} from "../run-list.js";
 import {coming, count, day, elsewhere, exactly, field, isStopping, result} from "../words.js";
+import {useOutcomePlace} from "./outcome-place.js";
 import {Form} from "./save.js";
 
 /** A coloured mark. The words beside it say the same. */
@@ -106,7 +106,7 @@ export function Fold({values}) {
   return h(Button, {className: "button fold", "aria-expanded": isOpen, onClick: () => setOpen(!isOpen)}, set > 0 ? `Filters (${set})` : "Filters");
 }
 
-// The message that says what was done: beside the button, or in the lower corner once the view has changed.
+// The message that says what was done; outcome-place.js says where.
 // One at a time; it stays until the next, until it is closed, or until the view after this one.
 const BRIEF_MS = 10000; // a confirmation leaves by itself; a refusal or a warning does not
 export const REFUSAL = {isRefusal: true, stays: true};
@@ -158,58 +158,9 @@ export function sayPaused(pause, text, link, more) {
   addRollout(text, "executions", async (run) => ["manual", "replay"].includes(run.trigger) && (await call("GET", `jobs/${run.job_id}`)).health.pause === pause.id);
 }
 
-/** The rectangle of a button together with the buttons next to it; null if it has left the page. */
-function rectangleOf(button) {
-  if (!button?.isConnected || button.getClientRects().length === 0) return null;
-  const range = document.createRange();
-  const group = button.closest(".actions, .bulk");
-  if (group) range.selectNodeContents(group);
-  else range.selectNode(button);
-  return range.getBoundingClientRect();
-}
-
-const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
-
-/** Keeps the message beside its button. If the button leaves, the message stays where it is. It gives way to the focus. */
-function useBeside(said, onCovering) {
-  const ref = useRef(null);
-  const follow = () => {
-    const buttons = rectangleOf(said?.place);
-    if (!buttons) return;
-    const {clientWidth: width, clientHeight: height} = document.documentElement;
-    ref.current.classList.add("anchored");
-    const {left, top} = beside(buttons, ref.current.getBoundingClientRect(), {width, height});
-    Object.assign(ref.current.style, {left: `${left}px`, top: `${top}px`});
-  };
-  const giveWay = ({target}) => {
-    const isControl = target.matches("a, button, input, select, textarea, summary") && !ref.current.contains(target);
-    if (isControl && overlap(target.getBoundingClientRect(), ref.current.getBoundingClientRect())) onCovering();
-  };
-
-  useLayoutEffect(() => {
-    if (said?.place) return;
-    ref.current.classList.remove("anchored");
-    ref.current.removeAttribute("style");
-  }, [said]);
-  useLayoutEffect(() => {
-    if (!said?.place) return undefined;
-    follow();
-    const stop = new AbortController();
-    const observer = new ResizeObserver(follow);
-    observer.observe(document.getElementById("main"));
-    addEventListener("scroll", follow, {signal: stop.signal, capture: true});
-    addEventListener("focusin", giveWay, {signal: stop.signal});
-    return () => {
-      observer.disconnect();
-      stop.abort();
-    };
-  });
-  return ref;
-}
-
 export function Said() {
   const [said, set] = useState(null);
-  const ref = useBeside(said, () => set({...said, place: null}));
+  const ref = useOutcomePlace(said);
   setSaid = set;
   useEffect(() => {
     const leave = ({newURL}) => set((old) => (old && (old.isRefusal || (old.address !== newURL && Date.now() - old.at > 1000)) ? null : old && {...old, place: null})); // an action can say something and change the view
