@@ -25,6 +25,10 @@ test("the node's sentences get the page's time zone, and repeat nothing", () => 
   chooseZone("Asia/Tokyo");
   assert.equal(told("a (due 2035-01-31 22:00:05 UTC)"), "a (due 2035-02-01 07:00:05)");
   assert.equal(told("it was due by 06:00 Europe/Berlin, and", "2035-07-01T00:00:00Z"), "it was due by 13:00, and");
+  assert.equal(
+    told("a (due 2035-01-31 22:00:00 UTC)", null, Date.parse("2035-03-01T00:00:00Z")),
+    "a (due Thu 1 Feb 07:00)",
+  );
   assert.equal(told("2035-99-99 22:00 UTC"), "2035-99-99 22:00 UTC");
   assert.equal(healthReason({state: "failing", reason: "timed out: timed out after 3s"}), "timed out after 3s");
 });

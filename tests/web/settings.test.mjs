@@ -58,7 +58,7 @@ test("where a job runs, and after which", () => {
 });
 
 test("plugins are types of notifiers, even with the name of a form", () => {
-  const types = typesWith([{name: "shell"}, {name: "systemd"}, {name: "slack", summary: "Posts a card."}, {name: "own"}]);
+  const types = typesWith([{name: "shell"}, {name: "systemd"}, {name: "files"}, {name: "slack", summary: "Posts a card."}, {name: "own"}]);
   const added = Object.keys(types).filter((type) => !TYPES[type]);
   assert.deepEqual(added.map((type) => types[type].text), ["Posts a card (slack)", "own"]);
   for (const [type, notifier] of Object.entries(types)) assert.equal(notifierType(notifier), type);

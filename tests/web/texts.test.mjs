@@ -23,6 +23,11 @@ test("a value at the end of a line can be read back", () => {
   const next = randomTexts(2);
   for (let i = 0; i < 1000; i++) {
     const value = next();
-    assert.deepEqual(withLineFeeds(quoteValue(value)).split("\n").map((line) => unquoteValue(line.trim())), [value]);
+    assert.deepEqual(
+      withLineFeeds(quoteValue(value))
+        .split("\n")
+        .map((line) => unquoteValue(line.trim())),
+      [value],
+    );
   }
 });

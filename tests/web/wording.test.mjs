@@ -16,6 +16,10 @@ const EXAMPLES = {
     'to repeat all items: "Retry from here" at the step load, with the items that have succeeded.',
   "the job runs nowhere until chronosctl cron adopt gives it hosts":
     'the job runs nowhere until "Adopt" on the page Cron gives it hosts',
+  "of your token: tags a=b, c=d; --tag a=b --tag c=d pauses all of your jobs":
+    "of your token: tags a=b, c=d; enter these tags to pause all of your jobs",
+  "give it these tags: under `tags` in a job file, or as flags of job create and migrate (--tag a=b)":
+    "give it these tags",
   "run: sudo chronosctl job update a --cwd /": "run: sudo chronosctl job update a --cwd /",
   'there is no program "tar --force"; add `curl --fail`': 'there is no program "tar --force"; add `curl --fail`',
 };
@@ -58,6 +62,17 @@ test("the page has words for each command that a message of the node names", () 
   assert.ok(texts.flatMap(commands).length > 100);
 
   const left = texts.flatMap((text) => commands(inPageWords(text))).filter((command) => !ONLY_TERMINAL.test(command));
+  assert.deepEqual(left, []);
+});
+
+// Only a terminal can do what these say, or only chronosctl gets them.
+const FOR_TERMINAL = /chronosctl (token|job update)|chronos (agent|--jobs)|mktemp|sha256sum|--allow-removed/;
+
+test("the page has words for each flag that a sentence of the node names", () => {
+  const texts = ["node/api", "node/job", "node/views"].flatMap((directory) => [...textsIn(directory)]);
+  const isCommandPart = (text) => /^( ?--|(problem|host|run) (dismiss|list|drain) )/.test(text);
+  const sentences = texts.filter((text) => !isCommandPart(text)).map(inPageWords);
+  const left = sentences.filter((text) => /(?<![\w-])--[a-z]/.test(text) && !FOR_TERMINAL.test(text));
   assert.deepEqual(left, []);
 });
 

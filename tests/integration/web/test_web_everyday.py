@@ -60,7 +60,7 @@ class Everyday(PageCase):
             page.press("until a time")
             page.write("End of the pause", "some day")
             page.press("Pause it")
-            page.sees("Not done: until")
+            page.sees("Not done: End of the pause")
             for example in ("18:00", "monday 6am", "in 3 days"):
                 page.write("End of the pause", "?")
                 page.sees(f"Such as .*{example}")

@@ -326,7 +326,7 @@ class Hosts(PageCase):
             page.write(label, text)
         page.press("Autonomous: the host runs it, also without the cluster")
         page.press_moving("Save")
-        page.sees("Not saved. autonomous: ")
+        page.sees("Not saved. [^:]*[Aa]utonomous")
         page.press("Each host that matches")
         self.inspect("editor-autonomous")
         page.press_moving("Save")

@@ -156,12 +156,14 @@ class Items(GridCase):
                 names = page.script("return [...document.querySelectorAll('.notice.title button[aria-label]')].map((one) => one.ariaLabel)")
                 self.assertEqual(len(set(names)), 4, names)
 
+            page.sees("Backfill: . of 2 runs")
             page.look(375, 700)
             page.press(next(name for name in names if name.startswith("Approve") and name != older))
             page.press("Approve it")
             wait_for(lambda: node.executions("invoice", status="success"), "the approved run")
             page.until("return document.querySelectorAll('.notice.title').length === 1 && document.querySelector('.said span')")
             self.assertEqual(page.script(OUTCOME), "bar")
+            self.assertEqual(page.script("return document.activeElement.id"), "main")
 
             page.press(older)
             page.sees("(?s)Approve invoice for customer=acme\\?.*has succeeded for a later time; this older work may overwrite that result.*Approve it")
@@ -190,6 +192,8 @@ class Items(GridCase):
             self.audit()
             page.look(390, 768)
             page.press("Skip the item customer=wonka")
+            page.press("Skip it")
+            self.assertTrue(page.script("return document.activeElement.matches('dialog input:invalid')"))
             page.write("Comment", "billed by hand")
             page.press("Skip it")
             page.sees("(?s)The round of customers succeeded.*3 items: 1 skipped, 2 succeeded")

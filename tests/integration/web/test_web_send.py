@@ -91,6 +91,14 @@ class OneNode(PageCase):
         self.node.post(f"/api/v1/executions/{run}/refuse")
         page.sees("has refused payout meanwhile. Your decision was not sent")
 
+    def test_a_refusal_names_the_label_of_its_field(self):
+        page = self.go("new")
+        self.assertEqual(page.until("return document.activeElement.labels?.[0].innerText"), "Name")
+        for label, text in ("Name", "labelled"), ("Command", "true"), ("Schedule", "@daily"), ("Attempts", "0"):
+            page.write(label, text)
+        page.press_moving("Save")
+        page.sees("Not saved. Attempts: ")
+
     # --- what the views say ---
 
     def test_the_last_success_is_that_of_the_customer(self):

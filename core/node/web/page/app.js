@@ -5,6 +5,7 @@ import {useNow} from "./clock.js";
 import {capital, chooseZone, clock, deviceZone, duration, setAway, zone, zoneName} from "./words.js";
 import {later} from "./parts/later.js";
 import {Navigation} from "./parts/navigation.js";
+import {keepFocus} from "./focus.js";
 import {Guard, pageOf, Said, Title} from "./parts/parts.js";
 import {Overview} from "./views/overview.js";
 import {Jobs} from "./views/jobs.js";
@@ -210,4 +211,5 @@ function App() {
 }
 
 if (localStorage.getItem("chronos.zone") === "UTC") chooseZone("UTC");
+keepFocus();
 createRoot(document.getElementById("page")).render(h(App));

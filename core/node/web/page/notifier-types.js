@@ -10,7 +10,7 @@ export const TYPES = {
 };
 
 const BUILT_IN = ["smtp", "http", "shell"];
-const ONLY_ON_HOSTS = ["systemd"];
+const NO_SENDERS = ["systemd", "files"]; // systemd runs only on hosts, and files only reads
 
 /**
  * A key of TYPES, or that of another executor, which has a prefix because a plugin may be named like a form.
@@ -23,7 +23,7 @@ export function notifierType({executor, config = {}}) {
 
 /** TYPES, and a type for each other executor of this list from the API. */
 export function typesWith(executors) {
-  const others = executors.filter(({name}) => !BUILT_IN.includes(name) && !ONLY_ON_HOSTS.includes(name));
+  const others = executors.filter(({name}) => !BUILT_IN.includes(name) && !NO_SENDERS.includes(name));
   const entries = others.map((one) => [notifierType({executor: one.name}), {text: executorLabel(one), executor: one.name, config: {}}]);
   return {...TYPES, ...Object.fromEntries(entries)};
 }

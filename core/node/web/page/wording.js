@@ -137,6 +137,10 @@ const PARTS = [
   [/--on recommended leaves out/g, "the recommended events leave out"],
   [/pinned with --node/g, "pinned to a node"],
   [/, or --skip-exit-code/g, ""],
+  [/(?<=start cron; or )add --force/g, `choose "Also adopt on hosts whose cron is not running"`],
+  [/; to rename it back, use --prune/g, ""],
+  [/; --tag .* pauses all of your jobs/g, "; enter these tags to pause all of your jobs"],
+  [/(?<=give it these tags): under `tags` in a job file, or as flags of job create and migrate/g, ""],
 ];
 
 function phraseOf(_all, verb, _quote, command, bare, rest) {

@@ -292,11 +292,12 @@ function ownClock(text, name, t) {
   }
 }
 
-/** A sentence of the node, with its times in the page's zone. Such sentences are stored, so the node cannot write them for each reader. `around`: its time. */
-export function told(sentence, around = null) {
+/** A sentence of the node, with its times in the page's zone. Such sentences are stored, so the node cannot write them for each reader. `around`: its time. With `now`, they read as "Sun 1 Nov 01:00". */
+export function told(sentence, around = null, now = null) {
   const text = plain(sentence).replace(/^([\w ]+): \1\b/, "$1");
   const ownStamp = (all, date, time, second = "") => {
     const t = Date.parse(`${date}T${time}Z`);
+    if (now !== null && !Number.isNaN(t)) return exactly(t + Number(second.slice(1)) * SECOND, now);
     return zone() === "UTC" || Number.isNaN(t) ? all : stamp(t) + second;
   };
   return text
@@ -320,6 +321,13 @@ export const value = (one) => (typeof one === "string" ? one : one === undefined
 
 /** "/config/command" is "config.command". */
 export const field = (pointer) => pointer.slice(1).replaceAll("/", ".").replaceAll("~1", "/").replaceAll("~0", "~");
+
+/** "Environment, PW2": the label of the described field that has this pointer, and the key within it. @param {{pointer: string, label?: string}[]} described */
+export function fieldLabel(pointer, described) {
+  const owners = described.filter((one) => one.label && `${pointer}/`.startsWith(`${one.pointer}/`));
+  const [owner] = owners.sort((a, b) => b.pointer.length - a.pointer.length);
+  return owner ? [owner.label, field(pointer.slice(owner.pointer.length))].filter(Boolean).join(", ") : field(pointer);
+}
 
 /** Messages of notifiers are runs, too. Their own view lists them. */
 export const isOfJob = (run) => run.trigger !== "notification";

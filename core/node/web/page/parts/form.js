@@ -8,7 +8,7 @@ import {asSentence, when} from "../words.js";
 import {Back} from "./lists.js";
 import {forgetDraft, KeepUnfinished, OldDraft, Unfinished, useDraft} from "./draft.js";
 import {ConfirmChange} from "./effects.js";
-import {Action, Button, Icon, notDone, noted, say, Title, Waiting} from "./parts.js";
+import {Action, Button, Icon, NotDone, noted, say, Title, Waiting} from "./parts.js";
 import {Form, invalidIf} from "./save.js";
 import {readTags} from "./typed.js";
 
@@ -275,7 +275,7 @@ export function DocumentForm({list, noun, name, lead = null, fresh, losing = [],
         h(Lines, {label: "Only for jobs with these tags, one per line", help: unlabelled, placeholder: "team=backend", value: draft.labels, error: errorAt(problem, "tags"), onChange: (labels) => set({labels})}),
       ),
       isRaced && name && h(Raced, {noun, onMine: meet(() => draft), onTheirs: meet(draftOf)}),
-      problem && !isRaced && h("p", {className: "field problem", role: "alert"}, notDone(problem, "Not saved.")),
+      problem && !isRaced && h(NotDone, {problem, head: "Not saved."}),
       h("div", {className: "actions"},
         isOwn && h(Action, {needs: "editor", primary: true, type: "submit"}, "Save"),
         isOwn && test && testButton(),

@@ -1,10 +1,9 @@
 // Retries or dismisses several problems: one plan before, and the totals after.
 import {h, useState} from "../h.js";
 import {call, together} from "../api.js";
-import {capital, count, told} from "../words.js";
-import {Field} from "./form.js";
+import {capital, count} from "../words.js";
 import {Ask, Check, explain, REFUSAL, say} from "./parts.js";
-import {usePlan} from "./problem-dialogs.js";
+import {Comment, toldNow, usePlan} from "./problem-dialogs.js";
 
 const PLANNED = 25; // problems whose plans the dialog shows; each takes a request
 const NAMED = 5; // refusals in the totals
@@ -26,7 +25,7 @@ async function sendAll(problems, verb, body) {
   await together(async () => {
     for (const {id, subject} of problems)
       await call("POST", `problems/${id}/${verb}`, body).catch((error) =>
-        refused.push(told(`${subject}: ${explain(error)}`)),
+        refused.push(toldNow(`${subject}: ${explain(error)}`)),
       );
   });
 
@@ -39,7 +38,7 @@ function Plan({id, subject}) {
   return h(
     "p",
     {className: refusal ? "problem" : "quiet"},
-    told(refusal || [...plan, ...warnings].join("; ").replace(`${subject} `, "")),
+    toldNow(refusal || [...plan, ...warnings].join("; ").replace(`${subject} `, "")),
   );
 }
 
@@ -55,13 +54,13 @@ export function ManyProblems({verb, problems, onDone = () => {}, onClose}) {
       "div",
       {key: id},
       h(Check, {
-        text: told(subject),
+        text: toldNow(subject),
         checked: !leftOut.includes(id),
         onChange: (isOn) => setLeftOut(isOn ? leftOut.filter((one) => one !== id) : [...leftOut, id]),
       }),
       isRetry && i < PLANNED && h(Plan, {id, subject}),
     );
-  const isReady = chosen.length > 0 && (isRetry || comment.trim() !== "");
+  const isReady = chosen.length > 0;
   const onConfirm = () => sendAll(chosen, verb, isRetry ? {} : {comment}).then(onDone);
   return h(
     Ask,
@@ -76,13 +75,6 @@ export function ManyProblems({verb, problems, onDone = () => {}, onClose}) {
     offered.length < problems.length &&
       h("p", {className: "quiet"}, `${count(problems.length - offered.length, "other problem")} cannot be retried.`),
     !isRetry &&
-      h(Field, {
-        label: "Comment",
-        help: "The problems leave the list, and nothing runs again.",
-        value: comment,
-        required: true,
-        maxLength: 400,
-        onChange: ({target}) => setComment(target.value),
-      }),
+      h(Comment, {help: "The problems leave the list, and nothing runs again.", value: comment, onChange: setComment}),
   );
 }

@@ -4,6 +4,7 @@ import {call, currentDecision, isLost, may, server, useApi} from "../api.js";
 import {now} from "../clock.js";
 import {runName} from "../run-list.js";
 import {coming, count, day, elsewhere, exactly, field, isStopping, result} from "../words.js";
+import {useLabels} from "./labels.js";
 import {useOutcomePlace} from "./outcome-place.js";
 import {Form} from "./save.js";
 
@@ -184,15 +185,21 @@ export function Said() {
   );
 }
 
-/** Why something was refused, with the fields. */
-export function explain(problem) {
-  if (problem.errors?.length) return problem.errors.map((one) => (one.field ? `${field(one.field)}: ${one.message}` : one.message)).join("; ");
+/** Why something was refused, with the fields. `labels` has one for each error that a form shows at its field. */
+export function explain(problem, labels = []) {
+  if (problem.errors?.length) return problem.errors.map((one, i) => (one.field ? `${labels[i] || field(one.field)}: ${one.message}` : one.message)).join("; ");
   return problem.status ? problem.message || problem.detail : "No answer from the server.";
 }
 
 /** The sentence for a change that has failed. Without a response, nobody knows whether it was made. */
-export const notDone = (problem, head = "Not done:") =>
-  problem.isInDoubt ? "No answer from the server, so it is not known whether this was done. You can try again: it is not done twice." : `${head} ${explain(problem)}`;
+export const notDone = (problem, head = "Not done:", labels = []) =>
+  problem.isInDoubt ? "No answer from the server, so it is not known whether this was done. You can try again: it is not done twice." : `${head} ${explain(problem, labels)}`;
+
+/** That sentence within a form, where it names the fields by their labels. */
+export function NotDone({problem, head = undefined, className = "field problem"}) {
+  const {ref, labels} = useLabels(problem);
+  return h("p", {ref, className, role: "alert"}, notDone(problem, head, labels));
+}
 
 /** Sends a change, and gives the response to `done`. A refusal appears beside the button, and the result is null then. */
 export async function act(method, path, body, done) {
@@ -300,7 +307,7 @@ function Dialog({id, title, children, action, isReady = true, otherwise, isCauti
     h(Form, {onSubmit: submit, problem},
       h("h2", {id}, unbroken(title)),
       typeof children === "function" ? children(problem) : children,
-      problem && h("p", {className: "field problem", role: "alert"}, notDone(problem)),
+      problem && h(NotDone, {problem}),
       h("div", {className: "actions"},
         action && h(Button, {primary: true, type: "submit", disabled: !isReady}, action),
         h(Button, {onClick: () => ref.current.close(), ref: safe}, otherwise),

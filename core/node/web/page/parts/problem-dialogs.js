@@ -10,6 +10,13 @@ import {Ask, Check, noted, say, useRested} from "./parts.js";
 import {usePastTime} from "./times.js";
 import {valueText} from "./values.js";
 
+/** A sentence of the node, with its times as the views show them. */
+export const toldNow = (sentence) => told(sentence, null, now());
+
+/** The field for a comment that the action needs. The button stays enabled, so that the browser says what is missing. */
+export const Comment = ({label = "Comment", onChange, ...rest}) =>
+  h(Field, {label, required: true, pattern: ".*\\S.*", title: "Write a comment.", maxLength: 400, onChange: ({target}) => onChange(target.value), ...rest});
+
 /** The members of the request that lift a refusal or widen the plan. The dialog offers one when an error is at that field, or a warning has its code. */
 const OPTIONS = [
   {name: "force", code: "needs_force", text: "Run it anyway"},
@@ -51,7 +58,7 @@ export function Retry({problem, onClose}) {
   const params = JSON.parse(rested);
   const corrects = Object.keys(params).length > 0;
   const {plan = null, warnings = [], details = [], errors = [], refusal = ""} = usePlan(path, corrects ? {...body, params, comment: "a dry run"} : body) || {};
-  const isReady = Boolean(plan) && typed === rested && (!isCorrected || (corrects && comment.trim() !== ""));
+  const isReady = Boolean(plan) && typed === rested && (!isCorrected || corrects);
   const offered = OPTIONS.filter(({name, code}) => name in body || errors.some((one) => one.field === `/${name}`) || details.some((one) => one.code === code));
   const {name, about} = subjectOf(problem); // the plan has the due times
   const subject = name + (about && ` (${about})`);
@@ -62,14 +69,14 @@ export function Retry({problem, onClose}) {
   };
   return h(Ask, {title: `Retry ${subject}?`, action: "Run this plan", isReady, onConfirm: send, onClose},
     h("div", {className: "plan", role: "status"},
-      refusal && h("p", {className: "problem"}, `It cannot be retried: ${told(refusal)}`),
-      plan?.map((line, i) => h("p", {key: i}, told(line))),
-      warnings.map((line) => h("p", {key: line, className: "notice"}, told(line))),
+      refusal && h("p", {className: "problem"}, `It cannot be retried: ${toldNow(refusal)}`),
+      plan?.map((line, i) => h("p", {key: i}, toldNow(line))),
+      warnings.map((line) => h("p", {key: line, className: "notice"}, toldNow(line))),
     ),
     offered.map(({name, text}) => h(Check, {key: name, text, checked: Boolean(body[name]), onChange: (isOn) => setBody({...body, [name]: isOn})})),
     fields && h(Check, {text: "Correct a value", checked: isCorrected, onChange: setCorrected}),
     isCorrected && h(Fragment, null, fields,
-      h(Field, {label: "Why was the value wrong?", value: comment, required: true, maxLength: 400, onChange: (event) => setComment(event.target.value)}),
+      h(Comment, {label: "Why was the value wrong?", value: comment, onChange: setComment}),
     ),
   );
 }
@@ -82,9 +89,9 @@ export function Dismiss({problem, onClose}) {
     const {job_name: job, remaining} = await call("POST", `problems/${problem.id}/dismiss`, {comment, scheduled_time: time.data ?? undefined});
     say(`The ${time.data ? "due time" : "problem"} is dismissed.${job && remaining > 0 ? ` ${job} has ${count(remaining, "other problem")}.` : ""}`);
   };
-  return h(Ask, {title: `Dismiss ${told(problem.subject)}?`, action: "Dismiss it", isReady: comment.trim() !== "" && time.isCurrent && !time.error, onConfirm: send, onClose},
+  return h(Ask, {title: `Dismiss ${toldNow(problem.subject)}?`, action: "Dismiss it", isReady: time.isCurrent && !time.error, onConfirm: send, onClose},
     h("p", null, "The problem leaves the list, and nothing runs again. The audit log and the notifiers get your comment."),
-    h(Field, {label: "Comment", value: comment, required: true, maxLength: 400, onChange: (event) => setComment(event.target.value)}),
+    h(Comment, {value: comment, onChange: setComment}),
     problem.kind === "times" && problem.count > 1 &&
       h(Field, {label: "Only this due time", help: "Such as yesterday 2:00. Empty: all of them.", value: only, error: time.error?.message, onChange: (event) => setOnly(event.target.value)}),
   );
@@ -97,11 +104,11 @@ export function SkipItem({round, name, hasOlder = false, onClose}) {
     await call("POST", `rounds/${round}/skip`, {comment});
     say("The item is skipped, and the round goes on without it.");
   };
-  return h(Ask, {title: `Skip ${name}?`, action: "Skip it", isReady: comment.trim() !== "", onConfirm: send, onClose},
+  return h(Ask, {title: `Skip ${name}?`, action: "Skip it", onConfirm: send, onClose},
     h("p", null, "Its problems in this round close, and its later steps do not run. The steps that gather see it as skipped, and run once the other items are done. A retry of this item takes it back."),
     hasOlder && h("p", null, "This skips only the newest due time. The problem stays open for the earlier due times."),
-    h(Field, {label: "Comment for the audit log", value: comment, required: true, maxLength: 400, onChange: (event) => setComment(event.target.value)}),
+    h(Comment, {label: "Comment for the audit log", value: comment, onChange: setComment}),
   );
 }
 
-export const Skip = ({problem, onClose}) => h(SkipItem, {round: problem.round, name: told(problem.subject), hasOlder: problem.kind === "times" && problem.count > 1, onClose});
+export const Skip = ({problem, onClose}) => h(SkipItem, {round: problem.round, name: toldNow(problem.subject), hasOlder: problem.kind === "times" && problem.count > 1, onClose});

@@ -4,7 +4,7 @@ import {call, ownTags, server} from "../api.js";
 import {count} from "../words.js";
 import {ExecutorOptions} from "../parts/executor-options.js";
 import {errorAt, Names} from "../parts/form.js";
-import {Action, Ask, explain, Title} from "../parts/parts.js";
+import {Action, Ask, NotDone, Title} from "../parts/parts.js";
 import {Form} from "../parts/save.js";
 import {BackToHosts} from "./host-tokens.js";
 
@@ -53,7 +53,7 @@ export function RunCommand({query}) {
         errorOf: (path) => errorAt(problem, path),
         onChange: (next) => setConfig(next),
       }),
-      problem && h("p", {className: "field problem", role: "alert"}, `Not started. ${explain(problem)}`),
+      problem && h(NotDone, {problem, head: "Not started."}),
       h("div", {className: "actions"}, h(Action, {needs: "editor", primary: true, type: "submit"}, "Continue")),
     ),
     preview &&

@@ -1,8 +1,8 @@
 // The form of a job: what its schedule means while it is typed, and the same job as YAML.
 import {Fragment, h, useRef, useState} from "../h.js";
 import {call, manages, useApi, useServer} from "../api.js";
-import {after, asSentence, capital, exactly, executorLabel, field, hasSchedule, value, warningsWithout, workOf, zone, zoneName} from "../words.js";
-import {Action, Button, copy, explain, Help, NextTimes, notDone, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
+import {after, asSentence, capital, exactly, executorLabel, field, fieldLabel, hasSchedule, value, warningsWithout, workOf, zone, zoneName} from "../words.js";
+import {Action, Button, copy, explain, Help, NextTimes, NotDone, noted, sayChanged, Title, useRested, Waiting} from "../parts/parts.js";
 import {PipelineFields} from "../parts/declarations.js";
 import {deletedJobs} from "../parts/deletion.js";
 import {forgetDraft, KeepUnfinished, OldDraft, useDraft} from "../parts/draft.js";
@@ -344,14 +344,16 @@ function Preview({job, formatted, outcome, written, setJob, meaning, now}) {
 }
 
 /** Somebody else has saved the job meanwhile: both versions, and what to do. */
-function Conflict({base, theirs, mine, onTheirs, onBoth}) {
+function Conflict({base, theirs, mine, described, onTheirs, onBoth}) {
+  const {data: executor} = useApi(theirs.executor ? `executors/${encodeURIComponent(theirs.executor)}?cluster=true` : null, {topics: [], everyMs: 600000});
+  const options = (executor?.config?.options ?? []).map(({name, label}) => ({pointer: `/config/${name.replaceAll(".", "/")}`, label}));
   const own = new Map(leaves(mine));
   return h("div", {className: "notice", role: "alert"},
     h("p", null, h("strong", null, `${theirs.updated_by || "Somebody"} has changed this job meanwhile.`), " Your text is still here, and is not saved yet."),
     h("ul", {className: "versions"},
       leaves(mergePatch(ownFields(base), ownFields(theirs))).map(([pointer, one]) =>
         h("li", {key: pointer, className: "change"},
-          h("span", {className: "quiet"}, field(pointer)),
+          h("span", {className: "quiet"}, fieldLabel(pointer, [...options, ...described])),
           h("span", null, "theirs: ", h("code", null, value(one))),
           own.has(pointer) && h("span", null, "yours: ", h("code", null, value(own.get(pointer)))),
         ),
@@ -477,7 +479,7 @@ function JobForm({name, query, described, now}) {
   const isYamlWrong = Boolean(edit?.written && read.error);
   const fields = h(Fragment, null,
     h("div", {className: "row halves"},
-      h(Field, {label: "Name", value: job.name, required: true, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
+      h(Field, {label: "Name", value: job.name, required: true, autoFocus: !name, maxLength: 128, error: errorOf("name"), onChange: (event) => set("name", event.target.value)}),
       h(Field, {label: "Description", value: job.description || "", error: errorOf("description"), onChange: (event) => set("description", event.target.value)}),
     ),
     !job.ping?.every && !job.watched && h(Card, {title: "When", page: "guides/schedules"}, h(Schedule, {job, set, onLine, meaning, errorOf, notes: notesOf("schedule"), now})),
@@ -506,14 +508,14 @@ function JobForm({name, query, described, now}) {
     name && stored?.managed_by && h(UndoneByApply, {of: stored.managed_by}),
     isOld && h(OldDraft, {onDrop: () => setEdit(null)}),
     h(Form, {onSubmit: () => save(base, job), problem},
-      conflict && theirs && h(Conflict, {base, theirs, mine: mergePatch(base, mine), onBoth: saveBoth, onTheirs: showTheirs}),
+      conflict && theirs && h(Conflict, {base, theirs, mine: mergePatch(base, mine), described, onBoth: saveBoth, onTheirs: showTheirs}),
       isYamlWrong && h("p", {className: "notice", role: "status"}, "The YAML has an error. Correct or undo it before you use the other fields."),
       h("div", {className: "sides editor"},
         h("div", null,
           // An edit here would replace a YAML text that the job does not have yet.
           h("fieldset", {disabled: isYamlWrong, inert: read.isCurrent ? undefined : ""}, h(KeepUnfinished, {place}, fields)),
           h("div", {className: "actions save"},
-            problem && h("p", {className: "problem", role: "alert"}, notDone(problem, "Not saved.")),
+            problem && h(NotDone, {problem, head: "Not saved.", className: "problem"}),
             h(Action, {needs: "editor", primary: true, type: "submit"}, "Save"),
             h("a", {className: "button", href: source ? `#/jobs/${source}` : "#/jobs", onClick: () => forgetDraft(place)}, "Cancel"),
           ),

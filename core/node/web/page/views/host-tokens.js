@@ -5,7 +5,7 @@ import {count, number, pairs, when} from "../words.js";
 import {ConfirmChange} from "../parts/effects.js";
 import {Choice, errorAt, Field, Lines} from "../parts/form.js";
 import {LISTED} from "../parts/lists.js";
-import {Action, Button, Check, copy, notDone, noted, say, Title, Waiting} from "../parts/parts.js";
+import {Action, Button, Check, copy, NotDone, noted, say, Title, Waiting} from "../parts/parts.js";
 import {Form} from "../parts/save.js";
 import {Table} from "../parts/table.js";
 import {readTags} from "../parts/typed.js";
@@ -111,7 +111,7 @@ export function NewHostToken({now}) {
           h(Lines, {...SCOPE, ...lines("for")}),
           h(Choice, {legend: "Expires", name: "ends", options: ENDS, chosen: draft.expires_in, onChange: set("expires_in")}),
           h(Check, {text: "Ephemeral: delete a host an hour after it is lost", checked: draft.ephemeral, onChange: set("ephemeral")}),
-          problem && h("p", {className: "field problem", role: "alert"}, notDone(problem, "Not made.")),
+          problem && h(NotDone, {problem, head: "Not made."}),
           h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Create the token"), h("a", {className: "button", href: "#/hosts"}, "Cancel")),
         ),
   );

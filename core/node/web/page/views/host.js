@@ -7,7 +7,7 @@ import {ConfirmChange} from "../parts/effects.js";
 import {errorAt, Lines} from "../parts/form.js";
 import {MuteDialog} from "../parts/mutes.js";
 import {usePages} from "../parts/pages.js";
-import {act, Action, JobLink, Mark, More, notDone, noted, say, Title, Waiting} from "../parts/parts.js";
+import {act, Action, JobLink, Mark, More, NotDone, noted, say, Title, Waiting} from "../parts/parts.js";
 import {Form} from "../parts/save.js";
 import {Table} from "../parts/table.js";
 import {readTags} from "../parts/typed.js";
@@ -142,7 +142,7 @@ export function EditHost({name}) {
     h(Form, {className: "form", onSubmit: save, problem},
       h(Lines, {label: "Tags, one per line", placeholder: "role=web", help: "Jobs choose their hosts by name and tags.", value: draft.tags, error: errorAt(problem, "tags"), onChange: (tags) => setEdit({...draft, tags})}),
       h(Lines, {...SCOPE, value: draft.scope, error: errorAt(problem, "for"), onChange: (scope) => setEdit({...draft, scope})}),
-      problem && h("p", {className: "field problem", role: "alert"}, notDone(problem, "Not saved.")),
+      problem && h(NotDone, {problem, head: "Not saved."}),
       h("div", {className: "actions"}, h(Action, {needs: "administrator", primary: true, type: "submit"}, "Save"), h("a", {className: "button", href: `#/hosts/${name}`}, "Cancel")),
     ),
   );

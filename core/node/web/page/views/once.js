@@ -5,7 +5,7 @@ import {mergePatch} from "../document.js";
 import {errorAt, Names} from "../parts/form.js";
 import {ExecutorOptions} from "../parts/executor-options.js";
 import {useValues} from "../parts/params.js";
-import {Action, Check, JobLink, notDone, runNow, sayStarted, Waiting} from "../parts/parts.js";
+import {Action, Check, JobLink, NotDone, runNow, sayStarted, Waiting} from "../parts/parts.js";
 import {Form} from "../parts/save.js";
 
 /** A step runs for all items only after the job that gives their list. */
@@ -48,7 +48,7 @@ export function Once({name, first = undefined, firstHosts = [], isPlain = false}
       job.placement?.hosts && h(Names, {label: "Only on these of its hosts, one per line", placeholder: "any", help: "* stands for any text, and !web-3 leaves a host out.", value: hosts, error: errorAt(problem, "hosts"), onChange: setHosts}),
       h(Check, {text: "Even if the previous run is still running", checked: force, onChange: setForce}),
       !(job.placement?.all && hosts.length > 0) && h(Check, {text: "Start the jobs that depend on it, too", checked: dependents, onChange: setDependents}),
-      problem && h("p", {className: "field problem", role: "alert"}, notDone(problem, "Not started.")),
+      problem && h(NotDone, {problem, head: "Not started."}),
       h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, "Run it now"), h("a", {className: "button", href: `#/jobs/${name}`}, "Cancel")),
     ),
   );

@@ -1,12 +1,12 @@
 // Pauses: times in which schedules start no runs, such as a maintenance window.
 import {Fragment, h, useState} from "../h.js";
-import {may, useApi} from "../api.js";
-import {refusal} from "../document.js";
+import {may, ownTags, useApi} from "../api.js";
+import {labelLines, refusal} from "../document.js";
 import {count, pausedJobs, some, when, zoneName} from "../words.js";
 import {dryRun, Effects, groupOf} from "../parts/effects.js";
 import {errorAt, Field, Lines} from "../parts/form.js";
 import {Back, List, LISTED} from "../parts/lists.js";
-import {act, Action, Confirm, explain, sayPaused} from "../parts/parts.js";
+import {act, Action, Confirm, NotDone, sayPaused} from "../parts/parts.js";
 import {isForAll, NO_JOB_YET, pausesNothing, pauseTerms, resume} from "../parts/pauses.js";
 import {Form} from "../parts/save.js";
 import {readComingTime} from "../parts/times.js";
@@ -71,10 +71,11 @@ function ConfirmPause({body, preview, now, onClose}) {
 }
 
 export function NewPause({now}) {
-  const [draft, setDraft] = useState({jobs: [], labels: [], from: "", until: "", reason: ""});
+  const [edits, setEdits] = useState({});
+  const draft = {jobs: [], labels: labelLines(ownTags()), from: "", until: "", reason: "", ...edits};
   const [problem, setProblem] = useState(null);
   const [asked, setAsked] = useState(null); // {body, preview}
-  const set = (name) => (value) => setDraft({...draft, [name]: value});
+  const set = (name) => (value) => setEdits({...edits, [name]: value});
   const typed = (name) => (event) => set(name)(event.target.value);
   const ask = async () => {
     setProblem(null);
@@ -92,12 +93,12 @@ export function NewPause({now}) {
     h("h1", null, "New pause"),
     h("p", {className: "lead"}, "Without jobs and tags, all jobs are paused. Active runs finish."),
     h(Form, {className: "form", onSubmit: ask, problem},
-      h(Lines, {label: "Only these jobs, one per line", value: draft.jobs, error: errorAt(problem, "jobs"), onChange: set("jobs")}),
+      h(Lines, {label: "Only these jobs, one per line", control: {autoFocus: true}, value: draft.jobs, error: errorAt(problem, "jobs"), onChange: set("jobs")}),
       h(Lines, {label: "Only jobs with these tags, one per line", placeholder: "team=backend", help: "A job needs all of them.", value: draft.labels, error: errorAt(problem, "tags"), onChange: set("labels")}),
       h(Field, {label: `From, ${zoneName()}`, placeholder: "now", value: draft.from, error: errorAt(problem, "from"), onChange: typed("from")}),
       h(Field, {label: `Until, ${zoneName()}`, placeholder: "somebody resumes", help: "Such as 6:00 or in 2 hours. It counts from the start of the pause.", value: draft.until, error: errorAt(problem, "until"), onChange: typed("until")}),
       h(Field, {label: "Comment", value: draft.reason, error: errorAt(problem, "reason"), onChange: typed("reason")}),
-      problem && h("p", {className: "field problem", role: "alert"}, `Nothing is paused. ${explain(problem)}`),
+      problem && h(NotDone, {problem, head: "Nothing is paused."}),
       h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, "Continue"), h("a", {className: "button", href: "#/settings/pauses"}, "Cancel")),
     ),
     asked && h(ConfirmPause, {...asked, now, onClose: () => setAsked(null)}),

@@ -10,6 +10,7 @@ import {ItemNights, SetNights, useFirstJob} from "../graph/nights.js";
 import {StepList} from "../graph/list.js";
 import {brief, changesFor, dueWords, elapsed, keyIn, nameOf, roundMark, roundName, roundResult, roundWords, stateOf} from "../graph/steps.js";
 import {Approvals, awaitedParents, ParentWait} from "../graph/waits.js";
+import {Backfills} from "../parts/backfills.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {Facts, JobLink, joined, Mark, Title, Waiting} from "../parts/parts.js";
 import {PIPELINE_TOPICS, PipelineActions, pipelineMark, Recent, stateWords} from "../parts/pipeline.js";
@@ -71,6 +72,7 @@ function Whole({name, pipeline, round, now}) {
     h("p", {className: "back"}, h("a", {href: "#/pipelines"}, "Pipelines")),
     h(Title, {lead: `A pipeline of ${count(pipeline.step_count, "step")}: ${stateWords(pipeline)}.`, actions: h(PipelineActions, {pipeline, isMain: approvals === 0 && !main})}, h(Mark, {of: pipelineMark(pipeline)}), pipeline.name),
     h(Facts, {of: facts(pipeline, firstJob, now)}),
+    first && h(Backfills, {name: first, now}),
     h(Approvals, {ids: toApprove, total: approvals, isMain: !main, now}),
     held && h(ParentWait, {id: held.execution_id, job: firstJob, now}),
     h(Problems, {pipeline, main, now}),

@@ -5,7 +5,7 @@ import {distance, when} from "../words.js";
 import {scopeText} from "../document.js";
 import {Choice, errorAt, Field, Lines} from "../parts/form.js";
 import {Back, List, LISTED} from "../parts/lists.js";
-import {act, Action, Ask, Button, Confirm, copy, Mark, notDone, say} from "../parts/parts.js";
+import {act, Action, Ask, Button, Confirm, copy, Mark, NotDone, say} from "../parts/parts.js";
 import {Form} from "../parts/save.js";
 import {readTags} from "../parts/typed.js";
 
@@ -140,7 +140,7 @@ export function NewToken({query}) {
       !isForAll && h(Lines, {label: "Only for jobs with these tags, one per line", placeholder: "team=backend", value: labels, error: errorAt(problem, "tags"), onChange: set("labels")}),
       !isForAll && h(Field, {label: "Only for jobs whose names begin with", value: prefix, error: errorAt(problem, "name_prefix"), onChange: typed("prefix")}),
       h(Choice, {legend: "Expires", name: "ends", options: ENDS, chosen: ends, onChange: set("ends")}),
-      problem && h("p", {className: "field problem", role: "alert"}, notDone(problem, "Not made.")),
+      problem && h(NotDone, {problem, head: "Not made."}),
       h("div", {className: "actions"},
         h(Action, {needs: "administrator", primary: true, type: "submit"}, "Create the token"),
         h("a", {className: "button", href: "#/settings/tokens"}, "Cancel"),
