@@ -182,7 +182,7 @@ class Items(GridCase):
             page.press("Mark as done")
             page.sees(r"(?s)Mark invoice for customer=stark as done\?.*Enter its value for this item")
             page.write("Output amount", "7")
-            page.press("Mark it and continue")
+            page.press("Mark it and continue", "button:enabled")
             page.sees("The round of extract succeeded")
 
             page.press("the whole round")
@@ -211,7 +211,7 @@ class Items(GridCase):
             billing.prepare("acme wonka")
             page.press("Retry from customers")
             page.sees(r"Runs again\s+customers")
-            page.press("Retry it")
+            page.press("Retry it", "button:enabled")
             page.sees("The round of customers succeeded")
             self.grid_begins("acme succeeded", "wonka succeeded")
 
