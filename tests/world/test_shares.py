@@ -32,7 +32,8 @@ REMOVING = ("deleteJob", "disableJob", "endBackfill", "deleteCall", "dropCalls",
             "deleteCalendar", "deleteLock", "deleteMute", "deleteNotifier", "deleteVariable")
 # These change what exists, or store nothing. They use the shares of the audit log, of keys and of waiting requests, as each route does.
 OTHERS = ("enableJob", "renewPingUrl", "renewHookUrl", "repeatCalls", "approveRun", "dismissProblem", "skipItem", "resumeRollout",
-          "giveUpHost", "forceHandover", "validateSchedule", "formatJob", "readFile", "convertCrontab", "testExecutor", "checkJob", "tryJob", "makePlan")
+          "giveUpHost", "forceHandover", "validateSchedule", "formatJob", "readFile", "readLines", "convertCrontab",
+          "testExecutor", "checkJob", "tryJob", "makePlan")
 STORED = ("jobs", "autonomous_jobs", "jobs_of_host", "copies", "backfills", "open_runs", "idempotency_keys", "calendars", "locks", "notifiers", "variables", "mutes",
           "document_bytes", "call_bytes", "run_bytes", "audit_bytes", "audit_run_bytes")
 
