@@ -573,14 +573,14 @@ static void make_script(struct maker *m)
     make_form(m, "@L\n@L\n");
 }
 
+/* Appends the lines of the file "effects". They are sorted, because the stages of a pipe append to it in any order. */
 static struct ended with_effects(struct ended ended)
 {
-    FILE *file = fopen("effects", "r");
-    if (file != NULL) {
-        const size_t size = strlen(ended.output);
-        ended.output[size + fread(ended.output + size, 1, sizeof ended.output - 1 - size, file)] = '\0';
-        (void)fclose(file);
-    }
+    const struct ended effects = start("#!/bin/bash\ntouch effects && LC_ALL=C sort effects\n");
+    assert_int_equal(effects.code, 0);
+
+    const size_t size = strlen(ended.output);
+    (void)snprintf(ended.output + size, sizeof ended.output - size, "%s", effects.output);
     (void)unlink("effects");
     return ended;
 }
