@@ -8,10 +8,10 @@ import {Navigation} from "./parts/navigation.js";
 import {keepFocus} from "./focus.js";
 import {Guard, pageOf, Said, Title} from "./parts/parts.js";
 import {Overview} from "./views/overview.js";
-import {Jobs} from "./views/jobs.js";
 import {FirstSignIn, SignIn} from "./views/signin.js";
 
 const Job = later("Job");
+const Jobs = later("Jobs");
 
 /**
  * Addresses, their views, and the role that a view needs if that is not "viewer".

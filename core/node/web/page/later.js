@@ -1,5 +1,4 @@
 // Entry of the second script: parts/later.js loads it when somebody opens one of these views or parts.
-export {Bulk} from "./parts/bulk.js";
 export {Decide, Paused} from "./parts/decide.js";
 export {Findings} from "./parts/findings.js";
 export {ManyProblems} from "./parts/many-problems.js";
@@ -25,6 +24,7 @@ export {HostTokens, NewHostToken} from "./views/host-tokens.js";
 export {Hosts} from "./views/hosts.js";
 export {Import} from "./views/import.js";
 export {Job} from "./views/job.js";
+export {Jobs} from "./views/jobs.js";
 export {Manual} from "./views/manual.js";
 export {Lock, Locks} from "./views/locks.js";
 export {Notifier, Notifiers} from "./views/notifiers.js";

@@ -3,10 +3,10 @@ import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
 import {call, may, server, useApi} from "../api.js";
 import {about, after, ago, canTrigger, capital, coming, count, hasSchedule, number, plain, result, shownOf, standingOf, when, zone, zoneName} from "../words.js";
 import {address, ALL, attentionFirst, BY_HEALTH, countRequest, countStates, DELETED_JOBS, durationOf, grouped, isNarrowed, MOST, otherFailures, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
+import {Bulk} from "../parts/bulk.js";
 import {Strip} from "../parts/charts.js";
-import {Later} from "../parts/later.js";
 import {Action, Button, Confirm, explain, Fold, frozen, Icon, Mark, REFUSAL, runNow, say, useRested, Waiting} from "../parts/parts.js";
-import {PauseNotices, usePauses} from "../parts/pauses.js";
+import {PauseDialog, PauseNotices, usePauses} from "../parts/pauses.js";
 
 const STATES = [
   ["all", "All"],
@@ -315,13 +315,13 @@ export function Jobs({query, now}) {
         may("editor") && h("a", {className: "button primary", href: "#/new"}, "New job"),
       ),
     ),
-    isPausing && h(Later, {part: "PauseDialog", which: view.tag ? {tags: Object.fromEntries([readTag(view.tag)])} : {}, onClose: () => setPausing(false)}),
+    isPausing && h(PauseDialog, {which: view.tag ? {tags: Object.fromEntries([readTag(view.tag)])} : {}, onClose: () => setPausing(false)}),
     toRun && h(RunDialog, {job: toRun, onClose: () => setToRun(null)}),
     h(PauseNotices, {pauses, now}),
     data.counts?.all !== 0 && h(Filters, {view, change, counts, tags: data.tags || [], search, onEnter: openOnlyMatch}),
     isCut && (view.group || !isOrdered) &&
       h("p", {className: "notice"}, `Only the first ${count(jobs.length, "job")} are ${view.group ? "grouped" : "sorted"} here. Choose a tag or enter a name to see the others.`),
-    chosen.size > 0 && h(Later, {part: "Bulk", jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),
+    chosen.size > 0 && h(Bulk, {jobs: shown, hidden: chosen.size - shown.length, more, onClear: () => setChosen(new Set())}),
     jobs.length > 0
       ? h(Table, {data, jobs, view, change, chosen, choose, onRun: setToRun, now})
       : h("p", {className: "none"}, isCut ? "None of the first jobs matches. " : data.counts?.all === 0 ? h(Fragment, null, "There is no job yet. ", may("editor") && h("a", {href: "#/"}, "Begin with an example")) : "No job matches. ", data.counts?.all !== 0 && h("button", {type: "button", onClick: () => change(ALL)}, "Show all jobs")),
