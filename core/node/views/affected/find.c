@@ -29,6 +29,7 @@ struct search {
     struct pause_table *pauses; /* has only the new pause */
     int64_t paused_ms;          /* its start */
     struct recipients recipients;
+    struct recipient_set only_deleted; /* among these */
     struct teams teams;
     uint32_t hosts_read;
 };
@@ -139,7 +140,7 @@ static enum status judge_hosts(struct search *search, const struct job_spec *job
     if (!is_on_leaving_host)
         return STATUS_OK;
 
-    /* An agent that replaces cron runs its lines without the cluster, which only hears of their results. */
+    /* An agent that replaces cron runs its lines without the cluster, which only receives their results. */
     if (job->rules.watched != 0) {
         if (search->disruption == DISRUPTION_HOST_LOSS)
             add(search, job, EFFECT_LOSES_ALERTS);
@@ -157,19 +158,6 @@ static enum status judge_hosts(struct search *search, const struct job_spec *job
 
 /* --- documents that are deleted --- */
 
-/* The other notifiers count as they do for the finding `alerts_nobody`. The deleted one counts even if it fails now,
- * because it could recover. */
-static enum status load_notifiers(struct search *search)
-{
-    struct recipients *recipients = &search->recipients;
-    TRY(recipients_load(search->view, RECIPIENTS_NOW, recipients, search->err));
-
-    const struct recipient *deleted = recipients_find(recipients, search->subject.data);
-    if (deleted != NULL)
-        recipients->items[deleted - recipients->items].can_send = true;
-    return STATUS_OK;
-}
-
 static enum status judge_notifier(struct search *search, const struct job_spec *job)
 {
     if (!job->enabled)
@@ -178,16 +166,26 @@ static enum status judge_notifier(struct search *search, const struct job_spec *
     struct job_row row;
     TRY(state_get_job(search->view, &job->id, &row, search->err));
     const struct recipient_set told = recipients_of_failure(&search->recipients, &job->rules, row.document);
+    if (memcmp(&told, &search->only_deleted, sizeof told) == 0)
+        add(search, job, EFFECT_LOSES_ALERTS);
+    return STATUS_OK;
+}
 
-    const struct recipient *deleted = recipients_find(&search->recipients, search->subject.data);
+/* The other notifiers count as they do for the finding `alerts_nobody`. The deleted one counts even if it fails now,
+ * because it could recover. */
+static enum status find_unalerted(struct search *search)
+{
+    struct recipients *recipients = &search->recipients;
+    TRY(recipients_load(search->view, RECIPIENTS_NOW, recipients, search->err));
+
+    const struct recipient *deleted = recipients_find(recipients, search->subject.data);
     if (deleted == NULL)
         return STATUS_OK;
 
-    struct recipient_set only_deleted = {{0}};
-    recipient_set_add(&only_deleted, (uint32_t)(deleted - search->recipients.items));
-    if (memcmp(&told, &only_deleted, sizeof told) == 0)
-        add(search, job, EFFECT_LOSES_ALERTS);
-    return STATUS_OK;
+    const uint32_t index = (uint32_t)(deleted - recipients->items);
+    recipients->items[index].can_send = true;
+    recipient_set_add(&search->only_deleted, index);
+    return judge_all_jobs(search, judge_notifier);
 }
 
 static enum status judge_lock(struct search *search, const struct job_spec *job)
@@ -218,8 +216,7 @@ static enum status find_jobs(struct search *search)
     case DISRUPTION_HOST_LOSS:
         return judge_all_jobs(search, judge_hosts);
     case DISRUPTION_NOTIFIER:
-        TRY(load_notifiers(search));
-        return judge_all_jobs(search, judge_notifier);
+        return find_unalerted(search);
     case DISRUPTION_LOCK:
         return judge_all_jobs(search, judge_lock);
     case DISRUPTION_TEAM:
