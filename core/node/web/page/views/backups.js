@@ -1,7 +1,7 @@
 // Backups: the snapshots of this node, and those that are made by a schedule.
 import {Fragment, h, useState} from "../h.js";
 import {may, send, useApi} from "../api.js";
-import {capital, distance, kind, result, size, stamp, when} from "../words.js";
+import {ago, capital, kind, result, size, stamp, when} from "../words.js";
 import {Table} from "../parts/table.js";
 import {act, Action, Button, Confirm, download, Help, Mark, noted, pageOf, REFUSAL, say} from "../parts/parts.js";
 
@@ -34,7 +34,7 @@ function Elsewhere({run, nodes}) {
 function newestText(run, now) {
   const isOpen = run.status === "running" || run.status === "pending";
   const text = `The newest backup ${isOpen ? "is " : ""}${result(run, now)}`;
-  return isOpen ? `${text}. ` : `${text} ${distance(Math.min(Date.parse(run.started_at ?? run.scheduled_time), now - 1), now)}. `;
+  return isOpen ? `${text}. ` : `${text} ${ago(Date.parse(run.started_at ?? run.scheduled_time), now)}. `;
 }
 
 function Scheduled({node, nodes, isScheduled, now}) {
