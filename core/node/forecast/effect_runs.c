@@ -64,7 +64,8 @@ static const struct forecast_job *search_only_new(const struct forecast_job *job
 
     const struct forecast_job *found = NULL;
     const bool has_only_parents = job->is_ordered && !forecast_job_has_schedule(job);
-    for (uint32_t i = 0; has_only_parents && found == NULL && i<job->parent_count && * left> 0; i++) {
+    const uint32_t parent_count = has_only_parents ? job->parent_count : 0;
+    for (uint32_t i = 0; i < parent_count && found == NULL && *left != 0; i++) {
         --*left;
         found = search_only_new(job->parents[i].parent, left);
     }

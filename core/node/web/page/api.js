@@ -139,7 +139,7 @@ async function sendSurely(method, path, options) {
 
 const DOUBT_MS = 10 * 60000; // later, the same request is a new decision
 
-/** The keys of changes without a known result, by request. Whoever presses the button again still means the same decision. */
+/** The keys of changes without a known result, by request. A second press of the button reuses the key. */
 const keysInDoubt = new Map();
 
 async function sendChange(method, path, options) {

@@ -426,13 +426,13 @@ enum status apply_node_gone(struct apply *a)
 
 /* --- ASSIGN --- */
 
-/* The run waits only for a node. */
 /* Whether skip_waiting_runs has left the end of this run to a CLOSE. */
 static bool is_to_be_skipped(const struct apply *a, const struct open_run *run)
 {
     return run->phase == PHASE_WAITING && run->cancel != REASON_NONE && has_rule(a, RULE_LONG_LISTS);
 }
 
+/* The run waits only for a node. */
 static enum status awaits_node(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
 {
     *ret = run->phase == PHASE_READY || (run->phase == PHASE_BACKOFF && run->next_attempt_ms <= a->now_ms);

@@ -1,4 +1,4 @@
-// Text of forms that is not saved: whoever leaves a form finds it again on return, and the browser asks before a reload.
+// Unsaved text of forms. It is restored when the user returns to the form, and the browser asks before a reload.
 // A draft can contain secrets, so it stays in memory and never enters the browser's storage.
 import {createContext, h, useState} from "../h.js";
 import {Button} from "./parts.js";
