@@ -239,7 +239,7 @@ static void fail_unfinished_success(struct attempt *attempt)
     describe_failure(attempt);
     strict_run_describe_failure(attempt);
 
-    char advice[ERROR_TEXT_SIZE];
+    char advice[128];
     (void)snprintf(advice, sizeof advice, "to continue after that exit code, end that line with || [ $? = %d ]",
                    report->exit_code);
     append_error(attempt, advice);
