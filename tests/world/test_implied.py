@@ -70,7 +70,8 @@ class Implied(CtlCase):
 
     def test_only_a_form_gets_the_type_of_a_form(self):
         bodies = {"text={{ .JobName }}&at=1": FORM, "q=a b": FORM, "level=info msg=done": None, "cpu,host=a load=1": None, '{"a": "b=c"}': None, "done": None,
-                  "YWJjZA==": None, "YWJjZGU=": None, "day=": FORM, "data=YWJjZA==": FORM}
+                  "YWJjZA==": None, "YWJjZGU=": None, "day=": FORM, "data=YWJjZA==": FORM,
+                  'msg="it is done"': None, 'payload={"text":"done"}': FORM, 'q="a b"&page=2': FORM}
         for i, (body, wanted) in enumerate(bodies.items()):
             self.assertEqual(at(self.node.create(name=f"body-{i}", **WEBHOOK, body=body), "config/headers/Content-Type"), wanted, body)
         self.assertNotIn("headers", self.patch("body-0", body='{"a": 1}')["config"])

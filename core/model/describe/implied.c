@@ -52,17 +52,21 @@ static bool is_base64(const char *body)
     return padding == 2 || strpbrk(body, CAPITALS) != NULL;
 }
 
-/* Whether the body is such as a=1&b=2. Log lines and metrics have "=" too, but spaces or newlines separate their pairs.
- */
+/* Whether the body is such as a=1&b=2. Log lines and metrics have "=" too, but spaces or newlines separate their pairs,
+ * and they quote their values. */
 static bool sends_form(const cJSON *job)
 {
     const char *body = body_of(job);
     const size_t name_size = strcspn(body, "= \t\n{<\",");
     if (name_size == 0 || body[0] == '[' || body[name_size] != '=' || is_base64(body))
         return false;
+    if (strchr(body, '&') != NULL)
+        return true;
+    if (body[name_size + 1] == '"')
+        return false;
 
     const char *blank = find_blank(body);
-    return blank == NULL || strchr(blank, '=') == NULL || strchr(body, '&') != NULL;
+    return blank == NULL || strchr(blank, '=') == NULL;
 }
 
 static bool reboots_hosts(const cJSON *job)
