@@ -350,7 +350,7 @@ static void test_executor_options(void **state)
     static const struct {
         const char *name, *page;
     } executors[] = {
-        {"shell", "reference/jobs.md"}, {"http", "reference/jobs.md"}, {"smtp", "guides/notifications.md"}};
+        {"shell", "reference/jobs.md"}, {"http", "reference/jobs.md"}, {"smtp", "reference/alert-details.md"}};
     const struct support *support = *state;
     struct error err;
     if (plugin_load(support->registry, PLUGIN_DIRECTORY, "executor_smtp.so", NULL, &err) != STATUS_OK)

@@ -389,7 +389,8 @@ static bool is_page(const char *schema)
 /* People find each field in the docs. */
 static void the_pages_have_each_name(void **state)
 {
-    static const char *const pages[] = {"reference/api.md", "reference/jobs.md", "guides/notifications.md"};
+    static const char *const pages[] = {"reference/api.md", "reference/jobs.md", "guides/notifications.md",
+                                        "reference/alert-details.md"};
     const cJSON *schemas =
         cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(document, "components"), "schemas");
     const cJSON *schema, *property;
