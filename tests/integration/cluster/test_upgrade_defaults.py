@@ -1,0 +1,385 @@
+# ctest: tier=ci once release builds timeout=900
+"""Takes each step of the table "Changed defaults" in CHANGELOG.md as it is printed, on data that a node of 0.9.0 has written.
+
+Each test also shows that the behaviour changes without the step. The build of 0.9.0 has no container executor, so the rows about
+containers use only the new programs."""
+import json
+import os
+import re
+import shlex
+import subprocess
+import time
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from support.clock import Clock
+from support.ctl import CTL
+from support.file_node import FileNode, isolate
+from support.harness import DEADLINE_S, ROOT, Node, Receiver, TestCase, instant, rfc3339, wait_for
+from support.laws.stage import await_feature_level
+from support.libraries import yaml
+from support.releases import NEWEST_RELEASE, build
+
+type Document = dict[str, Any]
+
+DAY_S = 86400
+YEARLY = {"schedule": "@yearly", "command": "true"}
+TABLE = (ROOT / "CHANGELOG.md").read_text().partition("\n### Changed defaults\n\n")[2].partition("\n\n")[0]
+ROWS = [line.strip("| ").split(" | ") for line in TABLE.splitlines()[2:]]
+UNTAKEN = {default: steps for default, _, keep in ROWS if (steps := re.findall(r"`([^`]+)`", keep))}
+
+
+def take(words: str) -> list[str]:
+    """The steps of the only row whose first column has these words."""
+    default, = (default for default in UNTAKEN if words in default)
+    return UNTAKEN.pop(default)
+
+
+STRICT, = take("stops at its first error")
+TIMEOUT, TIMEOUT_SETTING = take("no time limit")
+TRUST_SETTING, = take("without tokens")
+ZONE, ZONE_SETTING = take("time zone of its first node")
+STEP_ZONE, STEP_ZONE_COMMAND = take("zone of its pipeline run")
+FORM, = take("sent as a form")
+IGNORE, = take("cannot be right")
+START_WHEN, = take("say what it means")
+ACCEPT, = take("certain sign of failure")
+ENABLE_COMMAND, = take("leaves a job disabled")
+BACKFILL_FLAG, = take("A backfill")
+RESTORE_FLAG, RETRY_COMMAND = take("After a restore")
+PAUSE_COMMAND, = take("A pause of all jobs")
+PLAIN, PLAIN_COMMAND = take("named like a secret")
+EVENTS_COMMAND, = take("A notifier also sends")
+PULL_LABEL, = take("job-run")
+DIRECTORY_LABEL, = take("job-local")
+SOCKET_SETTING, = take("DOCKER_HOST")
+
+
+class Field(NamedTuple):
+    """A default that shows in the stored job."""
+    step: str
+    job: Document
+    read: Callable[[Document], object]
+
+
+FIELDS = {
+    "timeout": Field(TIMEOUT, YEARLY, lambda job: job["timeout"]),
+    "loss": Field(*take("A lost attempt"), YEARLY, lambda job: job["on_node_loss"]),
+    "round": Field(*take("waits for all steps"), YEARLY, lambda job: job.get("concurrency_covers", "run")),
+    "hook": Field(*take("events of a hook"), {"command": "true", "hook": True}, lambda job: job["hook"].get("in_order", False)),
+    "reboots": Field(*take("reboots one host"), {**YEARLY, "placement": {"hosts": ["web-*"], "all": True}, "rollout": {"reboots": True}},
+                     lambda job: [job["rollout"].get(limit, "100%") for limit in ("at_once", "stop_after")]),
+    "counts": Field(*take("instead of being skipped"), {**YEARLY, "every_run_counts": True}, lambda job: job["concurrency"]),
+    "step": Field(*take("A step inherits"), {"command": "true", "depends_on": ["first"]}, lambda job: job.get("every_run_counts", False)),
+    "grace": Field(*take("grace period"), {"schedule": "@yearly", "ping": {"grace": "6h"}}, lambda job: job["timeout"]),
+    "backoff": Field(take("retry delay")[0].replace("DELAY", "5m"),
+                     {**YEARLY, "retry_policy": {"max_attempts": 5, "initial_interval": "5m", "multiplier": 2}},
+                     lambda job: job["retry_policy"]["max_interval"]),
+}
+
+
+def with_step(document: Document, step: str) -> Document:
+    """The document with a line of YAML more. A map adds to the map that the document has."""
+    (name, value), = yaml.safe_load(step).items()
+    return {**document, name: {**document.get(name, {}), **value} if isinstance(value, dict) else value}
+
+
+def as_config(setting: str) -> str:
+    """The file for a setting such as `a.b: c`."""
+    path, _, text = setting.partition(": ")
+    for name in reversed(path.split(".")):
+        text = f"{{{name}: {text}}}"
+    return text + "\n"
+
+
+@unittest.skipUnless(isolate(), "needs root, for namespaces")
+class Case(TestCase):
+    node: Node
+    old: Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.old = build(NEWEST_RELEASE.commit) / "bin/chronos"
+
+    def start_old(self, node: Node) -> None:
+        self.node, self.new, node.program = node, node.program, self.old
+        self.enterContext(node)
+        await_feature_level(node)
+
+    def upgrade(self, setting: str | None = None) -> None:
+        """Also restarts a node that is upgraded."""
+        self.assertEqual(self.node.stop(), 0)
+        self.node.program = self.new
+        if setting:
+            self.node.config = as_config(setting)
+        self.node.start()
+        await_feature_level(self.node)
+
+    def ctl(self, line: str, stdin: str = "", code: int = 0) -> str:
+        environment = {"PATH": os.environ["PATH"], "HOME": str(self.node.work), "CHRONOSCTL_SERVER": self.node.address()}
+        words = shlex.split(line.removeprefix("chronosctl "))
+        done = subprocess.run([CTL, *words], input=stdin, env=environment, text=True, capture_output=True, timeout=DEADLINE_S, check=False)
+        self.assertEqual(done.returncode, code, done)
+        return done.stderr + done.stdout if code else done.stdout
+
+    def apply(self, kind: str = "jobs", code: int = 0, **documents: Document) -> str:
+        return self.ctl("job apply -f -", json.dumps({kind: [{"name": name, **document} for name, document in documents.items()]}), code)
+
+    def read(self, path: str) -> Document:
+        answer = self.node.get(f"/api/v1/{path}")
+        self.assertEqual(answer.status, 200, answer)
+        return answer.json
+
+    def result(self, job: str) -> str:
+        return self.node.ended(self.node.trigger(job)["id"])["status"]
+
+
+class JobFiles(Case):
+    def setUp(self) -> None:
+        self.start_old(Node())
+
+    def test_fields(self) -> None:
+        def values(suffix: str) -> Document:
+            return {name: field.read(self.read(f"jobs/{name}{suffix}")) for name, field in FIELDS.items()}
+
+        def apply(suffix: str, has_step: bool) -> None:
+            self.apply(**{name + suffix: with_step(field.job, field.step) if has_step else field.job for name, field in FIELDS.items()})
+
+        self.apply(first={**YEARLY, "every_run_counts": True})
+        apply("", has_step=False)
+        apply("-kept", has_step=True)
+        old = values("")
+        self.assertEqual(values("-kept"), old)
+
+        self.upgrade()
+        self.assertEqual(values(""), old)
+        for suffix in "-kept", "-new":
+            apply(suffix, has_step=True)
+            self.assertEqual(values(suffix), old)
+
+        # Two of the defaults concern only new jobs.
+        for suffix, unchanged in ("", ["round", "step"]), ("-changed", []):
+            apply(suffix, has_step=False)
+            self.assertEqual([name for name, value in values(suffix).items() if value == old[name]], unchanged)
+
+    def test_results_and_requests(self) -> None:
+        receiver = self.enterContext(Receiver(lambda path, _: (200, {}, b'{"ok": false}' if path == "/refusal" else b"")))
+        plain = {"pipe": {"command": "false | cat"}, "refusal": {"webhook": f"{receiver.url}/refusal"}, "form": {"webhook": receiver.url, "body": "a=1&b=2"}}
+        plain = {name: {"schedule": "@manually", **job} for name, job in plain.items()}
+        kept = {name: with_step(plain[name], step) for name, step in {"pipe": STRICT, "refusal": ACCEPT, "form": FORM}.items()}
+
+        def behaviour(jobs: dict[str, Document]) -> list[str]:
+            self.apply(**jobs)
+            return [*map(self.result, jobs), receiver.received[-1][2]["Content-Type"]]
+
+        old = behaviour(plain)
+        self.assertEqual(behaviour(kept), old)
+        self.upgrade()
+        self.assertEqual(behaviour(kept), old)
+        self.assertEqual(behaviour(plain), ["failed", "failed", "success", "application/x-www-form-urlencoded"])
+
+    def test_refusals(self) -> None:
+        mistake, both = {**YEARLY, "schedule": "0 9 * * FRI/2"}, {**YEARLY, "depends_on": ["first"]}
+        self.apply(first=YEARLY, mistake=mistake, both=both)
+        self.upgrade()
+        self.apply(mistake=mistake, both=both)
+
+        code = re.findall(r"ignore.advice\W+(\w+)", self.apply(code=1, new_mistake=mistake))[0]
+        self.assertIn("start_when", self.apply(code=1, new_both=both))
+        self.apply(new_mistake=with_step(mistake, IGNORE.replace("CODE", code)), new_both=with_step(both, START_WHEN))
+
+    def test_the_zone_of_a_step(self) -> None:
+        """Monday 07:00 in Tokyo is Sunday in UTC."""
+        step = {"depends_on": ["first"], "command": "true", "exclude": ["sundays"]}
+        steps = {"plain": step, "by_file": step, "by_command": step}
+
+        def planned() -> list[str]:
+            return [name for name in steps if self.read(f"forecast?job={name}&until={rfc3339(int(time.time()) + 8 * DAY_S)}")["runs"]]
+
+        self.apply("calendars", sundays={"days": ["SUN"]})
+        self.apply(first={"schedule": "0 7 * * MON", "timezone": "Asia/Tokyo", "command": "true"}, **steps)
+        self.assertEqual(planned(), [])
+        self.upgrade()
+        self.apply(by_file=with_step(step, STEP_ZONE))
+        self.ctl(STEP_ZONE_COMMAND.replace("JOB", "by_command"))
+        self.assertEqual(planned(), ["plain"])
+
+    def test_a_disabled_job(self) -> None:
+        def is_enabled_by_an_apply() -> bool:
+            self.ctl("job disable backup")
+            self.apply(backup=YEARLY)
+            return self.read("jobs/backup")["enabled"]
+
+        self.apply(backup=YEARLY)
+        self.assertTrue(is_enabled_by_an_apply())
+        self.upgrade()
+        self.assertFalse(is_enabled_by_an_apply())
+        self.ctl(ENABLE_COMMAND.replace("JOB", "backup"))
+        self.assertTrue(self.read("jobs/backup")["enabled"])
+
+    def test_variables(self) -> None:
+        variable, names = {"value": "fifteen-minutes"}, ("TOKEN_A", "TOKEN_B")
+
+        def readable() -> list[bool]:
+            return [self.read(f"variables/{name}").get("value") == variable["value"] for name in names]
+
+        self.apply("variables", TOKEN_A=variable, TOKEN_B=variable)
+        self.assertEqual(readable(), [True, True])
+        self.upgrade()
+        self.assertEqual(readable(), [False, False])
+        self.apply("variables", TOKEN_A=with_step(variable, PLAIN))
+        self.ctl(PLAIN_COMMAND.replace("NAME", "TOKEN_B").replace("VALUE", variable["value"]))
+        self.assertEqual(readable(), [True, True])
+
+    def test_notifiers(self) -> None:
+        def events() -> set[str]:
+            return set(self.read("notifiers/ops")["on"])
+
+        self.apply("notifiers", ops={"command": "true"})
+        old = events()
+        self.upgrade()
+        self.assertEqual(events(), old | {"early_warning", "warning"})
+        self.ctl(EVENTS_COMMAND.replace("NAME", "ops"))
+        self.assertEqual(events(), old)
+
+
+class Settings(Case):
+    def test_the_timeout_of_all_jobs(self) -> None:
+        def timeout() -> str:
+            self.apply(backup=YEARLY)
+            return self.read("jobs/backup")["timeout"]
+
+        self.start_old(Node(as_config(TIMEOUT_SETTING)))
+        old = timeout()
+        self.upgrade()
+        self.assertEqual(timeout(), old)
+        self.node.config = None
+        self.upgrade()
+        self.assertEqual((old, timeout()), ("1h", "never"))
+
+    def test_the_client_of_a_proxy(self) -> None:
+        def status() -> int:
+            return self.node.put("/api/v1/locks/database", {"capacity": 2}, headers={"X-Forwarded-For": "192.0.2.1"}).status
+
+        self.start_old(Node())
+        self.assertEqual(status(), 201)
+        self.upgrade()
+        self.assertEqual(status(), 401)
+        self.upgrade(TRUST_SETTING)
+        self.assertEqual(status(), 200)
+
+    def test_the_zone_of_a_cluster(self) -> None:
+        in_tokyo = {"TZ": "Asia/Tokyo"}
+
+        def zone(job: Document) -> str:
+            self.apply(backup=job)
+            return self.read("jobs/backup")["timezone"]
+
+        self.start_old(Node(environment=in_tokyo))
+        self.assertEqual(zone(YEARLY), "UTC")
+        self.upgrade()
+        self.assertEqual(zone(YEARLY), "UTC")
+
+        self.node = self.enterContext(Node(environment=in_tokyo))
+        await_feature_level(self.node)
+        self.assertEqual([zone(YEARLY), zone(with_step(YEARLY, ZONE))], ["Asia/Tokyo", "UTC"])
+        self.upgrade(ZONE_SETTING)
+        self.assertEqual(zone(YEARLY), "UTC")
+
+
+class Work(Case):
+    """The new node follows a stepped clock."""
+
+    def setUp(self) -> None:
+        self.clock = self.enterContext(Clock())
+        self.start_old(Node("storage: {executions_kept: 0}\n", clock=self.clock))
+
+    def test_a_backfill_of_forgotten_times(self) -> None:
+        def planned(flag: str = "") -> int:
+            return len(json.loads(self.ctl(f"job backfill bill --since {since} --until {until} {flag} --dry-run -o json"))["slots"])
+
+        today = self.clock.now() // DAY_S * DAY_S
+        since, until = rfc3339(today - 3 * DAY_S), rfc3339(today - 1)
+        self.apply(bill={"schedule": "0 12 * * *", "command": "true", "enabled": False})
+        self.assertEqual(self.node.post("/api/v1/jobs/bill/backfill", {"from": since, "to": until}).status, 202)
+        wait_for(lambda: [run["status"] for run in self.node.executions("bill")] == ["success"] * 3, "the backfill")
+
+        self.upgrade()
+        self.clock.set(today + 10 * DAY_S)
+        self.clock.step_until(lambda: len(self.node.executions("bill")) < 3, "retention", step_s=300)
+        self.assertEqual((planned(), planned(BACKFILL_FLAG)), (0, 3))
+
+    def test_calls_after_a_restore(self) -> None:
+        def restore(*flags: str) -> None:
+            self.node = Node()
+            self.node.arguments = ["--restore-snapshot", str(snapshot), *flags]
+            self.enterContext(self.node)
+            await_feature_level(self.node)
+            self.ctl("job enable remind")
+
+        def await_success() -> None:
+            wait_for(lambda: "success" in [run["status"] for run in self.node.executions("remind")], "the call to run")
+
+        snapshot = self.node.work / "snapshot"
+        self.apply(remind={"schedule": "@manually", "command": "true", "enabled": False})
+        self.ctl("call create remind")
+        self.ctl(f"cluster snapshot -f {snapshot}")
+
+        restore(RESTORE_FLAG)
+        await_success()
+        restore()
+        wait_for(lambda: self.read("jobs/remind/calls?status=failed")["calls"], "the call to wait for a retry")
+        self.ctl(RETRY_COMMAND.replace("JOB", "remind"))
+        await_success()
+
+    def test_a_maintenance_window(self) -> None:
+        def is_skipped(job: str) -> bool:
+            return bool(self.read(f"jobs/{job}/missed")["missed"])
+
+        yearly = {**YEARLY, "schedule": f"0 0 1 {time.gmtime(time.time() + 70 * DAY_S).tm_mon} *"}
+        self.apply(plain=yearly, kept=yearly)
+        due = instant(self.read("jobs/plain")["next_run"])
+        self.upgrade()
+        self.ctl("pause create --all")
+        self.ctl(PAUSE_COMMAND.replace("JOB", "kept"))
+
+        self.clock.set(due)
+        self.clock.step_until(lambda: is_skipped("plain") and is_skipped("kept"), "the due times")
+        self.ctl("pause delete " + " ".join(pause["id"] for pause in self.read("pauses")["pauses"]))
+        problems = self.clock.step_until(lambda: self.read("problems")["problems"], "the problem")
+        self.assertEqual([problem["job_name"] for problem in problems], ["plain"])
+
+
+class Containers(Case):
+    def test_labels(self) -> None:
+        """An ini file has the keys of labels, and the same conversion."""
+        def converted(pull: str, directory: str) -> list[str]:
+            ini = f'[job-run "new"]\nschedule=@daily\nimage=app\n{pull}\n[job-local "local"]\nschedule=@daily\ncommand=date\n{directory}\n'
+            done = subprocess.run([CTL, "migrate", "ofelia", "-"], input=ini, text=True, capture_output=True, timeout=DEADLINE_S, check=True)
+            return re.findall(r"\b(?:pull|cwd): ([\w/]+)", done.stdout)
+
+        self.assertEqual(converted("", ""), ["newer", "/"])
+        self.assertEqual(converted(PULL_LABEL, DIRECTORY_LABEL.replace("PATH", "/var/lib/chronos")), ["/var/lib/chronos"])
+
+    def test_the_engine(self) -> None:
+        def error() -> str:
+            return node.ended(node.trigger("report")["id"])["error"]
+
+        self.node = node = FileNode("{name: report, schedule: '@manually', container: report}\n", "jobs.yaml")
+        self.new = node.program
+        node.environment = {"DOCKER_HOST": f"unix://{node.work}/new.sock"}
+        self.enterContext(node)
+        self.assertIn("new.sock", error())
+        self.upgrade(SOCKET_SETTING.replace("PATH", f"{node.work}/old.sock"))
+        self.assertIn("old.sock", error())
+
+
+class Table(TestCase):
+    def test_each_step_is_taken(self) -> None:
+        self.assertEqual(UNTAKEN, {})
+
+
+if __name__ == "__main__":
+    unittest.main()
