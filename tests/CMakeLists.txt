@@ -59,6 +59,7 @@ chronos_test(lint.links tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT
 chronos_test(lint.site tier=ci COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/packaging/site/build.py ${PROJECT_BINARY_DIR}/site)
 chronos_test(lint.messages tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/messages_check.py ${PROJECT_SOURCE_DIR})
 chronos_test(lint.codes tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/codes_check.py ${PROJECT_SOURCE_DIR})
+chronos_test(lint.survey tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/survey_tables.py)
 chronos_test(lint.modules tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/modules_check.py ${PROJECT_SOURCE_DIR})
 chronos_test(lint.modules_rules tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lib/test_modules.py)
 chronos_test(stages.suite tier=ci COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stages/test_suite.py)
