@@ -27,7 +27,8 @@ from support.network import run  # noqa: E402
 WRITEBACK_S = 30  # the default of vm.dirty_expire_centisecs
 WARM_UP_RUNS = 5
 KIB = 1024
-COMMANDS = {"command": "true", "command_output": "echo done", "slow_command": "sleep 0.4; echo done", "long_output": "seq 2000"}
+COMMANDS = {"command": "true", "command_output": "echo done", "slow_command": "sleep 0.4; echo done", "long_output": "seq 2000",
+            "random_output": "head -c 9000 /dev/urandom"}
 RESPONSES = {"webhook": b"", "webhook_output": b"done"}
 DEFAULT_NAMES = ["command", "command_output", "webhook", "webhook_output"]
 

@@ -72,6 +72,21 @@ class Vanished(CtlCase):
         self.ctl("status", "--check")
 
 
+class Journal(TestCase):
+    def test_output_survives_crashes_before_its_commit(self):
+        node = self.enterContext(Node())
+        node.create(name="count", schedule="@manually", command="seq 2000")
+        runs = []
+        for _ in range(2):
+            runs.append(node.ended(node.trigger("count")["id"])["id"])
+            node.clock.step(1)
+            self.assertTrue((node.data_dir / "output" / "journal").exists())
+            node.kill9()
+            node.start()
+        text = "".join(f"{number}\n" for number in range(1, 2001)).encode()
+        self.assertEqual([node.get(f"/api/v1/executions/{run}/output").body for run in runs], [text, text])
+
+
 class DeletedRuns(TestCase):
     """SQLite lets the test see the rows. Growth measures the files of the default backend."""
 

@@ -11,6 +11,8 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "lib/base/file.h"
+#include "lib/base/logging.h"
+#include "node/runner/output/journal.h"
 #include "node/runner/output_files.h"
 
 enum { ROW_FORMAT = 1, HEADER_SIZE = 1 + 8 + 8 + 4, CHUNK_KEY_SIZE = LOCAL_KEY_SIZE + 4, OUTBOX_HEAD_SIZE = 1 + 4 };
@@ -77,6 +79,42 @@ static enum status open_files(struct local_store *local, const char *data_dir, s
     return local->files >= 0 ? STATUS_OK : error_set_errno(err, STATUS_IO, errno, "open %.200s", path);
 }
 
+static enum status put_journal_records(struct local_store *local, struct store_txn *txn, struct bytes records,
+                                       struct error *err)
+{
+    struct reader journal = reader_of(records.data, records.size);
+    struct journal_record record;
+    while (output_journal_take(&journal, &record)) {
+        struct stored_output stored = {.total = record.total, .stored_ms = record.stored_ms};
+        memcpy(stored.run.bytes, record.key.bytes, sizeof stored.run.bytes);
+        TRY(local_put_stored(local, txn, &record.key, stored, record.text, true, err));
+        if (record.marks.size > 0)
+            TRY(local_put_marks(local, txn, &record.key, record.marks, err));
+    }
+    return STATUS_OK;
+}
+
+/* Moves the output of the journal into the store. A failure only loses that output, so the node still starts. */
+static void replay_journal(struct local_store *local)
+{
+    auto_buffer struct buffer records = {.limit = OUTPUT_JOURNAL_BYTES_MAX};
+    if (!output_journal_read(local->files, &records))
+        return;
+
+    struct store_txn txn = {0};
+    struct error err;
+    enum status status = local_begin(local, true, &txn, &err);
+    if (status == STATUS_OK)
+        status = put_journal_records(local, &txn, buffer_bytes(&records), &err);
+    if (status == STATUS_OK)
+        status = store_commit(&txn, &err);
+    store_abort(&txn);
+    if (status != STATUS_OK)
+        LOG_WARN("the output of the last runs before the restart cannot be stored", LOG_ERROR_FIELD(&err));
+
+    output_journal_remove(local->files);
+}
+
 enum status local_store_open(const struct plugin_component *backend, const cJSON *options, const struct clock *clock,
                              const char *data_dir, struct local_store **ret, struct error *err)
 {
@@ -108,6 +146,7 @@ enum status local_store_open(const struct plugin_component *backend, const cJSON
     local->outbox = tables[1];
     local->kept = tables[2];
     local->stored = tables[3];
+    replay_journal(local);
     *ret = local;
     return STATUS_OK;
 }
@@ -214,6 +253,16 @@ static bool has_row(void *arg, const struct local_key *key)
         status = store_get(&txn, local->stored, key_bytes(key), &row, &ignored);
     store_abort(&txn);
     return status != STATUS_NOT_FOUND;
+}
+
+bool local_append_journal(struct local_store *local, struct bytes records)
+{
+    return output_journal_append(local->files, records);
+}
+
+void local_remove_journal(struct local_store *local)
+{
+    output_journal_remove(local->files);
 }
 
 void local_tidy_files(struct local_store *local)

@@ -36,7 +36,7 @@ struct stored_output {
 /* Opens the tables of a store, or creates them. `ret` has space for LOCAL_TABLES. */
 enum { LOCAL_TABLES = 4 };
 must_use enum status local_open_tables(struct store *store, uint32_t ret[], uint32_t *ret_count, struct error *err);
-/* Opens data_dir/local, or creates it. Blocks. */
+/* Opens data_dir/local, or creates it, and stores the journal that a crash has left (output/journal.h). Blocks. */
 must_use enum status local_store_open(const struct plugin_component *backend, const cJSON *options,
                                       const struct clock *clock, const char *data_dir, struct local_store **ret,
                                       struct error *err);
@@ -54,6 +54,9 @@ must_use enum status local_put_stored(struct local_store *local, struct store_tx
 /* Deletes text, marks and that row. The file goes at once, so that the commit has space. */
 must_use enum status local_delete_stored(struct local_store *local, struct store_txn *txn, const struct local_key *key,
                                          struct error *err);
+/* As output_journal_append and output_journal_remove. They need no transaction. */
+must_use bool local_append_journal(struct local_store *local, struct bytes records);
+void local_remove_journal(struct local_store *local);
 /* Removes the files of output that have no row, because a commit has failed or was lost. Needs no transaction. */
 void local_tidy_files(struct local_store *local);
 must_use enum status local_put_marks(struct local_store *local, struct store_txn *txn, const struct local_key *key,

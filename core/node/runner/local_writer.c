@@ -5,10 +5,12 @@
 #include <string.h>
 
 #include "exec/attempt/output_marks.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "lib/base/wake.h"
+#include "node/runner/output/journal.h"
 #include "node/runner/output_files.h"
 #include "state/retention/history.h"
 
@@ -18,8 +20,8 @@ enum {
     SWEEP_KEPT_EVERY_MS = 60 * 60 * 1000, /* output that was kept is looked at again */
     /* Time until written data is synced; a power failure only loses output since then. */
     SYNC_EVERY_MS = 30 * 1000,
-    MARKS_HELD_MAX = 64, /* so many marks do not wait for the next sync, because each keeps its capture in memory */
-    MARKS_WAIT_MS = 100, /* they still wait so long, so that a busy node has few transactions */
+    HELD_MAX = 64, /* so many operations do not wait for the next sync, because each keeps its capture in memory */
+    MARKS_WAIT_MS = 100, /* marks still wait so long, so that a busy node has few transactions */
     MARKS_REST_MS = 1,   /* between two passes over the marks, for each that stays: a long history costs no more CPU */
     OPERATION_BYTES_MAX = 128 << 20,
     QUEUE_ROWS_BYTES_MAX = 128 << 20, /* for waiting rows; CAPTURED_TOTAL_MAX limits the captures */
@@ -42,7 +44,7 @@ struct operation {
     struct capture *capture;
     struct buffer rows;          /* for the other kinds */
     struct stored_waiter waiter; /* done NULL: none */
-    bool is_stored;
+    bool is_journaled, is_stored;
 };
 
 struct local_writer {
@@ -55,7 +57,7 @@ struct local_writer {
     bool stopping, full, broken, has_given_way;
     uint64_t commits, running_write;
     size_t rows_bytes, output_bytes; /* of waiting operations */
-    uint32_t marks, urgent;          /* waiting operations: PUT_MARKS, and all others */
+    uint32_t held, urgent;           /* waiting operations: see is_held */
     const struct state *sweep_state; /* of local_writer_sweep; NULL: its pass is over */
     /* Used by the thread only. */
     uint64_t writes, full_at_ns;
@@ -64,7 +66,7 @@ struct local_writer {
     struct pruning_place pruning;
     uint64_t marks_rest_until_ns;
     uint64_t pruned_at_ns, rests_until_ns; /* the second after output could not free enough */
-    bool dirty, sweep_again, prune_again, has_orphans;
+    bool dirty, sweep_again, prune_again, has_orphans, has_journal;
 };
 
 static void free_operation(struct operation *operation)
@@ -408,6 +410,15 @@ static size_t output_size(const struct operation *operation)
     return operation->capture != NULL ? capture_kept(operation->capture).size : 0;
 }
 
+/* True if the operation can wait for the next sync. A commit writes at least four pages for a few bytes of marks, and
+ * about ten for short output, which would multiply what a small node writes. */
+static bool is_held(const struct operation *operation)
+{
+    if (operation->kind != PUT_OUTPUT)
+        return operation->kind == PUT_MARKS;
+    return !is_durable(operation) && output_size(operation) < OUTPUT_FILE_BYTES_MIN;
+}
+
 /* Collects as many operations from the front as fit into one transaction. Call it with the mutex held. */
 static uint32_t gather(const struct local_writer *writer)
 {
@@ -461,19 +472,78 @@ static void write_waiting(struct local_writer *writer)
     writer->running_write = ++writer->writes;
     wake_unlock(&writer->wake);
     bool is_stored = write_batch(writer, first, count);
+    /* Journaled operations are the first ones, and fit into one batch. After a failure, a restart may store them. */
+    if (is_stored && writer->has_journal) {
+        local_remove_journal(writer->config.local);
+        writer->has_journal = false;
+    }
     wake_lock(&writer->wake);
     struct operation *done = take_done(writer, count);
     for (const struct operation *operation = done; operation != NULL; operation = operation->next) {
         writer->rows_bytes -= operation->rows.size;
         writer->output_bytes -= output_size(operation);
-        writer->marks -= operation->kind == PUT_MARKS;
-        writer->urgent -= operation->kind != PUT_MARKS;
+        writer->held -= is_held(operation);
+        writer->urgent -= !is_held(operation);
     }
     wake_unlock(&writer->wake);
     end_operations(writer, done, is_stored);
 }
 
-/* Writes the marks that have waited for the periodic sync, and syncs. */
+static bool needs_journal(const struct operation *operation)
+{
+    return operation->kind == PUT_OUTPUT && !operation->is_journaled;
+}
+
+/* True if a crash would lose the text of a waiting operation. Call it with the mutex held. */
+static bool has_unsaved_output(const struct local_writer *writer)
+{
+    for (const struct operation *operation = writer->head; operation != NULL; operation = operation->next)
+        if (needs_journal(operation))
+            return true;
+    return false;
+}
+
+static void encode_for_journal(const struct local_writer *writer, const struct operation *operation, struct buffer *out)
+{
+    auto_buffer struct buffer marks = {.limit = OUTPUT_MARKS_ENCODED_MAX};
+    capture_marks(operation->capture, &marks);
+    if (marks.failed != STATUS_OK)
+        buffer_clear(&marks); /* without memory, the lines have no times */
+
+    const struct journal_record record = {.key = operation->key,
+                                          .total = capture_total(operation->capture),
+                                          .stored_ms = clock_read_wall_ms(writer->config.clock),
+                                          .text = capture_kept(operation->capture),
+                                          .marks = buffer_bytes(&marks)};
+    output_journal_encode(&record, out);
+}
+
+/* Appends the new output to the journal, or commits it if that fails. All waiting operations must be held. Call it with
+ * the mutex held, which it releases. */
+static void journal_waiting(struct local_writer *writer)
+{
+    const uint32_t count = writer->held;
+    struct operation *operation = writer->head;
+    writer->running_write = ++writer->writes;
+    wake_unlock(&writer->wake);
+
+    auto_buffer struct buffer records = {.limit = OUTPUT_JOURNAL_BYTES_MAX};
+    for (uint32_t i = 0; i < count; i++) {
+        if (i > 0)
+            operation = operation->next; /* not the last one, because the loop may be appending to it */
+        if (needs_journal(operation))
+            encode_for_journal(writer, operation, &records);
+        operation->is_journaled = true;
+    }
+
+    writer->has_journal = true;
+    if (records.failed == STATUS_OK && local_append_journal(writer->config.local, buffer_bytes(&records)))
+        return;
+    wake_lock(&writer->wake);
+    write_waiting(writer);
+}
+
+/* Writes the operations that have waited for the periodic sync, and syncs. */
 static void sync_if_due(struct local_writer *writer)
 {
     if (!passed(writer, writer->synced_at_ns, SYNC_EVERY_MS))
@@ -489,13 +559,16 @@ static void sync_if_due(struct local_writer *writer)
         sync_store(writer);
 }
 
-/* True if the waiting operations must be written before the next sync. A few marks need not: a commit writes at least
- * four pages for their few bytes, which would double what a small node writes. Call it with the mutex held. */
+/* True if the waiting operations must be written before the next sync. Call it with the mutex held. */
 static bool must_write(const struct local_writer *writer)
 {
     if (writer->stopping)
         return writer->head != NULL;
-    return writer->urgent > 0 || writer->marks >= MARKS_HELD_MAX;
+    if (writer->urgent > 0 || writer->held >= HELD_MAX)
+        return true;
+
+    /* The output of a rare run needs no journal. */
+    return has_unsaved_output(writer) && passed(writer, writer->synced_at_ns, SYNC_EVERY_MS);
 }
 
 /* Returns how long the thread may sleep if no operation arrives. Call it with the mutex held. */
@@ -519,13 +592,17 @@ static void *run(void *arg)
         wake_lock(&writer->wake);
         writer->running_write = 0;
         const bool is_sweeping = writer->sweep_again || writer->sweep_state != NULL;
-        if (!must_write(writer) && !writer->stopping && !is_sweeping)
+        const bool has_work = must_write(writer) || has_unsaved_output(writer) || is_sweeping;
+        if (!has_work && !writer->stopping)
             wake_wait(&writer->wake, sleep_ms(writer));
-        if (must_write(writer) && writer->urgent == 0 && !writer->stopping)
+        const bool has_only_marks_to_save = writer->urgent == 0 && !has_unsaved_output(writer);
+        if (must_write(writer) && has_only_marks_to_save && !writer->stopping)
             wake_wait(&writer->wake, MARKS_WAIT_MS);
         bool done = writer->head == NULL && writer->stopping;
         if (must_write(writer))
             write_waiting(writer);
+        else if (has_unsaved_output(writer))
+            journal_waiting(writer);
         else
             wake_unlock(&writer->wake);
         if (done)
@@ -628,9 +705,9 @@ static void submit(struct local_writer *writer, struct operation *operation)
     if (fits && is_wanted) {
         writer->rows_bytes += operation->rows.size;
         writer->output_bytes += output_size(operation);
-        writer->marks += operation->kind == PUT_MARKS;
-        writer->urgent += operation->kind != PUT_MARKS;
-        const bool changes_sleep = writer->head == NULL || writer->marks == MARKS_HELD_MAX;
+        writer->held += is_held(operation);
+        writer->urgent += !is_held(operation);
+        const bool changes_sleep = writer->head == NULL || writer->held == HELD_MAX;
         if (operation->kind != PUT_MARKS || changes_sleep)
             wake_signal(&writer->wake);
         *writer->tail = operation;

@@ -1,5 +1,8 @@
 /* The only thread that writes `local/`. It writes output and outbox rows of many attempts in one commit, which is LAZY
- * without rows for the outbox, and deletes old output. */
+ * without rows for the outbox, and deletes old output.
+ *
+ * Marks, and output that is too short for a file of its own, are "held": they wait in memory for the next commit or
+ * sync, at most 30 s. Held output is also in the journal (output/journal.h), so only a power cut can lose it. */
 #ifndef CHRONOS_NODE_RUNNER_LOCAL_WRITER_H
 #define CHRONOS_NODE_RUNNER_LOCAL_WRITER_H
 
@@ -38,8 +41,7 @@ struct stored_waiter {
 must_use bool local_writer_put_durable(struct local_writer *writer, const struct local_key *key, const struct id *run,
                                        struct capture *capture, struct stored_waiter waiter);
 void local_writer_tell_stored(struct local_writer *writer);
-/* Stores only the marks, because the run's record has the text. They wait in memory for the next commit or sync, at
- * most 30 s, and a crash loses them meanwhile. */
+/* Stores only the marks, because the run's record has the text. A crash loses them while they are held. */
 void local_writer_put_marks(struct local_writer *writer, const struct local_key *key, struct capture *capture);
 /* Rows for the outbox, one after the other: key, u32 size, row (local_outbox_row). Empties the buffer. */
 void local_writer_put_outbox(struct local_writer *writer, struct buffer *rows);

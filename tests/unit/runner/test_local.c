@@ -6,9 +6,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
+#include "node/runner/output/journal.h"
 #include "node/runner/output_files.h"
 
 struct fixture {
@@ -479,6 +482,131 @@ static void test_many_marks_do_not_wait(void **state)
     assert_true(has_stored_marks(f, &last));
 }
 
+/* --- the journal --- */
+
+enum { SHORT_SIZE = 9000 };
+
+struct journal_path {
+    char text[300];
+};
+
+static struct journal_path journal_of(const struct fixture *f)
+{
+    struct journal_path path;
+    (void)snprintf(path.text, sizeof path.text, "%s/" OUTPUT_FILES_FOLDER "/" OUTPUT_JOURNAL_FILE, f->directory);
+    return path;
+}
+
+static off_t journal_size(const struct fixture *f)
+{
+    struct stat facts;
+    return stat(journal_of(f).text, &facts) == 0 ? facts.st_size : -1;
+}
+
+/* Returns the key of a new output when the journal has it. */
+static struct local_key put_journaled(struct fixture *f, char fill)
+{
+    const struct local_key key = new_key(f, 1000);
+    const off_t before = journal_size(f);
+    put_output(f, &key, SHORT_SIZE, fill);
+
+    const uint64_t until = uv_hrtime() + UINT64_C(20000000000);
+    while (journal_size(f) < before + SHORT_SIZE)
+        assert_true(uv_hrtime() < until);
+    return key;
+}
+
+static void expect_stored(struct fixture *f, const struct local_key *key, char fill)
+{
+    char expected[SHORT_SIZE];
+    auto_buffer struct buffer text = {.limit = 2 * sizeof expected};
+    struct stored_sizes sizes;
+    OK(local_read_kept_part(f->local, key, 0, text.limit, &text, &sizes, &failure));
+    assert_int_equal(sizes.written, SHORT_SIZE);
+    assert_int_equal(text.size, SHORT_SIZE);
+    memset(expected, fill, sizeof expected);
+    assert_memory_equal(text.data, expected, sizeof expected);
+    assert_true(has_stored_marks(f, key));
+}
+
+static void test_short_output_waits_for_the_sync(void **state)
+{
+    struct fixture *f = *state;
+    start_still_writer(f);
+    const struct local_key first = put_journaled(f, 'a'), second = put_journaled(f, 'b');
+    await_commits(f, 0);
+    assert_in_range(journal_size(f), 2 * SHORT_SIZE, 3 * SHORT_SIZE - 1);
+
+    pass_seconds(f, 30);
+    await_commits(f, 1);
+    expect_stored(f, &first, 'a');
+    expect_stored(f, &second, 'b');
+    assert_int_equal(journal_size(f), -1);
+}
+
+static void test_a_start_stores_the_journal(void **state)
+{
+    struct fixture *f = *state;
+    start_still_writer(f);
+    const struct local_key first = put_journaled(f, 'a');
+    (void)put_marks(f);
+    const struct local_key second = put_journaled(f, 'b'), torn = put_journaled(f, 'c');
+    await_commits(f, 0);
+
+    /* A crash leaves an empty store, and the journal with an incomplete record. */
+    struct fixture crashed = *f;
+    temporary_directory(crashed.directory);
+    open_store(&crashed, NULL);
+    local_store_close(crashed.local);
+    assert_int_equal(truncate(journal_of(f).text, journal_size(f) - 1), 0);
+    assert_int_equal(rename(journal_of(f).text, journal_of(&crashed).text), 0);
+
+    uint64_t size;
+    open_store(&crashed, NULL);
+    expect_stored(&crashed, &first, 'a');
+    expect_stored(&crashed, &second, 'b');
+    assert_int_equal(stored_size(&crashed, &torn, &size), STATUS_NOT_FOUND);
+    assert_int_equal(journal_size(&crashed), -1);
+    local_store_close(crashed.local);
+    remove_directory(crashed.directory);
+}
+
+static void test_output_is_committed_if_the_journal_fails(void **state)
+{
+    struct fixture *f = *state;
+    start_still_writer(f);
+    assert_int_equal(mkdir(journal_of(f).text, 0700), 0);
+
+    const struct local_key key = new_key(f, 1000);
+    put_output(f, &key, SHORT_SIZE, 'a');
+    await_commits(f, 1);
+    expect_stored(f, &key, 'a');
+}
+
+static bool has_record(const void *journal, size_t size)
+{
+    struct reader reader = reader_of(journal, size);
+    struct journal_record record;
+    return output_journal_take(&reader, &record);
+}
+
+static void test_damaged_records_end_the_journal(void **state)
+{
+    const struct journal_record record = {.key = new_key(*state, 1000), .total = 4, .text = {"text", 4}};
+    auto_buffer struct buffer journal = {.limit = 1000};
+    output_journal_encode(&record, &journal);
+    assert_true(has_record(journal.data, journal.size));
+
+    for (size_t i = 0; i < journal.size; i++) {
+        assert_false(has_record(journal.data, i));
+        journal.data[i] ^= 0x40;
+        assert_false(has_record(journal.data, journal.size));
+        journal.data[i] ^= 0x40;
+    }
+    memset(journal.data, 0, journal.size); /* as after a power cut */
+    assert_false(has_record(journal.data, journal.size));
+}
+
 static void test_no_more_than_a_part_of_the_disk(void **state)
 {
     struct fixture *f = *state;
@@ -509,6 +637,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_marks_wait_for_the_sync, setup, teardown),
         cmocka_unit_test_setup_teardown(test_marks_join_other_writes, setup, teardown),
         cmocka_unit_test_setup_teardown(test_many_marks_do_not_wait, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_short_output_waits_for_the_sync, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_start_stores_the_journal, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_output_is_committed_if_the_journal_fails, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_damaged_records_end_the_journal, setup, teardown),
         cmocka_unit_test_setup_teardown(test_no_more_than_a_part_of_the_disk, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

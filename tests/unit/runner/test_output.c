@@ -165,7 +165,10 @@ static void test_live(void **state)
     OK(read_output(f, &run, 0, 1000, &total, &done)); /* waiting to be stored, or stored */
     assert_int_equal(total, 260);
     assert_true(done);
-    node_wait(node, local_writer_commits(node->runner->writer) > 0);
+    check_alphabet(f->out.data, 260, 0);
+
+    local_writer_stop(node->runner->writer); /* it commits what waits */
+    node_wait(node, atomic_load(&node->runner->writer_stopped));
     OK(read_output(f, &run, 0, 1000, &total, &done));
     check_alphabet(f->out.data, 260, 0);
 }
