@@ -8,7 +8,7 @@ import sys
 import time
 from pathlib import Path
 
-from servers import BenchError
+from servers import DEFAULT_TLS, BenchError
 
 SCRIPTS = Path(__file__).resolve().parent / "wrk"
 CONNECTIONS, THREADS = 64, 2
@@ -43,7 +43,8 @@ def read_report(command, exit_code, output, problems):
 def wrk(port, script, seconds, *arguments, connections=CONNECTIONS, scheme="http", token=""):
     """`token`: each request sends it."""
     command = command_line(port, script, seconds, arguments, connections, scheme)
-    done = subprocess.run(command, capture_output=True, text=True, timeout=seconds + 120, env={**os.environ, "BENCH_TOKEN": token})
+    done = subprocess.run(command, capture_output=True, text=True, timeout=seconds + 120,
+                          env={**os.environ, **DEFAULT_TLS, "BENCH_TOKEN": token})
     return read_report(command, done.returncode, done.stdout, done.stderr)
 
 
@@ -69,7 +70,7 @@ def create_jobs(chronos, count, tag):
     when all jobs exist."""
     command = command_line(chronos.ports[0], "fill.lua", FILL_DEADLINE_S, (tag, str(count // THREADS)),
                            scheme=chronos.clients.get("scheme", "http"))
-    environment = {**os.environ, "BENCH_TOKEN": chronos.clients.get("token", "")}
+    environment = {**os.environ, **DEFAULT_TLS, "BENCH_TOKEN": chronos.clients.get("token", "")}
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment) as process:
         try:
             jobs, since = 0, time.monotonic()

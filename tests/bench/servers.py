@@ -16,6 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PROGRAM = BUILD / "bin" / "chronos"
 CHRONOS_PORT, ETCD_PORT, ETCD_PEER_PORT, NGINX_PORT, CHRONOS_PEER_PORT = 18400, 18410, 18411, 18420, 18430
 START_DEADLINE_S = 60
+DEFAULT_TLS = {"OPENSSL_CONF": os.devnull}  # a machine's own settings can prefer slower key exchanges than OpenSSL does
 
 
 class BenchError(Exception):
@@ -61,7 +62,7 @@ class Server:
         raise NotImplementedError
 
     def environment(self):
-        return {"PATH": os.environ["PATH"], "LC_ALL": "C"}
+        return {"PATH": os.environ["PATH"], "LC_ALL": "C", **DEFAULT_TLS}
 
     def ready(self):
         raise NotImplementedError
