@@ -18,14 +18,11 @@ static inline CURLM *curl_multi_new(void)
     return multi;
 }
 
-enum { AUTHORITIES_KEPT_S = 3 };
-
 /* libcurl would keep what it has read of a file of authorities for a day, and miss one that is added. */
 static inline void curl_keep_authorities_briefly(CURL *easy)
 {
 #if LIBCURL_VERSION_NUM >= 0x075700
-    (void)curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT,
-                           (long)AUTHORITIES_KEPT_S); /* fails only without such a cache */
+    (void)curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 3L); /* seconds; fails only without such a cache */
 #else
     (void)easy;
 #endif

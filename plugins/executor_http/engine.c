@@ -6,7 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
+
+#include <openssl/crypto.h>
 
 #include <chronos/plugin_error.h>
 
@@ -39,7 +42,7 @@ struct engine {
     struct line claims;  /* requests that have a connection slot, and wait for their claim */
     struct line streams; /* see stream.h */
     struct single_uses single_uses;
-    int64_t system_cas_until_ns;
+    struct ca_files ca_files;
     struct lookups lookups;
     struct handles handles;
     struct token_requests tokens;
@@ -761,6 +764,18 @@ static const char *find_ignored_proxy(const char *proxy)
     return NULL;
 }
 
+/* Returns true if the plugin can give libcurl the CAs of a connection. libcurl must use the same OpenSSL. It also must
+ * not speak TLS with a proxy, because it does not say whether a handshake is for the proxy or for the server. */
+static bool can_share_cas(const char *proxy)
+{
+    char own[64];
+    (void)snprintf(own, sizeof(own), "OpenSSL/%s", OpenSSL_version(OPENSSL_VERSION_STRING));
+    const char *used = curl_version_info(CURLVERSION_NOW)->ssl_version;
+    const bool has_same_library = used != NULL && strcmp(used, own) == 0;
+
+    return has_same_library && strncasecmp(proxy, "https://", strlen("https://")) != 0;
+}
+
 int32_t engine_new(const struct chronos_host *host, const struct engine_options *options, struct engine **ret,
                    struct chronos_error *err)
 {
@@ -777,7 +792,6 @@ int32_t engine_new(const struct chronos_host *host, const struct engine_options 
                                              .no_proxy = options->no_proxy == NULL ? "" : options->no_proxy,
                                              .streams = &e->streams,
                                              .single_uses = &e->single_uses,
-                                             .system_cas_until_ns = &e->system_cas_until_ns,
                                              .networks = options->networks,
                                              .defer = host->ops->get_extension(host, CHRONOS_DEFER),
                                              .claims = host->ops->get_extension(host, CHRONOS_CLAIM)};
@@ -787,6 +801,7 @@ int32_t engine_new(const struct chronos_host *host, const struct engine_options 
         free(e);
         return plugin_error(err, CHRONOS_IO, reason, "watch the HTTP executor's connections");
     }
+    e->settings.ca_files = can_share_cas(e->settings.proxy) ? &e->ca_files : NULL;
     e->settings.ignored_proxy = find_ignored_proxy(e->settings.proxy);
     e->breaker = (struct breaker){.failures_max = options->breaker_failures, .pause_ms = options->breaker_pause_ms};
     queue_init(&e->queue, (size_t)options->max_connections, (size_t)options->max_connections_per_host, &e->breaker);
@@ -829,6 +844,7 @@ void engine_free(struct engine *e)
     lookups_deinit(&e->lookups);
     handles_deinit(&e->handles);
     oauth_cache_deinit(&e->tokens.cache);
+    ca_files_deinit(&e->ca_files);
     (void)curl_multi_cleanup(e->multi);
     (void)close(e->settings.watch_fd);
     breaker_deinit(&e->breaker);

@@ -139,6 +139,10 @@ static void name_reason(struct transfer *t, CURLcode code)
         curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number) == CURLE_OK && number != 0) {
         (void)snprintf(t->curl_error, sizeof(t->curl_error), "%s", strerror((int)number));
     }
+    if (t->ca_file_error != NULL) { /* libcurl only says that a callback has failed */
+        (void)snprintf(t->curl_error, sizeof(t->curl_error), "cannot use tls.ca_file %.160s: %s", t->job.ca_file,
+                       t->ca_file_error);
+    }
 }
 
 static const char *error_advice(const struct transfer *t, CURLcode code, const struct chronos_result *result)

@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 #include <unistd.h>
+
+#include <openssl/ssl.h>
 
 #include "../curl_multi.h"
 #include "headers.h"
@@ -17,12 +18,10 @@
 
 enum {
     STATUS_BAD_REQUEST = 400,
-    LARGE_CA_FILE_BYTES = 8192, /* a smaller file is quick to read, and must not displace a large one from the cache */
-    SHARED_REPEATS = 2,         /* later repeats open a connection, whose first request a working server accepts */
-    KEEPALIVE_S = 60,           /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
-    DRAIN_BYTES = 8 << 20       /* read beyond the output limit, so that the connection can be reused */
+    SHARED_REPEATS = 2,   /* later repeats open a connection, whose first request a working server accepts */
+    KEEPALIVE_S = 60,     /* detects a receiver that is gone, and keeps a firewall from dropping a long request */
+    DRAIN_BYTES = 8 << 20 /* read beyond the output limit, so that the connection can be reused */
 };
-#define NS_PER_S INT64_C(1000000000)
 #define RETRY_AFTER_MAX_MS (INT64_C(24) * 3600 * 1000)
 
 /* ---- Life ---- */
@@ -326,6 +325,21 @@ static CURLcode on_tls(CURL *easy, void *context, void *arg)
     return CURLE_OK;
 }
 
+/* As on_tls, and gives the connection the CAs of the job's ca_file. They also complete the client's own chain. */
+static CURLcode on_tls_with_ca_file(CURL *easy, void *context, void *arg)
+{
+    struct transfer *t = arg;
+
+    X509_STORE *store = ca_files_get(t->settings->ca_files, t->job.ca_file, &t->ca_file_error);
+    if (store == NULL) {
+        return CURLE_SSL_CACERT_BADFILE;
+    }
+    if (SSL_CTX_set1_verify_cert_store(context, store) != 1 || SSL_CTX_set1_chain_cert_store(context, store) != 1) {
+        return CURLE_OUT_OF_MEMORY;
+    }
+    return on_tls(easy, context, arg);
+}
+
 /* ---- Preparing a hop ---- */
 
 #define SET(option, value) (ok = ok && curl_easy_setopt(t->easy, option, value) == CURLE_OK)
@@ -440,27 +454,29 @@ static bool set_system_cas(struct transfer *t)
     }
 #endif
     curl_keep_authorities_briefly(t->easy);
-    if (is_https(t->origin)) {
-        *t->settings->system_cas_until_ns = t->begun_ns + AUTHORITIES_KEPT_S * NS_PER_S;
-    }
     return ok;
 }
 
-/* Returns true if libcurl may cache the job's ca_file, and use the cache. The cache has room for one file, which the
- * system's CAs get first. It knows a file only by its path, so the file must be older than each entry can be. */
-static bool may_cache_ca_file(const struct transfer *t)
+/* Makes the job's ca_file replace the system's certificates, which libcurl may have as a file and as a directory. */
+static bool set_own_cas(struct transfer *t, bool verifies)
 {
-    struct stat file;
-    if (t->begun_ns < *t->settings->system_cas_until_ns) {
-        return false;
-    }
-    if (stat(t->job.ca_file, &file) != 0) {
-        return false;
+    bool ok = true;
+
+    if (verifies && t->settings->ca_files != NULL) {
+        /* libcurl shares a connection only among requests with equal paths, so it must get the path. It reads nothing
+         * from a "directory" that is a file, and the callback sets the CAs. */
+        SET(CURLOPT_CAINFO, NULL);
+        SET(CURLOPT_CAPATH, t->job.ca_file);
+        SET(CURLOPT_SSL_CTX_FUNCTION, on_tls_with_ca_file);
+        return ok;
     }
 
-    const struct chronos_host *host = t->settings->host;
-    const int64_t age_s = host->ops->now(host, CHRONOS_CLOCK_WALL) / NS_PER_S - file.st_ctime;
-    return file.st_size >= LARGE_CA_FILE_BYTES && age_s > AUTHORITIES_KEPT_S + 1;
+    SET(CURLOPT_CAINFO, t->job.ca_file);
+    SET(CURLOPT_CAPATH, NULL);
+#if LIBCURL_VERSION_NUM >= 0x075700
+    SET(CURLOPT_CA_CACHE_TIMEOUT, 0L); /* the next run sees a changed file */
+#endif
+    return ok;
 }
 
 static bool set_tls(struct transfer *t, bool own_origin)
@@ -470,21 +486,15 @@ static bool set_tls(struct transfer *t, bool own_origin)
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     /* A handle serves many jobs, and a resumed session skips the check of the certificate. */
     SET(CURLOPT_SSL_SESSIONID_CACHE, 0L);
-    if (t->job.skip_verify && own_origin) {
+    const bool verifies = !t->job.skip_verify || !own_origin;
+    if (!verifies) {
         SET(CURLOPT_SSL_VERIFYPEER, 0L);
         SET(CURLOPT_SSL_VERIFYHOST, 0L);
     }
     if (t->job.ca_file == NULL) {
         ok = ok && set_system_cas(t);
-    } else { /* Replaces the system's certificates, which libcurl may have as a file and as a directory. */
-        SET(CURLOPT_CAINFO, t->job.ca_file);
-        SET(CURLOPT_CAPATH, NULL);
-#if LIBCURL_VERSION_NUM >= 0x075700
-        SET(CURLOPT_CA_CACHE_TIMEOUT, 0L);
-#endif
-        if (may_cache_ca_file(t)) {
-            curl_keep_authorities_briefly(t->easy);
-        }
+    } else {
+        ok = ok && set_own_cas(t, verifies);
     }
     if (t->job.client_cert != NULL && own_origin) {
         SET(CURLOPT_SSLCERT, t->job.client_cert);
@@ -566,6 +576,7 @@ bool transfer_prepare(struct transfer *t)
     t->is_resolved = t->has_begun_tls = t->has_location = t->sent = t->repeat_refused = false;
     t->retry_after_ms = 0;
     t->curl_error[0] = t->denied[0] = '\0';
+    t->ca_file_error = NULL;
     t->answer_size = 0;
     t->denial = (struct denial){.is_found = false};
     t->answer_lost = t->has_response = t->is_handle_clean = false;

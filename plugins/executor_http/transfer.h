@@ -6,6 +6,7 @@
 #include <chronos/ext/draft/claim.h>
 
 #include "breaker.h"
+#include "ca_files.h"
 #include "denial.h"
 #include "doubts.h"
 #include "groups.h"
@@ -36,7 +37,7 @@ struct transfer_settings {
     struct line *streams;      /* see stream.h */
     int watch_fd;              /* see stale_connection.h */
     struct single_uses *single_uses;
-    int64_t *system_cas_until_ns; /* monotonic: libcurl's cache may have the system's CAs until then */
+    struct ca_files *ca_files; /* NULL: libcurl reads a ca_file for each connection */
     struct networks networks;
     const struct chronos_defer *defer;       /* NULL: the host does not have it */
     const struct chronos_claim_host *claims; /* likewise */
@@ -95,6 +96,7 @@ struct transfer {
     bool needs_http_1_1;                         /* stays for later hops */
     bool skips_ca_directory, needs_ca_directory; /* see set_system_cas; the second stays for later hops */
     bool is_handle_clean;                        /* `easy` may serve another request; see stream_watch */
+    const char *ca_file_error;                   /* why the hop cannot use the job's ca_file; NULL: no error */
     int64_t retry_after_ms;
     char curl_error[CURL_ERROR_SIZE];
     char denied[ADDRESS_TEXT_SIZE]; /* the last address that the hop may not reach; "": none */

@@ -16,6 +16,7 @@ import threading
 import unittest
 from pathlib import Path
 
+from support.cases.tls import Authority
 from support.harness import DEADLINE_S, ENDED, Node, TestCase, wait_for
 from support.members import free_port
 
@@ -100,9 +101,9 @@ class Http2Test(TestCase):
         cls.node = cls.enterClassContext(Node())
         cls.jobs = 0
 
-    def create(self, port, **more):
+    def create(self, port, ca_file="cert.pem", **more):
         Http2Test.jobs += 1
-        webhook = {"url": f"https://127.0.0.1:{port}/", "body": "{}", "tls": {"ca_file": str(self.work / "cert.pem")}}
+        webhook = {"url": f"https://127.0.0.1:{port}/", "body": "{}", "tls": {"ca_file": str(self.work / ca_file)}}
         fields = {"schedule": "@manually", "concurrency": "allow", "retry_policy": {"max_attempts": 1}, **more}
         return self.node.create(name=f"hook-{self.jobs}", webhook=webhook, **fields)["name"]
 
@@ -153,6 +154,19 @@ class Http2Test(TestCase):
         self.expect(self.serve(lambda peer, stream: peer.go_away(0)), "success", [1, 1])
         self.expect(server, "failed", [1, 3])
         self.assertEqual((self.node.ended(held)["status"], server.requests), ("failed", [1, 3]))
+
+    def test_each_job_trusts_only_its_own_ca_file(self):
+        """The file has a certificate without its issuer. The other job must not use the open connection."""
+        authority = Authority(self.work)
+        authority.sign("signed", 1, names="IP:127.0.0.1")
+        server = self.serve(Peer.hold)
+        server.tls.load_cert_chain(self.work / "signed.crt", self.work / "signed.key")
+        other = server.job
+        server.job = self.create(server.server_address[1], ca_file="signed.crt")
+        self.hold(server)
+        self.expect(server, "success", [1, 3])
+        server.job = other
+        self.assertIn("certificate", self.expect(server, "failed", [1, 3]))
 
     def test_a_refusal_after_the_response_proves_nothing(self):
         self.expect(self.serve(lambda peer, stream: (peer.respond(stream, 0), peer.reset(stream))), "failed", [1])

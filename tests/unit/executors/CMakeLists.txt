@@ -36,10 +36,12 @@ if(TARGET executor_http)
     SOURCES test_http_parts.c ${http}/networks.c ${http}/breaker.c ${http}/signature.c ${http}/assertions.c
     USES chronos_sdk PkgConfig::CJSON PkgConfig::CRYPTO)
   target_include_directories(test_executor_http_parts PRIVATE ${http})
+  chronos_unit_test(executor_http_ca_files "tier=main part=threads" SOURCES test_http_ca_files.c ${http}/ca_files.c USES PkgConfig::CRYPTO)
+  target_include_directories(test_executor_http_ca_files PRIVATE ${http})
   get_target_property(http_sources executor_http SOURCES)
   list(TRANSFORM http_sources PREPEND ${http}/)
   chronos_unit_test(executor_http_queue "tier=main part=threads" SOURCES test_http_queue.c ${http_sources}
-    USES chronos_sdk PkgConfig::CURL PkgConfig::CJSON PkgConfig::CRYPTO Threads::Threads)
+    USES chronos_sdk PkgConfig::CURL PkgConfig::CJSON PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads)
   target_include_directories(test_executor_http_queue PRIVATE ${http})
 endif()
 set(container ${PROJECT_SOURCE_DIR}/plugins/executor_container)

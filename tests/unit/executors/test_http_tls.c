@@ -37,6 +37,7 @@ static void test_tls_against_a_plain_server(void **state)
     r = fake_run(w->host, &job);
     assert_int_equal(r->result.outcome, CHRONOS_OUTCOME_FAILED);
     assert_int_equal(r->result.retry, CHRONOS_RETRY_NO);
+    expect_text(r->message, "/nonexistent/ca.pem");
 }
 
 /* The receiver is slow: its system accepts connections, but nothing responds to the handshake. */
@@ -156,7 +157,6 @@ static void test_tls_connections_are_shared_by_equal_settings_alone(void **state
     assert_int_equal(http_server_requests(w->world.other), 2);
 }
 
-/* The copy has the content many times, so that it is large enough for the cache. */
 static void copy_file(const char *from, const char *to)
 {
     char data[8192];
@@ -164,9 +164,7 @@ static void copy_file(const char *from, const char *to)
 
     assert_true(in != NULL && out != NULL);
     size_t size = fread(data, 1, sizeof(data), in);
-    for (size_t written = 0; written < 2 * sizeof(data); written += size) {
-        assert_int_equal(fwrite(data, 1, size, out), size);
-    }
+    assert_int_equal(fwrite(data, 1, size, out), size);
     assert_int_equal(fclose(in) | fclose(out), 0);
 }
 
