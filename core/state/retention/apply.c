@@ -34,29 +34,16 @@ static struct bytes owner_field(const struct apply *a)
 
 /* --- the limits of one job --- */
 
-enum { JOBS_REMEMBERED = 256 };
-
-/* The own retention of the jobs that one entry has met. */
-struct known_jobs {
-    struct {
-        uint64_t serial;
-        int64_t retention_ms;
-    } items[JOBS_REMEMBERED];
-};
-
 /* *ret_ms 0: the job has none. `reads` counts the rows of the search. */
-static enum status find_own_retention(struct apply *a, struct known_jobs *known, uint64_t serial, uint32_t *reads,
-                                      int64_t *ret_ms)
+static enum status find_own_retention(struct apply *a, struct own_retention_cache *known, uint64_t serial,
+                                      uint32_t *reads, int64_t *ret_ms)
 {
-    const size_t at = serial % JOBS_REMEMBERED;
-    if (known->items[at].serial != serial && has_rule(a, RULE_OWN_RETENTION)) {
-        struct own_retention own;
-        TRY(own_retention_find(&a->view, serial, &own, a->err));
-        *reads += own.reads - 1;
-        known->items[at].serial = serial;
-        known->items[at].retention_ms = own.ms;
-    }
-    *ret_ms = known->items[at].retention_ms;
+    struct own_retention own = {.reads = 1};
+    if (has_rule(a, RULE_OWN_RETENTION))
+        TRY(own_retention_find_cached(&a->view, known, serial, &own, a->err));
+
+    *reads += own.reads - 1;
+    *ret_ms = own.ms;
     return STATUS_OK;
 }
 
@@ -415,7 +402,7 @@ static enum status must_leave(struct apply *a, const struct sweep *sweep, const 
 }
 
 static enum status sweep_execution(struct apply *a, const struct sweep *of_cluster, const struct teams *teams,
-                                   struct known_jobs *known, struct rows *rows)
+                                   struct own_retention_cache *known, struct rows *rows)
 {
     const struct id id = key_id(&rows->key, 0);
     struct execution_row execution;
@@ -452,7 +439,7 @@ static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
     struct rows rows = rows_from(&a->view, KEY(&executions_table), KEY(&executions_table, &sweep->from), a->err);
     struct apply_result *result = a->result;
     struct teams teams = {.items = NULL};
-    struct known_jobs known = {0};
+    struct own_retention_cache known = {0};
     enum status status = owner_field(a).size > 0 ? teams_load(&teams, &a->view, a->err) : STATUS_OK;
     while (!status && rows_next_key(&rows)) {
         if (result->sweep_examined >= SWEEP_EXAMINE_MAX || result->sweep_deleted == SWEEP_DELETE_MAX) {
@@ -475,7 +462,7 @@ static enum status walk_ranges(struct apply *a, const struct sweep *sweep, struc
 {
     struct rows rows = rows_from(&a->view, KEY(&ranges_table), at, a->err);
     struct dropped_range range;
-    struct known_jobs known = {0};
+    struct own_retention_cache known = {0};
     enum status status = STATUS_OK;
     uint32_t examined = 0, deleted = 0;
     while (!status && rows_next(&rows, &range) && examined++ < SWEEP_EXAMINE_MAX && deleted < SWEEP_DELETE_MAX) {

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "pipeline.h"
+#include "state/retention/own.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -574,6 +575,38 @@ static void a_job_with_many_runs_keeps_its_part_of_a_round(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+/* Searches the jobs in this order with one cache, and returns the number of reads. */
+static uint32_t check_own_retentions(struct pipeline *p, const char *order, const char *with_retention)
+{
+    struct own_retention_cache cache = {0};
+    struct state_view view;
+    uint32_t reads = 0;
+    OK(state_view_begin(p->f->state, &view, &failure));
+    for (const char *at = order; *at != '\0'; at++) {
+        struct own_retention alone, cached;
+        OK(own_retention_find(&view, JOB(p, *at)->spec.serial, &alone, &failure));
+        OK(own_retention_find_cached(&view, &cache, JOB(p, *at)->spec.serial, &cached, &failure));
+        assert_int_equal(alone.ms > 0, strchr(with_retention, *at) != NULL);
+        assert_int_equal(cached.ms, alone.ms);
+        reads += cached.reads;
+    }
+    state_view_end(&view);
+    return reads;
+}
+
+static void the_search_for_a_retention_ends_at_known_parents(void **state)
+{
+    struct pipeline *p = *state;
+    JOB(p, 'r')->spec.rules.retention_ms = 1000;
+    pipeline_put_all(p, "a b:a c:b d:c e:d f:e g:f h:g i:h j:i r s:r t:js u:t");
+
+    assert_int_equal(check_own_retentions(p, "abcdefghij", ""), 1 + 2 * 9);
+    (void)check_own_retentions(p, "abcdefghijrstu", "rstu");
+    (void)check_own_retentions(p, "utsrjihgfedcba", "rstu");
+    (void)check_own_retentions(p, "jtuu", "tu");
+    (void)check_own_retentions(p, "jusrt", "rstu");
+}
+
 int main(void)
 {
     const struct CMUnitTest cases[] = {
@@ -597,6 +630,7 @@ int main(void)
         CASE(rounds_are_listed_from_their_first_run_on),
         CASE(retention_keeps_open_rounds_and_newest_failures_whole),
         CASE(the_limit_of_a_job_does_not_count_the_runs_that_rounds_keep),
+        CASE(the_search_for_a_retention_ends_at_known_parents),
     };
     const struct CMUnitTest large[] = {
         cmocka_unit_test(resumes_follow_a_model),
