@@ -1,6 +1,10 @@
 #include "exec/attempt/strict_run.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <chronos/plugin.h>
 
 #include "exec/attempt/verdict.h"
 #include "lib/base/cleanup.h"
@@ -10,7 +14,7 @@
 #include "lib/shell/guard_script.h"
 #include "lib/shell/strict.h"
 
-enum { FORM_BYTES_MAX = 1024 * 1024, OUTPUT_END_BYTES = 4096 };
+enum { FORM_BYTES_MAX = 1024 * 1024, OUTPUT_END_BYTES = 4096, BASH_ARGUMENT_COUNT = 3 };
 
 /* --- the start --- */
 
@@ -25,15 +29,46 @@ bool strict_run_is_wanted(const char *executor, const struct chronos_run *run)
     return false;
 }
 
-static enum status write_for_shell(const char *command, struct attempt *attempt, struct buffer *out)
+/* Whether every user can execute the usual bash. Otherwise the strict form looks for a shell itself, as the job's user.
+ */
+static bool has_usual_bash(void)
 {
-    struct buffer *kept = &attempt->strict_command;
-    command_append_clean(kept, command);
+    const mode_t everybody = S_IXUSR | S_IXGRP | S_IXOTH;
+    struct stat file;
+    if (stat(STRICT_USUAL_BASH, &file) != 0 || (file.st_mode & everybody) != everybody)
+        return false;
+    return access(STRICT_USUAL_BASH, X_OK) == 0; /* A sandbox can forbid it. */
+}
+
+static struct chronos_param argument_of(const char *text)
+{
+    return (struct chronos_param){.name = "argv", .type = CHRONOS_OPTION_STRING, .value = {text, strlen(text)}};
+}
+
+static enum status replace_for_shell(struct strict_run *strict, struct chronos_param *command, struct attempt *attempt)
+{
+    struct buffer *kept = &attempt->strict_command, *out = &strict->command;
+    command_append_clean(kept, command->value.data);
     if (kept->failed != STATUS_OK || kept->size == 0)
         return kept->failed;
 
-    attempt->has_strict_notices = strict_write(kept->data, STRICT_WITH_NOTICES, out);
-    return out->failed;
+    enum strict_form form = STRICT_FORM_NONE;
+    if (has_usual_bash())
+        form = strict_write_for_bash(kept->data, STRICT_WITH_NOTICES, out);
+    else if (strict_write(kept->data, STRICT_WITH_NOTICES, out))
+        form = STRICT_FORM_COMMAND;
+    attempt->has_strict_notices = form != STRICT_FORM_NONE;
+    TRY(out->failed);
+
+    if (form == STRICT_FORM_COMMAND)
+        command->value = (struct chronos_bytes){out->data, out->size};
+    if (form == STRICT_FORM_FOR_BASH) { /* The other options keep their positions, to which run.inserted refers. */
+        *command = argument_of(STRICT_USUAL_BASH);
+        strict->params[strict->run.n_params++] = argument_of("-c");
+        strict->params[strict->run.n_params++] = argument_of(out->data);
+        strict->params[strict->run.n_params++] = argument_of("/bin/sh");
+    }
+    return STATUS_OK;
 }
 
 /* The command of a pod is JSON. A list runs without a shell. */
@@ -62,10 +97,9 @@ static enum status replace_command(struct strict_run *strict, struct chronos_par
     buffer_init(&attempt->strict_command, (size_t)command->value.size + 1);
     buffer_init(&strict->command, FORM_BYTES_MAX);
     if (attempt->is_of_shell)
-        TRY(write_for_shell(command->value.data, attempt, &strict->command));
-    else
-        TRY(write_for_pod(command->value.data, attempt, &strict->command));
+        return replace_for_shell(strict, command, attempt);
 
+    TRY(write_for_pod(command->value.data, attempt, &strict->command));
     if (attempt->has_strict_notices)
         command->value = (struct chronos_bytes){strict->command.data, strict->command.size};
     return STATUS_OK;
@@ -73,12 +107,15 @@ static enum status replace_command(struct strict_run *strict, struct chronos_par
 
 enum status strict_run_init(struct strict_run *ret, const struct chronos_run *run, struct attempt *attempt)
 {
-    ret->params = malloc(run->n_params * sizeof *ret->params);
+    const size_t capacity = (size_t)run->n_params + BASH_ARGUMENT_COUNT;
+    ret->params = calloc(capacity, sizeof *ret->params + sizeof *run->holds_secret);
     if (ret->params == NULL)
         return STATUS_NO_MEMORY;
     memcpy(ret->params, run->params, run->n_params * sizeof *ret->params);
     ret->run = *run;
     ret->run.params = ret->params;
+    if (run->holds_secret != NULL)
+        ret->run.holds_secret = memcpy(ret->params + capacity, run->holds_secret, run->n_params);
 
     for (struct chronos_param *param = ret->params; param < ret->params + run->n_params; param++) {
         if (strcmp(param->name, "strict") == 0)

@@ -9,7 +9,7 @@
 
 struct strict_run {
     struct chronos_run run;
-    struct chronos_param *params;
+    struct chronos_param *params; /* followed by the bytes for chronos_run.holds_secret */
     struct buffer command;
 };
 

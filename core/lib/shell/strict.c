@@ -182,13 +182,17 @@ static void write_file(const char *command, enum shell shell, const struct scrip
 }
 
 /* False: the text does not fit into an argument. */
-static bool write_argument(const char *command, const struct script *script, struct strict_plan plan,
+static bool write_argument(const char *command, const struct script *script, struct strict_plan plan, bool finds_bash,
                            struct buffer *out)
 {
     auto_buffer struct buffer text = {.limit = ARGUMENT_BYTES_MAX};
     write_script(command, command, script, plan, &text);
     if (text.failed != STATUS_OK)
         return false;
+    if (!finds_bash) {
+        buffer_append(out, text.data, text.size);
+        return true;
+    }
 
     auto_buffer struct buffer start = {.limit = ARGUMENT_BYTES_MAX};
     buffer_append_string(&start, FIND_BASH "exec $chronos_shell -c ");
@@ -200,35 +204,49 @@ static bool write_argument(const char *command, const struct script *script, str
     return true;
 }
 
-static bool write_form(const char *command, enum shell shell, bool may_be_file, enum strict_reporting reporting,
-                       struct buffer *out)
+/* What the caller can start. */
+enum starter {
+    STARTS_ARGUMENT, /* only `sh -c` */
+    STARTS_FILE,     /* also a script with a "#!" line */
+    STARTS_BASH,     /* also `bash -c` */
+};
+
+static enum strict_form write_form(const char *command, enum starter starter, enum strict_reporting reporting,
+                                   struct buffer *out)
 {
+    const enum shell shell = starter == STARTS_ARGUMENT ? SHELL_DEFAULT : find_shell(command);
+    if (shell == SHELL_NONE)
+        return STRICT_FORM_NONE;
 
     auto_script struct script read;
     script_read(command, &read);
     const struct script *script = read.state == SCRIPT_VALID ? &read : NULL;
     if (shell == SHELL_DEFAULT && script != NULL && is_plain(script))
-        return false;
+        return STRICT_FORM_NONE;
 
     /* In ksh and zsh, a function has traps of its own, and the last command of a pipe runs in the main shell. */
     const struct strict_plan plan = {.names_bash = shell == SHELL_BASH,
                                      .has_notices = reporting == STRICT_WITH_NOTICES && shell != SHELL_OTHER};
-    if (shell == SHELL_DEFAULT && write_argument(command, script, plan, out))
-        return true;
-    if (may_be_file)
+    if (shell == SHELL_DEFAULT && write_argument(command, script, plan, starter != STARTS_BASH, out))
+        return starter == STARTS_BASH ? STRICT_FORM_FOR_BASH : STRICT_FORM_COMMAND;
+    if (starter != STARTS_ARGUMENT)
         write_file(command, shell, script, plan, out);
     else
         out->failed = STATUS_TOO_LARGE;
-    return true;
+    return STRICT_FORM_COMMAND;
 }
 
 bool strict_write(const char *command, enum strict_reporting reporting, struct buffer *out)
 {
-    const enum shell shell = find_shell(command);
-    return shell != SHELL_NONE && write_form(command, shell, true, reporting, out);
+    return write_form(command, STARTS_FILE, reporting, out) != STRICT_FORM_NONE;
 }
 
 bool strict_write_argument(const char *command, enum strict_reporting reporting, struct buffer *out)
 {
-    return write_form(command, SHELL_DEFAULT, false, reporting, out);
+    return write_form(command, STARTS_ARGUMENT, reporting, out) != STRICT_FORM_NONE;
+}
+
+enum strict_form strict_write_for_bash(const char *command, enum strict_reporting reporting, struct buffer *out)
+{
+    return write_form(command, STARTS_BASH, reporting, out);
 }

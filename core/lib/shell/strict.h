@@ -16,7 +16,8 @@
 #include "lib/base/buffer.h"
 
 /* The places in which the strict form looks for bash. */
-#define STRICT_BASH_PATHS "/bin/bash /usr/bin/bash /usr/local/bin/bash"
+#define STRICT_USUAL_BASH "/bin/bash"
+#define STRICT_BASH_PATHS STRICT_USUAL_BASH " /usr/bin/bash /usr/local/bin/bash"
 
 /* Whether a shell runs the command. False: its "#!" line names another interpreter, such as Python. */
 bool strict_applies(const char *command);
@@ -32,5 +33,15 @@ bool strict_write(const char *command, enum strict_reporting reporting, struct b
 /* The same for a command that only ever is the argument of `sh -c`, so that a "#!" line is a comment. The buffer fails
  * with TOO_LARGE if the strict form does not fit into an argument. */
 bool strict_write_argument(const char *command, enum strict_reporting reporting, struct buffer *out);
+
+enum strict_form {
+    STRICT_FORM_NONE,
+    STRICT_FORM_COMMAND,
+    STRICT_FORM_FOR_BASH, /* the SCRIPT of `bash -c SCRIPT /bin/sh` */
+};
+
+/* As strict_write, for a caller that can start STRICT_USUAL_BASH itself, which saves the start of /bin/sh. Returns the
+ * form that it has appended. */
+enum strict_form strict_write_for_bash(const char *command, enum strict_reporting reporting, struct buffer *out);
 
 #endif

@@ -221,8 +221,10 @@ static bool may_share(const struct run_spec *spec)
     if (users->root != NULL) {
         return false;
     }
-    return users->own == NULL && spec->user[0] == '\0' && spec->group[0] == '\0' && spec->cwd[0] == '\0' &&
-           strcmp(spec->argv[0], "/bin/sh") == 0;
+
+    const bool keeps_user = users->own == NULL && spec->user[0] == '\0' && spec->group[0] == '\0';
+    const bool is_system_shell = strcmp(spec->argv[0], "/bin/sh") == 0 || strcmp(spec->argv[0], "/bin/bash") == 0;
+    return keeps_user && is_system_shell && spec->cwd[0] == '\0';
 }
 
 /* 0, or an errno. ENOSYS: fork_child can start it. */

@@ -7,6 +7,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/sandbox/probe.h"
+#include "lib/shell/command_uses.h"
 #include "lib/shell/strict.h"
 #include "lib/shell/strict_failure.h"
 #include "../base/check.h"
@@ -616,6 +617,24 @@ static void test_generated_scripts(void **state)
     }
 }
 
+static void test_the_form_for_bash_is_the_script_that_sh_would_give_it(void **state)
+{
+    (void)state;
+    const char *command = "./dump | cat; echo 'it goes on'";
+    auto_buffer struct buffer script = {.limit = TEXT_MAX}, form = {.limit = TEXT_MAX}, end = {.limit = TEXT_MAX};
+    assert_int_equal(strict_write_for_bash(command, STRICT_WITH_NOTICES, &script), STRICT_FORM_FOR_BASH);
+    assert_true(strict_write(command, STRICT_WITH_NOTICES, &form));
+
+    buffer_append_string(&end, " -c ");
+    command_append_quoted(&end, script.data);
+    buffer_append_string(&end, " \"$0\"");
+    assert_string_equal(strstr(form.data, " -c "), end.data);
+
+    assert_int_equal(strict_write_for_bash("./dump 0", STRICT_SILENT, &script), STRICT_FORM_NONE);
+    assert_int_equal(strict_write_for_bash("#!/usr/bin/python3\npass", STRICT_SILENT, &script), STRICT_FORM_NONE);
+    assert_int_equal(strict_write_for_bash("#!/bin/sh\n./dump; true", STRICT_SILENT, &script), STRICT_FORM_COMMAND);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -632,6 +651,7 @@ int main(void)
         cmocka_unit_test(test_other_shells),
         cmocka_unit_test(test_commands_that_stay),
         cmocka_unit_test(test_generated_scripts),
+        cmocka_unit_test(test_the_form_for_bash_is_the_script_that_sh_would_give_it),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
