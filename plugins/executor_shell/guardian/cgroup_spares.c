@@ -6,11 +6,15 @@
 #include <string.h>
 #include <sys/stat.h>
 
-enum { SPARES_MAX = 64, MANY_STARTS = 200, SECOND_MS = 1000, LINKS_WITHOUT_FOLDERS = 2 };
+enum { SPARES_MAX = 64, MANY_STARTS = 50, SECOND_MS = 1000, LINKS_WITHOUT_FOLDERS = 2 };
 
 static const char prefix[] = "spare-";
 
-static unsigned spares[SPARES_MAX], spare_count, newest;
+static struct spare {
+    unsigned number;
+    uint64_t cpu_us; /* of its earlier runs */
+} spares[SPARES_MAX];
+static unsigned spare_count, newest;
 
 static struct {
     int64_t begin_ms; /* of the second that is counted */
@@ -39,11 +43,13 @@ static void write_name(char name[CGROUP_NAME_SIZE], unsigned number)
     (void)snprintf(name, CGROUP_NAME_SIZE, "%s%u", prefix, number);
 }
 
-bool cgroup_spare_take(char name[CGROUP_NAME_SIZE])
+bool cgroup_spare_take(char name[CGROUP_NAME_SIZE], uint64_t *ret_cpu_us)
 {
-    bool exists = spare_count > 0;
+    const bool exists = spare_count > 0;
+    const struct spare spare = exists ? spares[--spare_count] : (struct spare){.number = ++newest};
 
-    write_name(name, exists ? spares[--spare_count] : ++newest);
+    write_name(name, spare.number);
+    *ret_cpu_us = spare.cpu_us;
     return exists;
 }
 
@@ -56,14 +62,14 @@ static bool is_clean(int parent, const char *name)
            status.st_nlink == LINKS_WITHOUT_FOLDERS;
 }
 
-bool cgroup_spare_give(int parent, const char *name)
+bool cgroup_spare_give(int parent, const char *name, uint64_t cpu_us)
 {
     const size_t size = sizeof(prefix) - 1;
 
     if (strncmp(name, prefix, size) != 0 || spare_count == SPARES_MAX || !is_clean(parent, name)) {
         return false;
     }
-    spares[spare_count++] = (unsigned)strtoul(name + size, NULL, 10);
+    spares[spare_count++] = (struct spare){.number = (unsigned)strtoul(name + size, NULL, 10), .cpu_us = cpu_us};
     return true;
 }
 
@@ -78,7 +84,7 @@ void cgroup_spares_tidy(int parent, int64_t now_ms)
 
     follow_time(now_ms);
     while (spare_count > 0 && starts.now < MANY_STARTS && starts.before < MANY_STARTS) {
-        write_name(name, spares[--spare_count]);
+        write_name(name, spares[--spare_count].number);
         (void)cgroup_remove(parent, name); /* the next start of the daemon removes what is left */
     }
 }

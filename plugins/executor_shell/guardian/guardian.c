@@ -561,9 +561,9 @@ static uint64_t cpu_us_of(const struct rusage *used)
 }
 
 /* `used` lacks the processes that nobody waited for, such as those of a cancelled run. */
-static void tell_usage(const struct child *child, const struct rusage *used, struct guardian_report *message)
+static void tell_usage(struct child *child, const struct rusage *used, struct guardian_report *message)
 {
-    uint64_t waited_us = cpu_us_of(used), all_us = run_cgroup_cpu_us(&child->cgroup);
+    uint64_t waited_us = cpu_us_of(used), all_us = run_cgroup_take_cpu_us(&child->cgroup);
 
     message->cpu_us = all_us > waited_us ? all_us : waited_us;
     message->peak_memory_bytes = (uint64_t)used->ru_maxrss * 1024;

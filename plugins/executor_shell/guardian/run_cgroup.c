@@ -100,8 +100,7 @@ int run_cgroup_make(struct run_cgroup *cgroup, const char *name, const struct ru
     int failed = 0;
     if (!may_be_spare(limits)) {
         failed = make_folder(cgroup->name, name);
-        cgroup->is_own = true;
-    } else if (!cgroup_spare_take(cgroup->name)) {
+    } else if (!cgroup_spare_take(cgroup->name, &cgroup->counted_cpu_us)) {
         failed = mkdirat(folder, cgroup->name, 0755) == 0 ? 0 : errno;
     }
     if (failed == 0) {
@@ -241,9 +240,19 @@ int run_cgroup_cpu_left_ms(struct run_cgroup *cgroup)
     return wait < CPU_LOOK_MS_MAX ? (int)wait : CPU_LOOK_MS_MAX;
 }
 
-uint64_t run_cgroup_cpu_us(const struct run_cgroup *cgroup)
+uint64_t run_cgroup_take_cpu_us(struct run_cgroup *cgroup)
 {
-    return cgroup->is_own && cgroup->name[0] != '\0' ? cgroup_count(folder, cgroup->name, "cpu.stat", "usage_usec") : 0;
+    if (cgroup->name[0] == '\0') {
+        return 0;
+    }
+
+    const uint64_t before_us = cgroup->counted_cpu_us;
+    const uint64_t now_us = cgroup_count(folder, cgroup->name, "cpu.stat", "usage_usec");
+    if (now_us < before_us) { /* it cannot be read */
+        return 0;
+    }
+    cgroup->counted_cpu_us = now_us;
+    return now_us - before_us;
 }
 
 /* True if the count of killed processes outside of runs with their own count has grown since the last call. */
@@ -370,7 +379,7 @@ void run_cgroup_end(const struct run_cgroup *cgroup, bool killed)
     if (cgroup->name[0] == '\0') {
         return;
     }
-    if (!killed && !uses_controllers && cgroup_spare_give(folder, cgroup->name)) {
+    if (!killed && !uses_controllers && cgroup_spare_give(folder, cgroup->name, cgroup->counted_cpu_us)) {
         tidy_soon();
         return;
     }

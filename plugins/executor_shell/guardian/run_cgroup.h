@@ -12,8 +12,8 @@
 struct run_cgroup {
     char name[CGROUP_NAME_SIZE]; /* "": the run has no cgroup */
     int fd;                      /* its directory, from run_cgroup_make until run_cgroup_close */
-    bool is_own;                 /* it is no spare one, so its counters are those of this run */
-    unsigned held;               /* the limits (enum run_limit) that the cgroup applies to all processes together */
+    uint64_t counted_cpu_us; /* at the start of the run, or at run_cgroup_take_cpu_us; a spare one has had other runs */
+    unsigned held;           /* the limits (enum run_limit) that the cgroup applies to all processes together */
     uint64_t memory_bytes, processes, cpu_ms; /* the limits */
     int64_t cpu_look_ms;                      /* the earliest time at which the limit can be reached */
 };
@@ -45,8 +45,8 @@ int run_cgroup_cpu_left_ms(struct run_cgroup *cgroup);
 /* A restart of the service disables the controllers, which forgets the limits of memory and processes. This applies
  * them again. */
 void run_cgroup_keep_limits(const struct run_cgroup *cgroup);
-/* The processor time of all its processes so far; 0: unknown. */
-uint64_t run_cgroup_cpu_us(const struct run_cgroup *cgroup);
+/* Call it once, at the end of the run. Returns the processor time of all its processes; 0: unknown. */
+uint64_t run_cgroup_take_cpu_us(struct run_cgroup *cgroup);
 /* Call it before run_cgroup_end. Returns the limit (enum run_limit) that the run has reached, or 0. *ret_exhausted: the
  * kernel killed one of its processes because the service or the machine was out of memory. */
 unsigned run_cgroup_limit_met(const struct run_cgroup *cgroup, bool *ret_exhausted);

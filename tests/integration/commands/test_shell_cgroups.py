@@ -101,7 +101,7 @@ class CancelTest(Case):
         if self.home is None:
             self.skipTest("no cgroup v2 here")
         self.node.create(name="short", schedule="@manually", command="true", concurrency="allow")
-        runs = [self.node.trigger("short") for _ in range(100)]
+        runs = [self.node.trigger("short") for _ in range(40)]  # too few for spare cgroups
         run, pids = self.begin(self.node, "late", SESSION + "until [ -s $IDS ]; do :; done", 1)
         for each in [*runs, run]:
             self.assertEqual(self.node.ended(each["id"])["status"], "success")
@@ -113,7 +113,7 @@ class CancelTest(Case):
 
 
     def test_cancel_while_many_runs_start(self):
-        """It ends one run alone. On a machine that starts more than 200 in a second, they share cgroups one after the other."""
+        """It ends one run alone. On a machine that starts 50 in a second, they share cgroups one after the other."""
         now = datetime.now(timezone.utc)
         self.node.create(name="many", schedule="@every 1s", command="true", concurrency="allow", start_at=(now - timedelta(hours=1)).isoformat())
         self.node.post("/api/v1/jobs/many/backfill", {"from": (now - timedelta(seconds=MANY)).isoformat(), "to": now.isoformat(), "parallel": 32})

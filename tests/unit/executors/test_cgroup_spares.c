@@ -17,6 +17,7 @@
 #include "guardian/cgroup_spares.h"
 
 static int folder;
+static uint64_t cpu_us;
 
 static void make(const char *name)
 {
@@ -42,11 +43,11 @@ static bool begin(int64_t now_ms, int count)
 static void test_only_with_many_starts(void **state)
 {
     (void)state;
-    assert_false(begin(10000, 199));
+    assert_false(begin(10000, 49));
     assert_true(begin(10500, 1));
     assert_true(begin(11400, 1)); /* the second before had many */
     assert_false(begin(12500, 1));
-    assert_true(begin(13600, 200));
+    assert_true(begin(13600, 50));
     assert_false(begin(20000, 1)); /* after seconds without starts */
 }
 
@@ -55,18 +56,20 @@ static void test_an_empty_one_serves_again(void **state)
     char first[CGROUP_NAME_SIZE], second[CGROUP_NAME_SIZE], again[CGROUP_NAME_SIZE];
 
     (void)state;
-    assert_false(cgroup_spare_take(first));
-    assert_false(cgroup_spare_take(second));
+    assert_false(cgroup_spare_take(first, &cpu_us));
+    assert_false(cgroup_spare_take(second, &cpu_us));
     assert_string_not_equal(first, second);
     make(first);
     make(second);
-    assert_true(cgroup_spare_give(folder, second));
-    assert_true(cgroup_spare_take(again));
+    assert_true(cgroup_spare_give(folder, second, 1234));
+    assert_true(cgroup_spare_take(again, &cpu_us));
     assert_string_equal(again, second);
-    assert_false(cgroup_spare_take(again)); /* the first one is in use */
-    assert_true(cgroup_spare_give(folder, first));
-    assert_true(cgroup_spare_give(folder, second));
-    begin(30000, 200);
+    assert_int_equal(cpu_us, 1234);
+    assert_false(cgroup_spare_take(again, &cpu_us)); /* the first one is in use */
+    assert_int_equal(cpu_us, 0);
+    assert_true(cgroup_spare_give(folder, first, 0));
+    assert_true(cgroup_spare_give(folder, second, 0));
+    begin(30000, 50);
     cgroup_spares_tidy(folder, 30900);
     assert_true(exists(first) && exists(second));
     cgroup_spares_tidy(folder, 32900);
@@ -79,20 +82,20 @@ static void test_one_that_is_not_clean(void **state)
 
     (void)state;
     make("01a3-1"); /* of a run with its id */
-    assert_false(cgroup_spare_give(folder, "01a3-1"));
-    assert_false(cgroup_spare_take(name));
+    assert_false(cgroup_spare_give(folder, "01a3-1", 0));
+    assert_false(cgroup_spare_take(name, &cpu_us));
     make(name);
     assert_true(snprintf(path, sizeof(path), "%s/below", name) > 0);
     make(path);
-    assert_false(cgroup_spare_give(folder, name)); /* a program has made a cgroup in it */
+    assert_false(cgroup_spare_give(folder, name, 0)); /* a program has made a cgroup in it */
     assert_int_equal(unlinkat(folder, path, AT_REMOVEDIR), 0);
     assert_true(snprintf(path, sizeof(path), "%s/cgroup.events", name) > 0);
     int events = openat(folder, path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
     assert_int_equal(write(events, "populated 1\n", 12), 12);
     assert_int_equal(close(events), 0);
-    assert_false(cgroup_spare_give(folder, name)); /* a program still runs in it */
+    assert_false(cgroup_spare_give(folder, name, 0)); /* a program still runs in it */
     assert_int_equal(unlinkat(folder, path, 0), 0);
-    assert_true(cgroup_spare_give(folder, name));
+    assert_true(cgroup_spare_give(folder, name, 0));
     cgroup_spares_tidy(folder, 90000);
     assert_int_equal(unlinkat(folder, "01a3-1", AT_REMOVEDIR), 0);
 }
