@@ -1,6 +1,6 @@
-"""Compares midnight on one node, a burst of commands on three, a step of a chain, requests, and `chronosctl status`, with another build.
+"""Compares midnight on one node, requests, and `chronosctl status`, with another build.
 
-    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [burst] [chain] [https] [https_bundle] [read] [connect] [create] [status] [--rounds 5] [--jobs 100000] [--steps 100]
+    python3 -B tests/bench/against.py OLD_BUILD/bin [midnight] [https] [https_bundle] [read] [connect] [create] [status] [--rounds 5] [--jobs 100000]
 
 Prints one line of JSON for each figure. README.md explains the figures."""
 import argparse
@@ -13,22 +13,19 @@ from pathlib import Path
 from statistics import median
 
 import machine
-from fires import rfc3339
 from load import create_jobs, say, wrk
 from measured_build import require_optimised
-from midnight import count_of, rush
-from pipelines import chain_step_s, create, shell_loop_s
+from midnight import rush
+from pipelines import create
+from processes import cpu_s
 from runs import SUCCEEDED, WEBHOOKS_OF_JOB, fill_up, threads_us
 from secure import Secure
-from servers import PROGRAM, BenchError, Chronos, ChronosMember, Nginx, Trio
+from servers import PROGRAM, BenchError, Chronos, Nginx
 
-CHAINS = 5  # in one run, because a chain takes only a fraction of a second
 WRK_S = 3
 READ_JOBS = 1000
 HTTPS_BURST = 5000  # below the limit from which connections are reused
 HTTPS_DEADLINE_S = 300
-CA_FILE_AGE_S = 5  # the node caches no file that has just changed
-BURST_COMMANDS, BURST_DEADLINE_S = 1000, 120
 FAILING_SHARE, FAILURES_DEADLINE_S, STATUS_CALLS = 50, 300, 21  # one of so many jobs fails
 
 Figures = dict[str, float]
@@ -45,49 +42,26 @@ def midnight(options: argparse.Namespace, program: Path) -> Figures:
             "of_wrk": options.jobs / seen["seconds"] / wrk_rate}
 
 
-def burst(options: argparse.Namespace, program: Path) -> Figures:
-    members = [ChronosMember(options.work, options.backend, number) for number in (1, 2, 3)]
-    for member in members:
-        member.program = program
-
-    with Trio(*members) as trio:
-        due = int(time.time()) + 5
-        create(trio.leader(), [{"name": f"job-{n}", "schedule": f"@at {rfc3339(1000 * due)}", "command": "true"} for n in range(BURST_COMMANDS)])
-        time.sleep(due - 0.2 - time.time())
-        before_us = sum(sum(threads_us(member.process.pid).values()) for member in members)
-        while count_of(members, SUCCEEDED) < BURST_COMMANDS:
-            if time.time() > due + BURST_DEADLINE_S:
-                raise BenchError("not each command has succeeded")
-            time.sleep(0.02)
-        seconds = time.time() - due
-        used_us = sum(sum(threads_us(member.process.pid).values()) for member in members) - before_us
-    return {"ms": 1000 * seconds, "cpu_us": used_us / BURST_COMMANDS}
-
-
-def chain(options: argparse.Namespace, program: Path) -> Figures:
-    with Chronos(options.work, options.backend, program=program) as node:
-        step_ms = 1000 * median(chain_step_s(node, options.steps, CHAINS))
-    loop_ms = 1000 * shell_loop_s()
-    sync_ms, _ = machine.sync_latency_ms(options.work)
-    return {"ms": step_ms, "loop_ms": loop_ms, "sync_ms": sync_ms, "of_loop": step_ms / loop_ms, "syncs": (step_ms - loop_ms) / sync_ms}
-
-
-def https(options: argparse.Namespace, program: Path, more_cas: str = "") -> Figures:
+def https(options: argparse.Namespace, program: Path, more_cas: tuple[str, ...] = ("",)) -> Figures:
+    """Each text of `more_cas` gets a job, whose ca_file has that text and the server's certificate."""
     secure = Secure(options.work)
-    ca_file = options.work / "ca.pem"
-    ca_file.write_text(more_cas + secure.certificate.read_text())
-    time.sleep(CA_FILE_AGE_S)
     with Nginx(options.work, secure) as nginx, Chronos(options.work, options.backend, program=program) as node:
-        begin = time.monotonic()
-        fill_up(node, "hook", WEBHOOKS_OF_JOB, webhook={"url": f"https://127.0.0.1:{nginx.ports[1]}/hook", "tls": {"ca_file": str(ca_file)}})
+        begin, before_s = time.monotonic(), cpu_s(node.process.pid)
+        for number, text in enumerate(more_cas):
+            ca_file = options.work / f"ca-{number}.pem"
+            ca_file.write_text(text + secure.certificate.read_text())
+            webhook = {"url": f"https://127.0.0.1:{nginx.ports[1]}/hook", "tls": {"ca_file": str(ca_file)}}
+            fill_up(node, f"hook-{number}", WEBHOOKS_OF_JOB // len(more_cas), webhook=webhook)
+
         while (count := node.metrics().get(SUCCEEDED, 0)) < HTTPS_BURST and time.monotonic() < begin + HTTPS_DEADLINE_S:
             time.sleep(0.05)
-        return {"ms": 1000 * (time.monotonic() - begin) / count}
+        return {"ms": 1000 * (time.monotonic() - begin) / count, "cpu_us": 1e6 * (cpu_s(node.process.pid) - before_s) / count}
 
 
 def https_bundle(options: argparse.Namespace, program: Path) -> Figures:
-    """As `https`, with the system's CAs in the ca_file."""
-    return https(options, program, Path("/etc/ssl/certs/ca-certificates.crt").read_text())
+    """As `https`, with two jobs whose different files also have the system's CAs."""
+    system_cas = Path("/etc/ssl/certs/ca-certificates.crt").read_text()
+    return https(options, program, (system_cas, "# another file\n" + system_cas))
 
 
 def requests(node: Chronos, script: str, *arguments: str) -> Figures:
@@ -147,7 +121,7 @@ def status(options: argparse.Namespace, program: Path) -> Figures:
 
 
 FIGURES: dict[str, Callable[[argparse.Namespace, Path], Figures]] = {
-    "midnight": midnight, "burst": burst, "chain": chain, "https": https, "https_bundle": https_bundle,
+    "midnight": midnight, "https": https, "https_bundle": https_bundle,
     "read": read, "connect": connect, "create": create_job, "status": status}
 
 
@@ -170,7 +144,6 @@ def main() -> None:
     parser.add_argument("names", nargs="*", default=list(FIGURES))
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--jobs", type=int, default=100000)
-    parser.add_argument("--steps", type=int, default=100)
     parser.add_argument("--imports-per-s", type=float, default=5000, help="the due time leaves room for an import at this rate")
     parser.add_argument("--backend", choices=["lmdb", "sqlite"], default="lmdb")
     options = parser.parse_args()

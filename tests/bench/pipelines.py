@@ -1,11 +1,9 @@
 """Measures pipelines and large files of jobs.
 
-    python3 -B tests/bench/pipelines.py [chain] [chain_3] [parallel] [import] [--rounds 5] [--scale 1 0.1]
+    python3 -B tests/bench/pipelines.py [parallel] [import] [--rounds 5] [--scale 1 0.1]
 
 Prints one line of JSON for each figure and scale. Times are medians of the rounds.
 
-chain     100 commands, each after the one before. `ratio`: the time of a step against `sh -c true` in a loop of a shell
-chain_3   the same on three nodes
 parallel  one job, 10,000 steps below it that do nothing, and their join. `graph_s`: GET of the round
 import    `chronosctl job import` and `apply` of a file with 100,000 jobs. `ratio`: their rate against the benchmark `create`
 """
@@ -14,13 +12,12 @@ import json
 import subprocess
 import tempfile
 import time
-from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
 from statistics import median
 
 from load import wrk
-from servers import BUILD, CHRONOS_PORT, BenchError, Chronos, ChronosMember, Trio
+from servers import BUILD, CHRONOS_PORT, BenchError, Chronos
 
 NOOP = BUILD / "tests" / "abi" / "plugins" / "executor_noop.so"
 DEADLINE_S = 300
@@ -40,7 +37,7 @@ def create(node, jobs):
     connection = node.connection(DEADLINE_S)
     for at in range(0, len(jobs), 2000):
         connection.request("POST", "/api/v1/jobs:import", "".join(json.dumps(job) + "\n" for job in jobs[at:at + 2000]),
-                           {"Content-Type": "application/x-ndjson"})
+                           {**node.headers, "Content-Type": "application/x-ndjson"})
         for line in connection.getresponse().read().splitlines():
             if json.loads(line).get("result") != "created":
                 raise BenchError(f"a job was not created: {line[:500]!r}")
@@ -75,32 +72,12 @@ def shell_loop_s():
     return (time.monotonic() - begun) / count
 
 
-@contextmanager
-def leader_of(options, nodes):
-    if nodes == 1:
-        with Chronos(options.work, options.backend) as node:
-            yield node
-        return
-    with Trio(*(ChronosMember(options.work, options.backend, n) for n in (1, 2, 3))) as trio:
-        trio.settle()
-        yield trio.leader()
-
-
 def chain_step_s(node, count, rounds):
     """Yields the time of a step in each round."""
     create(node, [{"name": f"s{i}", "command": "true", **({"depends_on": [f"s{i - 1}"]} if i else {"schedule": "@manually"})} for i in range(count)])
     run_round(node, "s0", f"s{count - 1}")  # warms up
     for _ in range(rounds):
         yield run_round(node, "s0", f"s{count - 1}")[1] / count
-
-
-def chain(options, scale, nodes=1):
-    count = round(100 * scale)
-    with leader_of(options, nodes) as node:
-        pairs = [(step, shell_loop_s()) for step in chain_step_s(node, count, options.rounds)]
-    ratio, aim = median(step / loop for step, loop in pairs), 1.5 if nodes == 1 else 4
-    yield {"steps": count, "step_ms": round(median(p[0] for p in pairs) * 1000, 2),
-           "loop_ms": round(median(p[1] for p in pairs) * 1000, 2), "ratio": round(ratio, 2), "aim": aim, "met": ratio <= aim}
 
 
 def graph_s(node, round_id, steps):
@@ -165,7 +142,7 @@ def imports(options, scale):
                "ratio": round(new / created, 2), "aim": 1, "met": new >= created}
 
 
-FIGURES = {"chain": chain, "chain_3": lambda options, scale: chain(options, scale, 3), "parallel": parallel, "import": imports}
+FIGURES = {"parallel": parallel, "import": imports}
 
 
 def main():

@@ -1,7 +1,9 @@
 """Processor time and memory of running processes."""
 import ctypes
+import os
 import re
 import time
+from collections import Counter
 from pathlib import Path
 
 
@@ -23,3 +25,18 @@ def family(pid):
     """The process and its descendants."""
     children = [int(child) for task in Path(f"/proc/{pid}/task").iterdir() for child in (task / "children").read_text().split()]
     return [pid, *(member for child in children for member in family(child))]
+
+
+def cpu_us_by_part(pids):
+    """CPU time of these processes and their descendants, by "program/thread". "program/children" has the children that have ended."""
+    used = Counter()
+    for member in (member for pid in pids for member in family(pid)):
+        process = Path(f"/proc/{member}")
+        program = Path((process / "cmdline").read_text().split("\0")[0]).name
+        for task in (process / "task").iterdir():
+            thread = "main" if task.name == process.name else (task / "comm").read_text().strip()
+            used[f"{program}/{thread}"] += int((task / "schedstat").read_text().split()[0]) / 1000
+
+        ticks = (process / "stat").read_text().rsplit(")", 1)[1].split()[13:15]
+        used[f"{program}/children"] += sum(map(int, ticks)) * 1e6 / os.sysconf("SC_CLK_TCK")
+    return used

@@ -17,8 +17,8 @@ def build(work, name):
     return program
 
 
-def start(work, name, *arguments):
-    return subprocess.Popen([str(build(work, name)), *map(str, arguments)], stdout=subprocess.PIPE, text=True)
+def start(work, name, *arguments, environment=None):
+    return subprocess.Popen([str(build(work, name)), *map(str, arguments)], stdout=subprocess.PIPE, text=True, env=environment)
 
 
 def finish(process):

@@ -10,6 +10,9 @@ from programs import finish, start
 from servers import BenchError, Chronos, Nginx
 
 AT_A_TIME = 32
+LOOP_RUNS_PER_S = 2000  # a guess, so that the loop takes about as long as the node
+# The variables of a run that change the work of a command: the shell searches programs and looks up its user, and programs load the locale.
+RUN_ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "SHELL": "/bin/sh", "HOME": "/"}
 WEBHOOK_JOBS, WEBHOOKS_OF_JOB = 10, 100
 WARM_UP_S = 2
 DAY_S = 86400
@@ -69,7 +72,7 @@ def sh_round(options, number):
 
 
 def spawn_round(options, number):
-    used = finish(start(options.work, "spawn_loop", AT_A_TIME, options.seconds, "/bin/sh", "-c", "true"))
+    used = finish(start(options.work, "spawn_loop", AT_A_TIME, options.seconds * LOOP_RUNS_PER_S, "/bin/sh", "-c", "true", environment=RUN_ENVIRONMENT))
     report = {"rate": used["runs"] / used["microseconds"] * 1e6, "us": used["processor_us"] / used["runs"]}
     say(f"  round {number} posix_spawn: {report['rate']:,.0f}/s, {report['us']:,.0f} us each")
     return report
