@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "lib/base/json_members.h"
 #include "node/api/request/answer.h"
 #include "model/dependencies.h"
 #include "node/job/masks.h"
@@ -71,55 +70,39 @@ static struct audit_entry describe_new(const struct job_change *change, const st
 
 /* --- other changes --- */
 
-/* Adds what a stored document lacks. */
-static bool complete(cJSON *document, bool enabled, struct bytes depends)
+/* Adds what a stored document lacks. The result borrows from `side`, and is empty after a lack of memory. */
+static struct audit_side side_of(const struct api *api, struct job_side *side, bool enabled, struct bytes depends)
 {
-    if (cJSON_AddBoolToObject(document, "enabled", enabled) == NULL)
-        return false;
-    cJSON *list = depends.size > 0 ? depends_list(NULL, depends) : NULL;
-    return depends.size == 0 || (list != NULL && cJSON_AddItemToObject(document, "depends_on", list));
+    cJSON *shown = job_side_mask(side, api->config.registry);
+    const bool has_switch = shown != NULL && job_side_add(side, "enabled", cJSON_CreateBool(enabled));
+    if (!has_switch || (depends.size > 0 && !job_side_add(side, "depends_on", depends_list(NULL, depends))))
+        return (struct audit_side){NULL, NULL};
+    return (struct audit_side){side->members, shown};
 }
 
-/* The members of a stored document that `other` (NULL: nothing) has not, or has with another value, and the executor,
- * whose schema says what is secret. */
-static struct audit_side side_of(const struct api *api, const cJSON *document, const cJSON *other, bool enabled,
-                                 struct bytes depends)
+struct audit_entry job_audit_edit(const struct job_change *change, const struct job_current *before,
+                                  const struct job_after *after, struct job_differences *differences)
 {
-    struct json_finder finder;
-    cJSON *side = cJSON_CreateObject();
-    const cJSON *member;
-    bool done = side != NULL;
-    json_finder_init(&finder, other);
-    cJSON_ArrayForEach(member, document) {
-        if (strcmp(member->string, "executor") != 0 && json_equal(member, json_finder_get(&finder, member->string)))
-            continue;
-        cJSON *copy = cJSON_Duplicate(member, true);
-        done = done && copy != NULL && cJSON_AddItemToObject(side, member->string, copy);
-    }
-    json_finder_deinit(&finder);
-    if (done && complete(side, enabled, depends))
-        return audit_side_masked(api, side);
-    cJSON_Delete(side);
-    return (struct audit_side){NULL, NULL};
+    char id[ID_TEXT_SIZE];
+    const struct audit_target target = target_of(change, id);
+    const struct audit_side old =
+        side_of(change->api, &differences->before, before->row.enabled, buffer_bytes(&before->depends));
+    if (after == NULL)
+        return audit_describe(change->api, change->action, &target, &old, NULL);
+
+    const struct audit_side new = side_of(change->api, &differences->after, after->enabled, after->depends);
+    return audit_describe(change->api, change->action, &target, &old, &new);
 }
 
 struct audit_entry job_audit_document(const struct job_change *change, const struct job_current *before,
                                       const struct job_after *after)
 {
-    char id[ID_TEXT_SIZE];
-    struct audit_side old, new = {NULL, NULL};
-    struct error ignored; /* only a lack of memory, which leaves the side empty */
-    cJSON *json = NULL;
     if (before == NULL)
         return describe_new(change, after);
-    if (after != NULL && json_parse(after->document.data, after->document.size, &json, &ignored) == STATUS_OK)
-        new = side_of(change->api, json, before->document, after->enabled, after->depends);
-    old = side_of(change->api, before->document, json, before->row.enabled, buffer_bytes(&before->depends));
-    const struct audit_target target = target_of(change, id);
-    struct audit_entry entry = audit_describe(change->api, change->action, &target, &old, after != NULL ? &new : NULL);
-    cJSON_Delete(json);
-    audit_side_deinit(&old);
-    audit_side_deinit(&new);
+
+    struct job_differences all = {.before = {before->row.document, cJSON_Duplicate(before->document, true), NULL}};
+    const struct audit_entry entry = job_audit_edit(change, before, NULL, &all);
+    job_differences_deinit(&all);
     return entry;
 }
 

@@ -4,6 +4,7 @@
 
 #include "node/api/jobs/current.h"
 #include "node/api/request/audit_entry.h"
+#include "node/job/differences.h"
 
 struct job_change {
     struct api *api;
@@ -18,9 +19,12 @@ struct job_after {
     bool enabled;
     struct bytes depends; /* as in struct job_document */
 };
-/* `before` NULL: a new job. `after` NULL: it is deleted. */
+/* For a new job, whose `before` is NULL, or a deleted one, whose `after` is NULL. */
 struct audit_entry job_audit_document(const struct job_change *change, const struct job_current *before,
                                       const struct job_after *after);
+/* For a new version. It adds members to `differences`, which are those of the two documents. */
+struct audit_entry job_audit_edit(const struct job_change *change, const struct job_current *before,
+                                  const struct job_after *after, struct job_differences *differences);
 /* True: a new job has no secrets and is short, so that COMMAND_FIELD_SHOWN and job_audit_shown say the same with fewer
  * bytes. */
 bool job_audit_shows_document(const struct api *api, const struct job_after *job);

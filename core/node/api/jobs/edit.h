@@ -64,7 +64,7 @@ struct edit {
     struct buffer only_hosts;  /* of a trigger: texts; empty: all hosts of the job */
     struct given_values given; /* of a trigger */
     struct api_wait wait;      /* of a trigger, until it has begun to wait */
-    uint64_t serial;           /* of the job of a trigger */
+    uint64_t serial;           /* of the job of a trigger, or of a prepared edit */
     struct {
         bool agreed;   /* the executor has accepted the config */
         struct id job; /* that was built from this version of this job; zero for a new job */
@@ -77,7 +77,8 @@ struct edit {
         bool enabled;
         int64_t created_ms;
     } written;
-    struct buffer depends; /* jobs that the job depends on after this change, as in struct job_document */
+    struct job_differences differences; /* between the stored document and the new one, during a build */
+    struct buffer depends;              /* jobs that the job depends on after this change, as in struct job_document */
     struct long_depends long_depends;
     bool keeps_long_depends; /* the next build may use them; otherwise they may be outdated */
     bool is_autonomous;      /* after this change */

@@ -249,9 +249,10 @@ enum status edit_preview(struct edit *edit, const struct job_current *before, st
     cJSON *json = NULL;
     if (document->failed)
         return error_no_memory(err);
-    if ((!is_brief || before != NULL) && json_parse(document->data, document->size, &json, err) != STATUS_OK)
+    if (!is_brief && json_parse(document->data, document->size, &json, err) != STATUS_OK)
         return error_no_memory(err);
-    const bool differs = before != NULL && !json_equal(json, before->document);
+    const bool differs = /* for a blind caller, `before` lacks its secrets */
+        before != NULL && !(is_brief ? edit->differences.are_equal : json_equal(json, before->document));
     const bool is_same = before != NULL && !differs && !edit_depends_differ(edit, before) &&
                          before->row.enabled == edit->written.enabled;
     bool is_written = true;

@@ -212,6 +212,18 @@ static enum status parse_document(struct edit *edit, cJSON *input, const cJSON *
     return STATUS_OK;
 }
 
+/* In place of parse_document. The job only borrows its parts, so it is not freed. */
+static enum status take_prepared(struct edit *edit, struct job_document *ret, struct error *err)
+{
+    struct prepared_job *prepared = edit->change.part->prepared;
+    *ret = (struct job_document){.text = {.data = prepared->document, .size = prepared->document_size}};
+    TRY(job_spec_decode(0, prepared->spec, &ret->spec, err));
+
+    memcpy(edit->name, ret->spec.name, sizeof edit->name);
+    keep_warnings(edit, ret);
+    return STATUS_OK;
+}
+
 static bool has_new_schedule(const struct job_spec *before, const struct job_spec *after)
 {
     bool differs = before->schedule_count != after->schedule_count;
@@ -434,8 +446,10 @@ static void encode_put(struct edit *edit, struct job_put *put, const struct job_
     job_put_encode(put, change->command);
     if (present != NULL ? edit_depends_differ(edit, present) : edit->depends.size > 0)
         command_add_field(change->command, COMMAND_FIELD_DEPENDS, edit->depends.size > 0 ? after.depends : empty);
-    if (present != NULL || !job_audit_shows_document(change->api, &after)) {
-        change->audit = job_audit_document(&audited, present, &after);
+    if (present != NULL) {
+        change->audit = job_audit_edit(&audited, present, &after, &edit->differences);
+    } else if (!job_audit_shows_document(change->api, &after)) {
+        change->audit = job_audit_document(&audited, NULL, &after);
     } else {
         change->audit = job_audit_shown(&audited);
         command_add_field(change->command, COMMAND_FIELD_SHOWN, empty);
@@ -572,7 +586,7 @@ static enum status store(struct edit *edit, const struct job_current *present, s
     allow_user_of_line(edit, present, job);
     if (status == STATUS_OK && is_run)
         status = edit_choose_home(edit, present, job, err);
-    if (status == STATUS_OK && is_run)
+    if (status == STATUS_OK && is_run && !is_prepared(&edit->change))
         status = edit_ask_executor(edit, present, &job->spec, job->executor, &job->params, err);
     if (status)
         return status;
@@ -640,12 +654,10 @@ static enum status check_path(const struct edit *edit, struct error *err)
     return use_name_of_path(edit, err);
 }
 
-/* The job only borrows its parts. */
-static enum status write_prepared(struct edit *edit, struct prepared_job *prepared, struct error *err)
+static enum status create_prepared(struct edit *edit, struct error *err)
 {
-    struct job_document job = {.text = {.data = prepared->document, .size = prepared->document_size}};
-    TRY(job_spec_decode(0, prepared->spec, &job.spec, err));
-    memcpy(edit->name, job.spec.name, sizeof edit->name);
+    struct job_document job;
+    TRY(take_prepared(edit, &job, err));
 
     TRY(check_team(edit, NULL, &job, err));
     return write_put(edit, NULL, &job, err);
@@ -661,7 +673,7 @@ static enum status build_create(struct change *change, struct state_view *view, 
     edit->job = scheduler_new_id(change->api->config.scheduler, change->now_ms); /* H picks its values for it */
     edit->written.created_ms = change->now_ms;
     if (is_prepared(change))
-        return write_prepared(edit, change->part->prepared, err);
+        return create_prepared(edit, err);
     if (!id_is_zero(&edit->copy))
         status = take_id_of_copy(edit, err);
     if (status == STATUS_OK && change->only_creates)
@@ -697,13 +709,19 @@ static void warn_again(struct edit *edit)
     cJSON_Delete(body);
 }
 
+/* Writes all that a plan reads of a job without runs. */
+static void answer_prepared(struct edit *edit, uint64_t serial, uint32_t version)
+{
+    char id[ID_TEXT_SIZE];
+    id_format(JOB_ID_PREFIX, &edit->job, id);
+    buffer_appendf(edit->change.out, "{\"id\":\"%s\",\"version\":%u", id, version);
+    job_write_next(edit->change.api, serial, edit->change.out);
+}
+
 static enum status answer_created(struct change *change, struct state_view *view, struct error *err)
 {
     if (is_prepared(change) && change->result.plain_serial != 0) {
-        char id[ID_TEXT_SIZE];
-        id_format(JOB_ID_PREFIX, &edit_of(change)->job, id);
-        buffer_appendf(change->out, "{\"id\":\"%s\",\"version\":1", id);
-        job_write_next(change->api, change->result.plain_serial, change->out);
+        answer_prepared(edit_of(change), change->result.plain_serial, 1);
         return STATUS_OK;
     }
     if (change->is_replay && warnings_empty(&edit_of(change)->warnings))
@@ -784,7 +802,6 @@ static bool may_try_in_file(const struct edit *edit, const struct job_current *p
     return edit->change.caller->role == ROLE_ADMINISTRATOR || json_members_equal(document, present->document, "config");
 }
 
-/* `document`: the text of `job`. For a blind caller it lacks the secrets, as that of `present` does. */
 /* A patch keeps `enabled`, also if only the end of the old schedule has turned it off. */
 static void warn_if_still_ended(struct edit *edit, const struct job_current *present, const struct job_spec *spec)
 {
@@ -797,11 +814,14 @@ static void warn_if_still_ended(struct edit *edit, const struct job_current *pre
             spec->name);
 }
 
+/* `document`: the text of `job`. For a blind caller it lacks the secrets, as that of `present` does. */
 static enum status check_and_store(struct edit *edit, const struct job_current *present, cJSON *input,
                                    struct job_document *job, const cJSON *document, struct error *err)
 {
     const struct api_config *config = &edit->change.api->config;
-    const bool looks_same = !edit_depends_differ(edit, present) && json_equal(document, present->document);
+    const bool has_same_document =
+        change_is_blind(&edit->change) ? json_equal(document, present->document) : edit->differences.are_equal;
+    const bool looks_same = has_same_document && !edit_depends_differ(edit, present);
     enum status status = STATUS_OK;
     if (job->spec.rules.watched)
         status = keep_watched_enabled(edit, present, input, job, err);
@@ -845,26 +865,43 @@ static enum status check_and_store(struct edit *edit, const struct job_current *
     return status;
 }
 
+static enum status compare_and_store(struct edit *edit, const struct job_current *present, cJSON *input,
+                                     struct job_document *job, struct error *err)
+{
+    if (change_is_blind(&edit->change)) {
+        auto_json cJSON *masked = NULL;
+        TRY(masks_parse(edit->change.api->config.registry, buffer_bytes(&job->text), true, &masked, err));
+        return check_and_store(edit, present, input, job, masked, err);
+    }
+
+    enum status status = job_differences_find(present->row.document, buffer_bytes(&job->text), &edit->differences, err);
+    if (status == STATUS_OK) {
+        const cJSON *document = job_differences_apply(&edit->differences, present->document);
+        status = document != NULL ? check_and_store(edit, present, input, job, document, err) : error_no_memory(err);
+    }
+    job_differences_deinit(&edit->differences);
+    return status;
+}
+
 /* `input`: the whole new document. */
 static enum status replace(struct edit *edit, const struct job_current *present, cJSON *input, struct error *err)
 {
     struct job_document job;
+    if (is_prepared(&edit->change)) {
+        edit->serial = present->row.serial;
+        TRY(take_prepared(edit, &job, err));
+        return compare_and_store(edit, present, input, &job, err);
+    }
+
     if (tries_job_of_file(edit, present))
         TRY(jobs_file_place(input, err));
-    enum status status = parse_document(edit, input, present->document, &job, err);
-    if (status)
-        return status;
-    cJSON *document = NULL;
-    status = masks_parse(edit->change.api->config.registry, buffer_bytes(&job.text), change_is_blind(&edit->change),
-                         &document, err);
-    if (status == STATUS_OK)
-        status = check_and_store(edit, present, input, &job, document, err);
-    cJSON_Delete(document);
+    TRY(parse_document(edit, input, present->document, &job, err));
+    const enum status status = compare_and_store(edit, present, input, &job, err);
     job_document_deinit(&job);
     return status;
 }
 
-/* `given`: the body, or the old version of a rollback. */
+/* `given`: the body, or the old version of a rollback. The parser may change it. */
 static enum status build_version(struct edit *edit, cJSON *given, struct error *err)
 {
     struct job_current present;
@@ -880,8 +917,8 @@ static enum status build_version(struct edit *edit, cJSON *given, struct error *
         return status;
     cJSON *depends = present.depends.size > 0 ? depends_list(NULL, buffer_bytes(&present.depends)) : NULL;
     const struct patched_job patched = {present.document, depends, present.spec.executor, present.row.enabled};
-    cJSON *input = edit->kind == EDIT_PATCH ? job_patch_apply(edit->change.api->config.registry, &patched, given)
-                                            : cJSON_Duplicate(given, true);
+    cJSON *input =
+        edit->kind == EDIT_PATCH ? job_patch_apply(edit->change.api->config.registry, &patched, given) : given;
     bool is_complete = input != NULL;
     if (is_complete && edit->kind == EDIT_ROLLBACK)
         is_complete = keep_present(input, &patched);
@@ -893,7 +930,8 @@ static enum status build_version(struct edit *edit, cJSON *given, struct error *
     else
         status = replace(edit, &present, input, err);
     cJSON_Delete(depends);
-    cJSON_Delete(input);
+    if (input != given)
+        cJSON_Delete(input);
     job_current_deinit(&present);
     return status;
 }
@@ -950,6 +988,27 @@ static enum status build_put(struct change *change, struct state_view *view, str
     if (creates)
         return build_create(change, view, err);
     return build_update(change, view, err);
+}
+
+static enum status answer_put(struct change *change, struct state_view *unused, struct error *err)
+{
+    if (!is_prepared(change))
+        return edit_answer_job(change, unused, err);
+
+    struct edit *edit = edit_of(change);
+    struct state_view view;
+    TRY(state_view_begin(edit_state(edit), &view, err));
+    struct job_marks marks;
+    const enum status status = state_get_marks(&view, edit->serial, &marks, err);
+    state_view_end(&view);
+
+    const bool has_calls = scheduler_job_calls(change->api->config.scheduler, edit->serial) != NULL;
+    const bool is_idle = status == STATUS_OK && marks.active == 0 && !has_calls;
+    if (!is_idle)
+        return edit_answer_job(change, unused, err);
+
+    answer_prepared(edit, edit->serial, change->result.version);
+    return STATUS_OK;
 }
 
 static enum status read_old_version(const struct edit *edit, cJSON **ret, struct error *err)
@@ -1045,7 +1104,7 @@ static const struct change_type replacement = {
     .query = CHANGE_NAMES("dry_run", "allow_past", "copy", "upsert"),
     .http_status = 200,
     .build = build_put,
-    .answer = edit_answer_job,
+    .answer = answer_put,
     .takes_if_match = true,
 };
 static const struct change_type patch = {

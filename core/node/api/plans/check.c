@@ -15,6 +15,7 @@
 #include "state/draft.h"
 #include "state/jobs/selection.h"
 #include "state/policy/owed_work.h"
+#include "state/scheduler/calls.h"
 #include "lib/base/cleanup.h"
 
 static bool begin_view(struct plan *plan, struct state_view *ret)
@@ -42,6 +43,19 @@ static enum status read_disabling(const struct plan *plan, struct plan_item *ite
         is_by_file = managed.source.disables ||
                      (plan->source.source[0] == '\0' && plan_job_was_never_enabled(view, row->serial, row->version));
     item->stays_disabled = policy_apply_keeps_disabled(row, is_by_file);
+    return STATUS_OK;
+}
+
+/* Finds out whether a large plan may take its short cuts for a stored job. */
+static enum status read_marks(const struct plan *plan, struct plan_item *item, struct state_view *view,
+                              struct error *err)
+{
+    struct job_marks marks;
+    TRY(state_get_marks(view, item->stored.serial, &marks, err));
+
+    const bool has_calls = scheduler_job_calls(plan->api->config.scheduler, item->stored.serial) != NULL;
+    item->stored.is_plain = (marks.flags & MARKS_HAS_MORE) == 0;
+    item->stored.is_idle = marks.active == 0 && !has_calls && (marks.flags & MARKS_HAS_DEPENDENTS) == 0;
     return STATUS_OK;
 }
 
@@ -157,12 +171,19 @@ static bool needs_draft(const struct plan *plan, const struct plan_item *item)
 }
 
 /* Listing the fields of each new job would take a third of the time of a large apply. Deletions come last, and their
- * jobs are compared with the new ones. */
+ * jobs are compared with the new ones. The fields of an update need no answer, because the plan has both texts. */
 static bool may_be_brief(const struct plan_step *step)
 {
     const struct plan *plan = step->plan;
-    return plan->applies && !step->part.is_small && !step->is_passed && step->item->kind == PLAN_JOB &&
-           step->item->stored.version == 0 && plan->items[plan->count - 1]->text.size > 0;
+    const struct plan_item *item = step->item;
+    const bool puts_job = item->kind == PLAN_JOB && item->text.size > 0;
+    if (!puts_job || step->part.is_small || step->is_passed)
+        return false;
+    if (item->stored.version == 0)
+        return plan->applies && plan->items[plan->count - 1]->text.size > 0;
+
+    const bool shows_answer = plan->set.is_blind || plan->show == SHOW_DOCUMENTS;
+    return item->stored.is_plain && !item->is_linked && !shows_answer;
 }
 
 /* A blind caller writes nothing, and may ask for any deployment: first for that of an editor, then of an administrator.
@@ -176,6 +197,9 @@ bool plan_check_begin(struct plan_step *step, struct plan_request *ret)
     if (item->action != ACTION_UNCHECKED || !begin_view(plan, &view))
         return false;
     enum status status = read_stored(plan, item, &view, &err);
+    const bool is_stored_job = status == STATUS_OK && item->kind == PLAN_JOB && item->stored.version > 0;
+    if (is_stored_job && !step->part.is_small)
+        status = or_absent(read_marks(plan, item, &view, &err));
     state_view_end(&view);
     const bool is_there = item->stored.version > 0, deletes = item->text.size == 0;
     if (status == STATUS_OK && item->kind == PLAN_TEAM && (deletes || !is_there))
@@ -305,7 +329,8 @@ static enum status check_scope(const struct plan *plan, const struct plan_item *
                      scope_text(scope, text));
 }
 
-static enum status check_change(struct plan_step *step, struct state_view *view, const cJSON *answer, struct error *err)
+static enum status check_change(struct plan_step *step, struct state_view *view, const cJSON *answer,
+                                struct bytes written, struct error *err)
 {
     const struct plan *plan = step->plan;
     struct plan_item *item = step->item;
@@ -315,7 +340,7 @@ static enum status check_change(struct plan_step *step, struct state_view *view,
             "it also serves jobs outside of the scope of your token, so a deployment with this scope cannot change it");
     item->is_denied_to_editors |= step->part.is_read_only;
     if (item->kind == PLAN_JOB && item->action == ACTION_UPDATE)
-        TRY(plan_warn_of_losses(plan, item, view, answer, err));
+        TRY(plan_warn_of_losses(step, view, written, err));
     if (item->action == ACTION_UPDATE && plan->on_conflict == CONFLICT_FAIL)
         return error_set(err, STATUS_EXISTS, "exists already%s",
                          item->has_other_secret ? ", and its secrets differ" : " and is different");
@@ -332,7 +357,7 @@ static enum plan_action judge(struct plan_step *step, struct state_view *view, c
         response->headers.size > 0 && memmem(response->headers.data, response->headers.size, "ETag:", 5) != NULL;
     if (item->text.size == 0)
         return ACTION_DELETE;
-    if (step->is_brief)
+    if (step->is_brief && item->stored.version == 0)
         return ACTION_CREATE;
     if (has_etag && !step->is_passed)
         return ACTION_UNCHANGED;
@@ -345,14 +370,21 @@ static enum plan_action judge(struct plan_step *step, struct state_view *view, c
     return item->has_other_secret ? ACTION_UPDATE : ACTION_UNCHANGED;
 }
 
-/* `view` is NULL for a prepared job, which depends on nothing in the state. */
+/* Returns the document after a successful dry run. That of a brief step has its secrets, and is empty if the job does
+ * not change. */
+static struct bytes written_by(const struct plan_step *step, const struct http_response *response)
+{
+    return step->is_brief ? buffer_bytes(&step->part.document) : response->body;
+}
+
+/* `view` is NULL for a prepared new job, which depends on nothing in the state. */
 static void take_success(struct plan_step *step, struct state_view *view, const struct http_response *response,
                          const cJSON *answer, const struct warnings *old)
 {
     struct plan *plan = step->plan;
     struct plan_item *item = step->item;
     struct error err = {.code = STATUS_OK};
-    const struct bytes written = step->is_brief ? buffer_bytes(&step->part.document) : response->body;
+    const struct bytes written = written_by(step, response);
     item->is_read_only =
         step->part.is_read_only || (item->kind == PLAN_TEAM && check_team_right(plan, &err) != STATUS_OK);
     item->action = judge(step, view, response, answer);
@@ -370,27 +402,26 @@ static void take_success(struct plan_step *step, struct state_view *view, const 
     const bool is_put = item->action == ACTION_CREATE || item->action == ACTION_UPDATE;
     enum status status = plan_check_taking(plan, item, view, &err);
     if (status == STATUS_OK && is_put)
-        status = check_change(step, view, answer, &err);
+        status = check_change(step, view, answer, written, &err);
     const bool keeps_job = item->kind == PLAN_JOB && item->stored.version > 0 && item->action != ACTION_DELETE;
     if (status == STATUS_OK && keeps_job && view != NULL)
-        status = plan_check_parameters(step, view, response->body, &err);
+        status = plan_check_parameters(step, view, written, &err);
     if (status) {
         plan_refuse(plan, item, &err);
         return;
     }
     if (is_put || plan->rechecks)
         plan_take_warnings(plan, item, answer, old);
-    if (item->prepared != NULL) { /* It has no lock and no URL, and the plan deletes no job that it could resemble. */
-        plan_draft_change(step, view);
-        plan_compare_deployed(plan, item, response->body);
-        return;
-    }
-    if (is_put && item->kind == PLAN_JOB)
+    /* A prepared job has no lock and no URL, and the plan deletes no job that a new one could resemble. */
+    const bool needs_search = is_put && item->prepared == NULL;
+    if (needs_search && item->kind == PLAN_JOB)
         plan_keep_looks(plan, item, written);
     if (keeps_job)
         plan_warn_of_disabled(item, view);
-    item->gets_ping_url = is_put && document_member(written, "ping").size > 0 && json_get(answer, "ping_url") == NULL;
-    item->gets_hook_url = is_put && document_member(written, "hook").size > 0 && json_get(answer, "hook_url") == NULL;
+    item->gets_ping_url =
+        needs_search && document_member(written, "ping").size > 0 && json_get(answer, "ping_url") == NULL;
+    item->gets_hook_url =
+        needs_search && document_member(written, "hook").size > 0 && json_get(answer, "hook_url") == NULL;
     if (plan->show == SHOW_DOCUMENTS && !plan->applies && (is_put || (plan->rechecks && item->text.size > 0)))
         item->document = plan_copy_detail(plan, response->body);
     if (item->action == ACTION_DELETE || (item->action == ACTION_UNCHANGED && plan->show != SHOW_CHANGES))
@@ -430,10 +461,10 @@ void plan_check_end(struct plan_step *step, const struct http_response *response
     } else if (response->status >= 300) {
         take_problem(step, response, answer);
     } else {
-        plan_find_old_warnings(step->plan, step->item, answer, &old);
+        plan_find_old_warnings(step->plan, step->item, answer, written_by(step, response), &old);
         take_home(step);
         plan_prepare(step);
-        if (step->item->prepared != NULL) {
+        if (step->item->prepared != NULL && step->item->stored.version == 0) {
             take_success(step, NULL, response, answer, &old);
         } else if (begin_view(step->plan, &view)) {
             take_success(step, &view, response, answer, &old);

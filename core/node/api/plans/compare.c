@@ -1,8 +1,10 @@
 /* The fields of a document that a plan would change. */
 #include <string.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
+#include "lib/base/json_members.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/plans/plan.h"
 #include "node/api/request/answer.h"
@@ -139,29 +141,78 @@ static bool has_mask(const cJSON *value)
     return cJSON_IsString(value) && strstr(value->valuestring, PLUGIN_SECRET_MASK) != NULL;
 }
 
+/* Sets `fields`. True: the sides differ. */
+static bool list_fields(const struct plan_step *step, const struct version *before, const struct version *after)
+{
+    auto_buffer struct buffer fields = {.limit = API_ANSWER_MAX};
+    struct json_writer w = json_writer_on(&fields);
+    json_array_begin(&w);
+    version_write_changes(&w, before, after);
+    json_array_end(&w);
+
+    const bool differs = fields.size > strlen("[]");
+    step->item->fields = differs && !fields.failed ? plan_copy_detail(step->plan, buffer_bytes(&fields)) : NULL;
+    return differs;
+}
+
+static void stop_comparing(const struct plan_step *step)
+{
+    plan_stop(step->plan, STATUS_NOT_READY, "the %s \"%s\" cannot be compared now; try again",
+              plan_kinds[step->item->kind].noun, step->item->name);
+}
+
+/* For a brief update, whose job has no parents. The sides have only the members that differ, and borrow them from the
+ * step. */
+static enum status make_brief_sides(struct plan_step *step, struct state_view *view, struct version *before,
+                                    struct version *after, struct error *err)
+{
+    struct job_differences *differences = &step->differences;
+    struct job_row row;
+    struct job_spec spec;
+    TRY(state_get_job(view, &step->item->job, &row, err));
+    TRY(job_spec_decode(0, buffer_bytes(&step->part.spec), &spec, err));
+    TRY(job_differences_find(row.document, buffer_bytes(&step->part.document), differences, err));
+
+    const struct plugin_registry *registry = step->plan->api->config.registry;
+    before->document = differences->before.members;
+    after->document = differences->after.members;
+    before->shown = job_side_mask(&differences->before, registry);
+    after->shown = job_side_mask(&differences->after, registry);
+    if (before->shown == NULL || after->shown == NULL)
+        return error_no_memory(err);
+    step->item->has_other_secret = !differences->are_equal && json_equal(before->shown, after->shown);
+    if (row.enabled == spec.enabled)
+        return STATUS_OK;
+
+    if (!job_side_add(&differences->before, "enabled", cJSON_CreateBool(row.enabled)))
+        return error_no_memory(err);
+    if (!job_side_add(&differences->after, "enabled", cJSON_CreateBool(spec.enabled)))
+        return error_no_memory(err);
+    return STATUS_OK;
+}
+
 bool plan_compare(struct plan_step *step, struct state_view *view, const cJSON *answer)
 {
     struct plan *plan = step->plan;
     struct plan_item *item = step->item;
     struct version before = {.document = NULL}, after = {.document = NULL};
-    struct buffer fields;
+    if (step->is_brief) {
+        struct error ignored; /* the plan stops */
+        if (make_brief_sides(step, view, &before, &after, &ignored) == STATUS_OK)
+            return list_fields(step, &before, &after);
+        stop_comparing(step);
+        return false;
+    }
+
     bool differs = false;
-    buffer_init(&fields, API_ANSWER_MAX);
     if (make_sides(step, view, answer, &before, &after)) {
-        struct json_writer w = json_writer_on(&fields);
-        json_array_begin(&w);
-        version_write_changes(&w, &before, &after);
-        json_array_end(&w);
-        differs = fields.size > sizeof "[]" - 1;
-        item->fields = differs && !fields.failed ? plan_copy_detail(plan, buffer_bytes(&fields)) : NULL;
+        differs = list_fields(step, &before, &after);
         item->has_other_secret = !plan->set.is_blind && json_has_true(answer, "secrets_differ");
         item->has_uncompared_secret = plan->set.is_blind && item->stored.version > 0 && has_mask(after.shown);
     } else {
-        plan_stop(plan, STATUS_NOT_READY, "the %s \"%s\" cannot be compared now; try again",
-                  plan_kinds[item->kind].noun, item->name);
+        stop_comparing(step);
     }
     version_deinit(&before);
     version_deinit(&after);
-    buffer_deinit(&fields);
     return differs;
 }

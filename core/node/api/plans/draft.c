@@ -209,6 +209,9 @@ static enum status unlink_job(struct draft *draft, struct state_view *view, uint
         return status;
     link_names(draft, &spec, false);
     draft_drop(draft, KEY(&names_table, spec.name));
+    if (spec.rules.depends_count + spec.rules.awaited_count == 0)
+        return STATUS_OK;
+
     buffer_init(&depends, DEPENDS_BYTES_MAX);
     status = depends_load(view, serial, &depends, err);
     if (status == STATUS_OK)

@@ -33,7 +33,7 @@ enum status plan_note_edit(const struct plan_step *step, struct state_view *view
     struct plan_item *item = step->item;
     if (step->is_passed || (plan->applies && plan->allows_past)) /* a restore brings back what was */
         return STATUS_OK;
-    if (item->prepared != NULL && plan->edit_count >= APPLIED_EDITS_MAX) {
+    if (item->prepared != NULL && item->action == ACTION_CREATE && plan->edit_count >= APPLIED_EDITS_MAX) {
         plan->edits_left_out++;
         return STATUS_OK;
     }

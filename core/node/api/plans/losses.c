@@ -52,16 +52,35 @@ static enum status warn_of_notifier(const struct plan *plan, struct plan_item *i
     return STATUS_OK;
 }
 
-enum status plan_warn_of_losses(const struct plan *plan, struct plan_item *item, struct state_view *view,
-                                const cJSON *job, struct error *err)
+static const char *const safeguards[] = {"hook", "notify", "tags", NULL};
+
+static bool changes_safeguard(const struct job_differences *differences)
 {
+    for (const char *const *name = safeguards; *name != NULL; name++) {
+        if (json_get(differences->before.members, *name) != NULL || json_get(differences->after.members, *name) != NULL)
+            return true;
+    }
+    return false;
+}
+
+enum status plan_warn_of_losses(const struct plan_step *step, struct state_view *view, struct bytes written,
+                                struct error *err)
+{
+    if (step->is_brief && !changes_safeguard(&step->differences))
+        return STATUS_OK;
+
+    struct plan_item *item = step->item;
     struct job_row row;
     const enum status status = state_get_job(view, &item->job, &row, err);
     if (status)
         return or_absent(status);
 
-    auto_json cJSON *old_hook = document_member_parse(row.document, "hook");
-    auto_json cJSON *old_tags = document_member_parse(row.document, "tags");
+    auto_json cJSON *old = NULL;
+    auto_json cJSON *job = NULL;
+    TRY(document_parse_members(row.document, safeguards, &old, err));
+    TRY(document_parse_members(written, safeguards, &job, err));
+
+    const cJSON *old_hook = json_get(old, "hook");
     const cJSON *hook = json_get_given(job, "hook");
     const bool loses_secret =
         hook != NULL && json_get_given(old_hook, "secret") != NULL && json_get_given(hook, "secret") == NULL;
@@ -69,11 +88,11 @@ enum status plan_warn_of_losses(const struct plan *plan, struct plan_item *item,
         warnings_add(&item->warnings, "hook_loses_secret", "/hook",
                      "without a secret, everybody who knows the URL can start the job");
 
-    auto_json cJSON *old_names = document_member_parse(row.document, "notify");
+    const cJSON *old_names = json_get(old, "notify"), *old_tags = json_get(old, "tags");
     const bool keeps_names = old_names == NULL || cJSON_Compare(old_names, json_get(job, "notify"), true);
     const bool keeps_tags = tags_include(json_get(job, "tags"), old_tags);
     item->may_lose_last_notifier = !keeps_names || !keeps_tags;
     if (keeps_tags)
         return STATUS_OK;
-    return warn_of_notifier(plan, item, view, old_tags, job, err);
+    return warn_of_notifier(step->plan, item, view, old_tags, job, err);
 }

@@ -18,6 +18,7 @@
 #include "node/api/request/file_rights.h"
 #include "node/api/resources/resource.h"
 #include "node/forecast/effects.h"
+#include "node/job/differences.h"
 #include "node/views/managed.h"
 
 /* In the order of their writes: a kind may name those before it. */
@@ -74,6 +75,8 @@ struct plan_item {
         int64_t created_ms;
         uint64_t serial;
         bool is_enabled, is_secret;
+        bool is_plain; /* in a large plan: a job that has no parents and no secret URL */
+        bool is_idle;  /* such a job that has no open runs, no calls and no steps below it */
     } stored;
     struct id job;    /* of a job or notifier */
     uint32_t version; /* after the write */
@@ -110,9 +113,10 @@ struct plan_step {
     struct plan_step *next_free;
     struct http_token token;
     bool is_passed; /* this node lacks the job's executor */
-    bool is_brief;  /* the dry run answers only with warnings, and the plan lists no fields */
+    bool is_brief;  /* the dry run answers only with warnings, and the plan lists no fields of a new job */
     bool repeats;   /* set by the phase's `end`: the item gets another step */
     struct plan_part part;
+    struct job_differences differences; /* of a brief update, from plan_compare */
 };
 
 struct plan_request {
@@ -283,9 +287,9 @@ void plan_prepare(const struct plan_step *step); /* after a successful dry run; 
 
 /* --- losses.c --- */
 
-/* `job`: the answer of the dry run of an update. The draft does not have it yet. */
-must_use enum status plan_warn_of_losses(const struct plan *plan, struct plan_item *item, struct state_view *view,
-                                         const cJSON *job, struct error *err);
+/* `written`: the job after an update. The draft does not have it yet. */
+must_use enum status plan_warn_of_losses(const struct plan_step *step, struct state_view *view, struct bytes written,
+                                         struct error *err);
 
 /* --- last_notifier.c --- */
 
@@ -312,8 +316,10 @@ void plan_keep_shown(struct plan *plan, struct plan_item *item, struct bytes sho
 
 /* --- warnings.c; `answer` is that of the dry run --- */
 
-/* Appends the warnings that the stored job would get by itself. No view may be open. */
-void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, const cJSON *answer, struct warnings *out);
+/* Appends the warnings that the stored job would get by itself. `written`: the job after the change. No view may be
+ * open. */
+void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, const cJSON *answer, struct bytes written,
+                            struct warnings *out);
 void plan_take_warnings(const struct plan *plan, struct plan_item *item, const cJSON *answer,
                         const struct warnings *old);
 void plan_warn_of_disabled(struct plan_item *item, struct state_view *view);

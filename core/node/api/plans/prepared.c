@@ -1,6 +1,7 @@
-/* Parsing is half of the work for a new job. So a large apply keeps what the check has made of the document, and the
+/* Parsing is half of the work for a job. So a large apply keeps what the check has made of the document, and the
  * write stores that. This is only right for a job whose check depends on nothing that may change in between. The write
- * still checks teams and shares, and apply checks the name and the token. */
+ * of a new job still checks teams and shares, and apply checks the name and the token. The write of an update names the
+ * version that the parser has seen, and repeats all checks but those of the parser and the executor. */
 #include <stdlib.h>
 
 #include "node/api/plans/plan.h"
@@ -25,14 +26,20 @@ static bool is_self_contained(const struct job_spec *spec)
     return names_size == 0 && !has_url && !depends_on_time(spec);
 }
 
+/* The check may have changed `enabled` of a disabled job. For a job with runs, the answer has the whole document. */
+static bool allows_prepared_write(const struct plan_item *item)
+{
+    return item->stored.version == 0 || (item->stored.is_enabled && item->stored.is_idle);
+}
+
 void plan_prepare(const struct plan_step *step)
 {
     struct plan *plan = step->plan;
     const struct buffer *document = &step->part.document, *encoded = &step->part.spec;
     const size_t size = document->size + 1 + encoded->size;
-    const bool is_wanted = step->is_brief && !step->item->is_linked && plan->show != SHOW_DOCUMENTS &&
-                           plan->prepared_bytes + size <= PREPARED_BYTES_MAX && !document->failed;
-    if (!is_wanted)
+    const bool is_wanted = plan->applies && step->is_brief && !step->item->is_linked && plan->show != SHOW_DOCUMENTS;
+    const bool fits = document->size > 0 && !document->failed && plan->prepared_bytes + size <= PREPARED_BYTES_MAX;
+    if (!is_wanted || !fits || !allows_prepared_write(step->item))
         return;
 
     struct job_spec spec;

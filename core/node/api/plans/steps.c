@@ -57,6 +57,16 @@ static void rewrite_job(const struct plan_step *step, struct buffer *out)
     cJSON_Delete(job);
 }
 
+static bool needs_rewrite(const struct plan_step *step)
+{
+    const struct plan_item *item = step->item;
+    /* `enabled: true` would start a job that has disabled itself. That can happen until the write. */
+    const bool may_be_stopped = item->stored.version > 0 && !(step->is_brief && item->stored.is_enabled);
+    if (item->has_enabled && may_be_stopped)
+        return true;
+    return item->stays_disabled || item->previous_name != NULL || step->is_passed;
+}
+
 static const char *query_of(const struct plan_step *step)
 {
     const struct plan *plan = step->plan;
@@ -86,8 +96,7 @@ void plan_describe_request(const struct plan_step *step, struct plan_request *re
     ret->only_creates = step->part.draft == NULL && is_new && !is_job;
     if (item->prepared != NULL)
         buffer_append_string(&ret->body, "{}");
-    else if (is_job && !deletes &&
-             ((item->has_enabled && !is_new) || item->stays_disabled || item->previous_name != NULL || step->is_passed))
+    else if (is_job && !deletes && needs_rewrite(step))
         rewrite_job(step, &ret->body);
 }
 
@@ -121,6 +130,7 @@ static void end_step(struct plan_step *step)
     buffer_deinit(&step->part.document);
     buffer_deinit(&step->part.spec);
     buffer_deinit(&step->part.depends);
+    job_differences_deinit(&step->differences);
 }
 
 /* The next request waits for a later turn, because an answer comes from inside of a handler. */

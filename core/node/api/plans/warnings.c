@@ -56,17 +56,20 @@ static void drop_defaults(cJSON *shown)
 }
 
 /* The parser does not know the hosts. */
-static void keep_of_placement(const cJSON *shown, const cJSON *answer, struct warnings *out)
+static void keep_of_placement(const cJSON *shown, const cJSON *answer, struct bytes written, struct warnings *out)
 {
-    if (!cJSON_Compare(json_get(shown, "placement"), json_get(answer, "placement"), true) ||
-        !cJSON_Compare(json_get(shown, "tags"), json_get(answer, "tags"), true))
+    auto_json cJSON *placement = document_member_parse(written, "placement");
+    auto_json cJSON *tags = document_member_parse(written, "tags");
+    if (!cJSON_Compare(json_get(shown, "placement"), placement, true) ||
+        !cJSON_Compare(json_get(shown, "tags"), tags, true))
         return;
     for (struct warning_reader r = warnings_of(answer); warnings_next(&r);)
         if (begins_with(r.warning.field, "/placement"))
             warnings_copy(out, &r);
 }
 
-void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, const cJSON *answer, struct warnings *out)
+void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, const cJSON *answer, struct bytes written,
+                            struct warnings *out)
 {
     const struct api_config *config = &plan->api->config;
     if (item->kind != PLAN_JOB || item->stored.version == 0 || plan->rechecks || json_get(answer, "warnings") == NULL)
@@ -92,7 +95,7 @@ void plan_find_old_warnings(struct plan *plan, const struct plan_item *item, con
             warnings_init(&job.warnings);
             job_document_deinit(&job);
         }
-        keep_of_placement(shown, answer, out);
+        keep_of_placement(shown, answer, written, out);
     }
     cJSON_Delete(shown);
     cJSON_Delete(stored);
