@@ -28,8 +28,9 @@ enum {
     RETRY_DEFAULT_MS = 1000,
     RETRY_MIN_MS = 100,
     RETRY_MAX_MS = 10000,
-    LEADER_LOST_MS = 5000, /* as on the web page */
-    LIMITED_MAX = 5        /* tries of a request that a limit refuses: some limits do not end by waiting */
+    LEADER_LOST_MS = 5000,          /* as on the web page */
+    LONG_WAIT_MAX_MS = 3600 * 1000, /* behind a load balancer, another node may report its health */
+    LIMITED_MAX = 5                 /* tries of a request that a limit refuses: some limits do not end by waiting */
 };
 
 struct client {
@@ -182,6 +183,9 @@ struct receiving {
     struct client *client;
     struct response *response;
     const struct request *request;
+    const struct server *server;
+    /* A long request waits for half of its time, and leaves the other half to the health check. */
+    int64_t half_ms, check_at_ms;
 };
 
 static bool save(struct receiving *receiving, const char *data, size_t size)
@@ -212,6 +216,38 @@ static size_t on_body(char *data, size_t one, size_t size, void *arg)
     return response->body.failed == STATUS_OK ? size : 0;
 }
 
+static CURLcode try_server(struct client *client, const struct server *server, const struct request *request,
+                           int64_t left_ms, struct response *response);
+
+/* Asks on a second connection, because the first one waits for a response. */
+static bool is_healthy(const struct client *client, const struct server *server, int64_t left_ms)
+{
+    struct client second = *client;
+    second.curl = curl_easy_init();
+    if (second.curl == NULL)
+        return false;
+
+    const struct request request = {.method = "GET", .path = "/health"};
+    struct response response = {.status = 0};
+    const CURLcode code = try_server(&second, server, &request, left_ms, &response);
+    const bool is_well = code == CURLE_OK && response.status == 200;
+    response_deinit(&response);
+    curl_easy_cleanup(second.curl);
+    return is_well;
+}
+
+/* A healthy node answers each request in the end, so it is still working. */
+static bool is_overdue(struct receiving *receiving)
+{
+    if (clock_monotonic_ms() < receiving->check_at_ms)
+        return false;
+    if (!is_healthy(receiving->client, receiving->server, receiving->half_ms))
+        return true;
+
+    receiving->check_at_ms = clock_monotonic_ms() + receiving->half_ms;
+    return false;
+}
+
 static int on_progress(void *arg, curl_off_t to_read, curl_off_t read, curl_off_t to_send, curl_off_t sent)
 {
     const struct request *request = ((const struct receiving *)arg)->request;
@@ -219,7 +255,7 @@ static int on_progress(void *arg, curl_off_t to_read, curl_off_t read, curl_off_
     (void)read;
     (void)to_send;
     (void)sent;
-    return request->is_over(request->piece_arg);
+    return request->is_over != NULL ? request->is_over(request->piece_arg) : is_overdue(arg);
 }
 
 /* The value of "name: value\r\n"; NULL if the line has another name. */
@@ -314,7 +350,7 @@ static void set_options(struct client *client, const struct server *server, cons
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, receiving);
     (void)curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "");
-    if (request->is_over != NULL) {
+    if (request->is_over != NULL || request->more_ms > 0) {
         (void)curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, on_progress);
         (void)curl_easy_setopt(curl, CURLOPT_XFERINFODATA, receiving);
         (void)curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
@@ -322,6 +358,9 @@ static void set_options(struct client *client, const struct server *server, cons
     if (request->piece != NULL) {
         (void)curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
         (void)curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, (long)CLIENT_QUIET_MS / 1000);
+    } else if (request->more_ms > 0) {
+        (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)(left_ms + LONG_WAIT_MAX_MS));
+        (void)curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
     } else if (request->save == NULL) {
         (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)left_ms);
     } else {
@@ -471,11 +510,20 @@ static CURLcode try_server(struct client *client, const struct server *server, c
     response->is_told_for_owner = has_token && client->is_for_owner;
     if (url.failed == STATUS_OK && make_headers(client, has_token || has_owner_token, &sent_request, &headers)) {
         long status = 0, sent = 0;
-        struct receiving receiving = {.client = client, .response = response, .request = request};
+        struct receiving receiving = {.client = client,
+                                      .response = response,
+                                      .request = request,
+                                      .server = server,
+                                      .half_ms = (left_ms + 1) / 2,
+                                      .check_at_ms = clock_monotonic_ms() + left_ms / 2};
         set_options(client, server, request, url.data, headers, &receiving, left_ms);
         if (has_owner_token && server->address_count > 1)
             (void)curl_easy_setopt(client->curl, CURLOPT_IPRESOLVE, CURL_IPRESOLVE_V4);
         code = curl_easy_perform(client->curl);
+        if (code == CURLE_ABORTED_BY_CALLBACK && request->is_over == NULL) {
+            code = CURLE_OPERATION_TIMEDOUT;
+            (void)stpcpy(client->curl_error, "no response in time, and the health check has failed");
+        }
         (void)curl_easy_getinfo(client->curl, CURLINFO_RESPONSE_CODE, &status);
         (void)curl_easy_getinfo(client->curl, CURLINFO_REQUEST_SIZE, &sent);
         response->status = (int)status;
