@@ -8,6 +8,8 @@ plan_s      POST /api/v1/plans. The aim is 1 s for each 10,000 documents. `plan_
 diff_s      `chronosctl job diff` of the same documents as YAML, from its start to its end
 apply_s     the first apply, which creates all documents; `revision_s`: one that only records a new revision
 refusal_s   a plan beyond the limit of documents
+work_ratio  the node's CPU time for an apply that changes the URL of each job, divided by that of the first apply. The aim is 1.5
+times_ratio the same for new schedules, whose effects the node forecasts for about a second; `same_ratio`: if nothing changes [1]
 turn_ms     the longest turn of the node's loop during all this. The aim is 50 ms
 """
 import argparse
@@ -37,6 +39,21 @@ def ask(node: Chronos, route: str, body: dict[str, Any], status: int = 200, **su
     return took
 
 
+def apply_ratios(work: Path, jobs: list[dict[str, Any]]) -> dict[str, float]:
+    """On a node of its own, whose jobs have no source."""
+    moved = [{**job, "config": {**job["config"], "url": job["config"]["url"] + "s"}} for job in jobs]
+    later = [{**job, "schedule": "15 5 2 1 *"} for job in moved]
+    applies = {"create": ("create", jobs), "same": ("unchanged", jobs), "work": ("update", moved), "times": ("update", later)}
+    cpu_s = {}
+    with Chronos(work, "lmdb") as node:
+        for name, (action, documents) in applies.items():
+            used = node.cpu_seconds()
+            ask(node, "plans:apply", {"jobs": documents}, 200, **{action: len(jobs)})
+            cpu_s[name] = node.cpu_seconds() - used
+    create_s = cpu_s.pop("create")
+    return {"create_cpu_s": create_s, **{f"{name}_ratio": seconds / create_s for name, seconds in cpu_s.items()}}
+
+
 def measure(work: Path, count: int, rounds: int) -> dict[str, Any]:
     files = write_files(work, count)
     jobs = [json.loads(line) for line in files["ndjson"].read_text().splitlines()]
@@ -50,8 +67,9 @@ def measure(work: Path, count: int, rounds: int) -> dict[str, Any]:
         times["diff_s"] = median(ctl(node, "job", "diff", "-f", files["yaml"], "--source", "bench", "--fail-on", "error") for _ in range(rounds))
         times["refusal_s"] = ask(node, "plans", {"jobs": [{"name": f"j{i}"} for i in range(DOCUMENTS_MAX + 1)]}, 413)
         turn_ms = 1000 * max(value for name, value in node.metrics().items() if name.startswith("chronos_loop_longest_turn_seconds"))
+    times |= apply_ratios(work, jobs)
     return {"name": "plan", "documents": count, **{name: round(value, 3) for name, value in times.items()}, "turn_ms": round(turn_ms, 1),
-            "met": times["plan_s"] <= count / 10000 and turn_ms <= 50}
+            "met": times["plan_s"] <= count / 10000 and turn_ms <= 50 and times["work_ratio"] <= 1.5 and times["same_ratio"] <= 1}
 
 
 def main() -> None:
