@@ -1,5 +1,6 @@
 #include "denial.h"
 
+#include <string.h>
 #include <strings.h>
 
 static bool member_denies(struct denial *d)
@@ -50,9 +51,27 @@ static void read_byte(struct denial *d, char c)
     }
 }
 
+/* Returns how many bytes at the front change nothing: the text of a string, in a member that is too long to deny. */
+static size_t skippable_size(const struct denial *d, const char *data, size_t size)
+{
+    const bool is_in_long_text = d->is_in_string && !d->is_escaped && d->size == sizeof d->member;
+    if (!is_in_long_text) {
+        return 0;
+    }
+
+    const char *quote = memchr(data, '"', size);
+    const size_t end = quote != NULL ? (size_t)(quote - data) : size;
+    size_t backslashes = 0;
+    while (backslashes < end && data[end - 1 - backslashes] == '\\') {
+        backslashes++;
+    }
+    return end - backslashes % 2; /* An odd backslash escapes the next byte. */
+}
+
 void denial_read(struct denial *denial, const char *data, size_t size)
 {
     for (size_t i = 0; i < size && !denial->is_over; i++) {
         read_byte(denial, data[i]);
+        i += skippable_size(denial, data + i + 1, size - i - 1);
     }
 }
