@@ -184,7 +184,7 @@ struct receiving {
     struct response *response;
     const struct request *request;
     const struct server *server;
-    /* A long request waits for half of its time, and leaves the other half to the health check. */
+    /* A request with `more_ms` waits for half of its time, and leaves the other half to a health check. */
     int64_t half_ms, check_at_ms;
 };
 

@@ -210,7 +210,8 @@ static int64_t lease_wait_ms(const struct plan *plan, bool applies)
     return (int64_t)plan->manifest->count;
 }
 
-/* `ret_is_interrupted`: the same request may get further. */
+/* Because of `more_ms`, the client also waits beyond the timeout while the node is healthy. `ret_is_interrupted`: the
+ * same request may get further. */
 static int send_once(struct plan *plan, bool applies, bool *ret_is_interrupted)
 {
     struct response response = {.status = 0};
