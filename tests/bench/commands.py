@@ -30,6 +30,7 @@ from service import installed_node
 
 SHELLS = {"plain": "/bin/sh", "strict": "/bin/bash"}
 IMPORTS_PER_S, DEADLINE_S, POLL_S = 1000, 120, 0.05
+LEAD_S = 0.5  # the CPU time counts from so long before the due time
 SMALLEST_PART_US = 5
 
 Figures = dict[str, object]
@@ -74,6 +75,7 @@ def service(options: argparse.Namespace) -> Iterator[Place]:
 
 @dataclass
 class Burst:
+    first_start_s: float
     last_start_s: float
     cpu_us: Counter[str]  # for each command
 
@@ -86,12 +88,13 @@ def command_of(place: Place, name: str) -> str:
     return f"echo {name} $(date +%s.%N) >>{place.directory}/starts"
 
 
-def take_last_start(place: Place, count: int) -> float:
+def take_starts(place: Place, count: int, due: float) -> tuple[float, float]:
+    """Returns the delays of the first and the last start."""
     times = [float(line.split()[1]) for line in place.path("starts").read_text().splitlines()]
     place.path("starts").unlink()
     if len(times) != count:
         raise BenchError(f"{len(times)} of {count} commands have run")
-    return max(times)
+    return min(times) - due, max(times) - due
 
 
 def await_successes(place: Place, count: int, total: float) -> None:
@@ -109,21 +112,22 @@ def burst_of_nodes(place: Place, form: str, count: int) -> Burst:
     create(place.nodes[0], [{"name": name, "schedule": f"@at {rfc3339(1000 * due)}", "executor": "shell",
                              "config": {"command": command_of(place, name), **({} if form == "strict" else {"strict": False})}} for name in names])
     successes = count_of(place.nodes, SUCCEEDED)
-    if time.time() > due - 0.2:
-        raise BenchError("the import has taken too long")
 
-    time.sleep(due - 0.2 - time.time())
+    time.sleep(max(0, due - LEAD_S - time.time()))
     before = cpu_us_by_part(place.pids)
+    if time.time() > due:
+        raise BenchError("the machine is too busy: the jobs were not ready before their due time")
+
     await_successes(place, count, successes + count)
     used = cpu_us_by_part(place.pids) - before
-    return Burst(take_last_start(place, count) - due, Counter({part: us / count for part, us in used.items()}))
+    return Burst(*take_starts(place, count, due), Counter({part: us / count for part, us in used.items()}))
 
 
 def burst_of_loop(place: Place, form: str, count: int) -> Burst:
     variables = [f"{name}={value}" for name, value in RUN_ENVIRONMENT.items()]
     words = ["env", "-i", *variables, f"{place.directory}/spawn_loop", str(AT_A_TIME), str(count), SHELLS[form], "-c", command_of(place, "loop")]
     report = json.loads(place.shell(shlex.join(words)).removeprefix("BENCH "))
-    return Burst(take_last_start(place, count) - report["begin_us"] / 1e6, Counter(loop=report["processor_us"] / count))
+    return Burst(*take_starts(place, count, report["begin_us"] / 1e6), Counter(loop=report["processor_us"] / count))
 
 
 def summarise(pairs: list[tuple[Burst, Burst]]) -> Figures:
@@ -132,6 +136,7 @@ def summarise(pairs: list[tuple[Burst, Burst]]) -> Figures:
     names = {part for nodes, _ in pairs for part in nodes.cpu_us}
     parts = Counter({part: round(median(nodes.cpu_us[part] for nodes, _ in pairs)) for part in names})
     return {"last_start": round(median(starts), 2), "cpu": round(median(cpu), 2),
+            "first_start_s": [round(median(burst.first_start_s for burst in side), 3) for side in zip(*pairs)],
             "last_start_s": [round(median(burst.last_start_s for burst in side), 3) for side in zip(*pairs)],
             "cpu_us": [round(median(burst.total_us for burst in side)) for side in zip(*pairs)],
             "cpu_us_by_part": {part: us for part, us in parts.most_common() if us >= SMALLEST_PART_US},

@@ -4,6 +4,7 @@ import os
 import re
 import time
 from collections import Counter
+from contextlib import suppress
 from pathlib import Path
 
 
@@ -30,13 +31,15 @@ def family(pid):
 def cpu_us_by_part(pids):
     """CPU time of these processes and their descendants, by "program/thread". "program/children" has the children that have ended."""
     used = Counter()
-    for member in (member for pid in pids for member in family(pid)):
-        process = Path(f"/proc/{member}")
-        program = Path((process / "cmdline").read_text().split("\0")[0]).name
-        for task in (process / "task").iterdir():
-            thread = "main" if task.name == process.name else (task / "comm").read_text().strip()
-            used[f"{program}/{thread}"] += int((task / "schedstat").read_text().split()[0]) / 1000
+    for pid in pids:
+        with suppress(FileNotFoundError, ProcessLookupError):  # A process that ends meanwhile soon counts for its parent.
+            process = Path(f"/proc/{pid}")
+            program = Path((process / "cmdline").read_text().split("\0")[0]).name
+            ticks = (process / "stat").read_text().rsplit(")", 1)[1].split()[13:15]
+            used[f"{program}/children"] += sum(map(int, ticks)) * 1e6 / os.sysconf("SC_CLK_TCK")
 
-        ticks = (process / "stat").read_text().rsplit(")", 1)[1].split()[13:15]
-        used[f"{program}/children"] += sum(map(int, ticks)) * 1e6 / os.sysconf("SC_CLK_TCK")
+            for task in (process / "task").iterdir():
+                thread = "main" if task.name == process.name else (task / "comm").read_text().strip()
+                used[f"{program}/{thread}"] += int((task / "schedstat").read_text().split()[0]) / 1000
+                used += cpu_us_by_part((task / "children").read_text().split())
     return used
