@@ -101,13 +101,18 @@ class CancelTest(Case):
         if self.home is None:
             self.skipTest("no cgroup v2 here")
         self.node.create(name="short", schedule="@manually", command="true", concurrency="allow")
-        runs = [self.node.trigger("short") for _ in range(40)]  # too few for spare cgroups
+        runs = [self.node.trigger("short") for _ in range(100)]
         run, pids = self.begin(self.node, "late", SESSION + "until [ -s $IDS ]; do :; done", 1)
         for each in [*runs, run]:
             self.assertEqual(self.node.ended(each["id"])["status"], "success")
-        self.assertEqual({d.name for d in self.home.iterdir() if d.is_dir()}, {"guardian", "drain", f"{run['id']}-1"})
+
+        def of_runs():
+            return {d.name for d in self.home.iterdir() if d.is_dir()} - {"guardian", "drain"}
+
+        self.assertLessEqual({name for name in of_runs() if not name.startswith("spare-")}, {f"{run['id']}-1"})
+        wait_for(lambda: len(of_runs()) == 1, "the empty spare cgroups to go")
         self.end_left()
-        wait_for(lambda: {d.name for d in self.home.iterdir() if d.is_dir()} == {"guardian", "drain"}, "the cgroup to go")
+        wait_for(lambda: not of_runs(), "the cgroup to go")
         self.assertEqual(self.node.stop(), 0)
         self.assertFalse(self.home.exists())
 
