@@ -14,10 +14,11 @@ static const char mask[] = "********";
 /* Free text, where stars are normal text. */
 static const char *const text_members[] = {"name", "description", "tags", "held", "params", "each", NULL};
 
+/* Most names differ in their first byte. */
 static bool is_one_of(const char *name, const char *const *names)
 {
     for (; *names != NULL; names++)
-        if (strcmp(name, *names) == 0)
+        if (name[0] == (*names)[0] && strcmp(name, *names) == 0)
             return true;
     return false;
 }
@@ -54,6 +55,8 @@ static bool stands_for_value(const char *text, const char *at)
 static bool is_masked(const cJSON *value)
 {
     const char *text = cJSON_IsString(value) ? value->valuestring : "", *at = text;
+    if (strchr(text, mask[0]) == NULL)
+        return false;
     if (strcmp(text, mask) == 0 || secret_url_has_masked_path(text))
         return true;
     for (; (at = strstr(at, mask)) != NULL; at += strspn(at, "*"))
@@ -66,6 +69,9 @@ static bool is_masked(const cJSON *value)
 static bool is_reference(const cJSON *value)
 {
     const char *at = cJSON_IsString(value) ? value->valuestring : "";
+    if (strchr(at, '$') == NULL)
+        return false;
+
     struct secret_piece piece;
     do
         piece = secret_next(&at);
@@ -131,9 +137,10 @@ static int append_places(struct buffer *out, const struct place *place, const cJ
 {
     const cJSON *member;
     int index = 0;
-    bool is_text = test == is_masked && is_command(place) && cJSON_IsString(place->member) &&
-                   strcmp(place->member->valuestring, mask) != 0;
-    if (!is_text && test(place->member) && !test(shown)) {
+    const bool is_found = test(place->member) && !test(shown);
+    const bool is_text =
+        is_found && test == is_masked && is_command(place) && strcmp(place->member->valuestring, mask) != 0;
+    if (is_found && !is_text) {
         buffer_append_string(out, count > 0 ? ", " : "");
         append_place(out, place);
         return count + 1;

@@ -6,7 +6,7 @@
 static bool is_one_of(const char *text, const char *const *words)
 {
     for (; *words != NULL; words++)
-        if (strcmp(text, *words) == 0)
+        if (text[0] == (*words)[0] && strcmp(text, *words) == 0)
             return true;
     return false;
 }
@@ -72,14 +72,28 @@ enum yaml_meaning yaml_plain_meaning(const char *text)
     return is_other ? YAML_OTHER_NUMBER : YAML_TEXT;
 }
 
-bool yaml_text_is_ambiguous(const char *text)
+static int lower_case(char c)
+{
+    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
+
+/* Whether YAML 1.1 or 1.2 has a meaning for this word, in any mix of upper and lower case. */
+static bool is_keyword(const char *text)
 {
     static const char *const words[] = {"yes", "no", "on", "off", "y", "n", "true", "false", "null", NULL};
+    for (size_t i = 0; words[i] != NULL; i++)
+        if (lower_case(text[0]) == words[i][0] && strcasecmp(text, words[i]) == 0)
+            return true;
+    return false;
+}
+
+bool yaml_text_is_ambiguous(const char *text)
+{
+    /* No number begins with a letter. */
+    if (lower_case(text[0]) >= 'a' && lower_case(text[0]) <= 'z')
+        return is_keyword(text);
     if (yaml_plain_meaning(text) != YAML_TEXT)
         return true;
-    for (size_t i = 0; words[i] != NULL; i++)
-        if (strcasecmp(text, words[i]) == 0)
-            return true;
     if (strcmp(text, "<<") == 0 || strcmp(text, "=") == 0)
         return true;
     /* YAML 1.1 also has base 60, dates, times, 0b1 and 1_000. */
