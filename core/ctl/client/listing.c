@@ -83,6 +83,20 @@ int listing_show(struct invocation *invocation, struct layout layout, const cJSO
     return invocation_table(invocation, &listing.table);
 }
 
+int listing_show_list(struct invocation *invocation, struct layout layout, struct row_list *rows)
+{
+    struct listing listing;
+    const cJSON *row;
+    listing_init(&listing, invocation, layout);
+    ROW_LIST_EACH(row, rows)
+        listing_add(&listing, row);
+    if (rows->code == EXIT_CODE_OK)
+        return invocation_table(invocation, &listing.table);
+
+    table_deinit(&listing.table);
+    return invocation_discard_if_failed(invocation, rows->code);
+}
+
 /* --- writers --- */
 
 void cell_put(struct cell *cell, enum cell_style style, const char *text)

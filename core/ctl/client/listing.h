@@ -10,6 +10,7 @@
 #define CHRONOS_CTL_CLIENT_LISTING_H
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/row_list.h"
 
 /* The argument of a column's writer, which sets `text` and perhaps `style`. The table escapes the text. */
 struct cell {
@@ -45,6 +46,8 @@ struct layout {
 
 /* Prints a row for each element of `rows`, which may be NULL. */
 int listing_show(struct invocation *invocation, struct layout layout, const cJSON *rows);
+/* The same for a list of any length. */
+int listing_show_list(struct invocation *invocation, struct layout layout, struct row_list *rows);
 
 /* For a command that selects the rows, or prints the table itself. The caller frees `table`. Do not copy it. */
 struct listing {

@@ -16,13 +16,16 @@ int rest_json(struct invocation *invocation, const char *prefix, const struct re
               char ret_etag[128]);
 /* Parses a response of client_call as JSON. */
 int rest_parse(struct invocation *invocation, const char *prefix, struct response *response, cJSON **ret);
+/* The output of a run may contain NUL, which a C string cannot hold. It becomes U+FFFD, as invalid UTF-8 does. */
+void rest_replace_nul(struct buffer *json);
 
 /* For details that a command can do without: the JSON of a response 200, or NULL. They report no failed request. */
 cJSON *rest_try(struct invocation *invocation, const struct request *request);
 cJSON *rest_peek(struct invocation *invocation, const char *collection, const char *segment, const char *tail);
 
 /* Reads all pages of a list, at most `limit` rows (0: all): {"<member>": [...], "next_cursor": ...}. The cursor belongs
- * to the row after the last one. `path` must have no limit and no cursor. */
+ * to the row after the last one. `path` must have no limit and no cursor. It keeps all rows in memory, so a command
+ * that prints a list uses ctl/client/row_list.h. In row_list.c. */
 int rest_list(struct invocation *invocation, const char *path, const char *member, int64_t limit, cJSON **ret);
 
 /* Writes "/api/v1/jobs/<segment><tail>"; `tail` and `segment` may be NULL. */

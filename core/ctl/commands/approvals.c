@@ -16,11 +16,12 @@
 #include "lib/base/json_get.h"
 #include "state/rows/record.h"
 #include "ctl/commands/selection.h"
+#include "lib/base/cleanup.h"
 
 enum { BODY_MAX = 1 << 20 };
 
 /* `job` NULL: of all jobs. `limit` 0: all that --tag selects. */
-static int get_approvals(struct invocation *invocation, const char *job, int64_t limit, cJSON **ret)
+static int get_approvals(struct invocation *invocation, const char *job, int64_t limit, struct row_list *runs)
 {
     char reference[REFERENCE_SIZE];
     struct buffer path;
@@ -33,7 +34,7 @@ static int get_approvals(struct invocation *invocation, const char *job, int64_t
     if (limit == 0)
         code = append_tag_filters(invocation, &path);
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "approvals", limit, ret);
+        code = row_list_read(invocation, path.data, limit, runs);
     buffer_deinit(&path);
     return code;
 }
@@ -80,7 +81,7 @@ static void cell_params(struct cell *cell)
                        cell->text->size > 0 ? " " : "");
 }
 
-static int show_approvals(struct invocation *invocation, const cJSON *runs)
+static int show_approvals(struct invocation *invocation, struct row_list *runs)
 {
     static const struct column columns[] = {
         {"ID", .member = "id"},
@@ -94,26 +95,19 @@ static int show_approvals(struct invocation *invocation, const cJSON *runs)
         {"PARAMETERS", .write = cell_params},
         END_OF_COLUMNS,
     };
-    return listing_show(invocation, (struct layout){.columns = columns}, runs);
+    return listing_show_list(invocation, (struct layout){.columns = columns}, runs);
 }
 
 static int run_approvals(struct invocation *invocation)
 {
-    cJSON *answer;
-    const cJSON *run;
-    int code = get_approvals(invocation, arguments_text(&invocation->arguments, "job"), 0, &answer);
+    struct hook_names hooks = {.invocation = invocation};
+    auto_row_list struct row_list runs = {.member = "approvals", .edit = hook_names_edit, .edit_arg = &hooks};
+    int code = get_approvals(invocation, arguments_text(&invocation->arguments, "job"), 0, &runs);
     if (code != EXIT_CODE_OK)
         return code;
-    hook_names_insert(invocation, answer);
-    const cJSON *runs = json_get(answer, "approvals");
-    if (invocation->format == FORMAT_TABLE)
-        code = show_approvals(invocation, runs);
-    else if (invocation->format != FORMAT_NAME)
-        code = invocation_show(invocation, answer);
-    else
-        cJSON_ArrayForEach(run, runs)
-            code = show_execution_done(invocation, run, "");
-    cJSON_Delete(answer);
+    code = invocation->format == FORMAT_TABLE ? show_approvals(invocation, &runs)
+                                              : row_list_print(invocation, &runs, "id");
+    cJSON_Delete(hooks.known);
     return code;
 }
 
@@ -123,7 +117,10 @@ static int resolve_waiting(struct invocation *invocation, const char *text, char
     cJSON *answer;
     if (strncmp(text, EXECUTION_ID_PREFIX, strlen(EXECUTION_ID_PREFIX)) == 0)
         return resolve_execution(invocation, text, ret);
-    int code = get_approvals(invocation, text, 2, &answer);
+    auto_row_list struct row_list list = {.member = "approvals"};
+    int code = get_approvals(invocation, text, 2, &list);
+    if (code == EXIT_CODE_OK)
+        code = row_list_to_json(&list, &answer);
     if (code != EXIT_CODE_OK)
         return code;
     const cJSON *runs = json_get(answer, "approvals");

@@ -18,14 +18,7 @@
 #include "lib/base/json_get.h"
 #include "state/rows/record.h"
 
-enum {
-    SHOWN_DEFAULT = 50,
-    CELL_WIDTH_MAX = 80,
-    CURSOR_MAX = 1024,
-    FIELD_SIZE = 256,
-    LOOKUPS_MAX = 100,
-    ID_DIGITS = 26
-};
+enum { SHOWN_DEFAULT = 50, CELL_WIDTH_MAX = 80, FIELD_SIZE = 256, LOOKUPS_MAX = 100, ID_DIGITS = 26 };
 
 static int list_path(struct invocation *invocation, struct buffer *path)
 {
@@ -102,20 +95,20 @@ static void append_changes(const char *field, const cJSON *before, const cJSON *
 /* An entry names other jobs by id, which stays right after a rename. */
 struct job_names {
     struct invocation *invocation;
-    const cJSON *entries;
+    struct row_list *entries;
     cJSON *known; /* id: name */
 };
 
 /* The present name, or for a deleted job its name in one of the entries, or else the id. */
 static const char *find_name(const struct job_names *names, const char *id)
 {
-    const cJSON *entry;
     if (json_get(names->known, id) == NULL && cJSON_GetArraySize(names->known) < LOOKUPS_MAX) {
         cJSON *job = copies_peek_at_job(names->invocation, id);
         const char *name = json_get_string(job, "name");
-        cJSON_ArrayForEach(entry, names->entries)
-            if (name == NULL && json_has_string(json_get(entry, "target"), "id", id))
-                name = json_get_string(json_get(entry, "target"), "name");
+        auto_row_walk struct row_walk walk = {.list = names->entries, .fields = FIELD_NAMES("target")};
+        while (name == NULL && row_walk_next(&walk) != NULL)
+            if (json_has_string(json_get(walk.row, "target"), "id", id))
+                name = json_get_string(json_get(walk.row, "target"), "name");
         (void)cJSON_AddStringToObject(names->known, id, name != NULL ? name : id); /* without memory the id stays */
         cJSON_Delete(job);
     }
@@ -190,7 +183,7 @@ static void cell_change(struct cell *cell)
     buffer_deinit(&text);
 }
 
-static int show_entries(struct invocation *invocation, const cJSON *entries)
+static int show_entries(struct invocation *invocation, struct row_list *entries)
 {
     static const struct column columns[] = {
         {"TIME", .member = "at", .write = cell_time},
@@ -207,11 +200,9 @@ static int show_entries(struct invocation *invocation, const cJSON *entries)
 
     /* Scripts keep their columns, unless they ask for all. */
     const bool may_add_column = invocation->for_people || arguments_has(&invocation->arguments, "wide");
-    const cJSON *entry;
-    cJSON_ArrayForEach(entry, entries)
-        layout.wants_optional |= may_add_column && json_get(entry, "grant") != NULL;
+    layout.wants_optional = may_add_column && row_list_has_field(entries, "grant");
 
-    const int code = listing_show(invocation, layout, entries);
+    const int code = listing_show_list(invocation, layout, entries);
     cJSON_Delete(names.known);
     return code;
 }
@@ -228,76 +219,50 @@ static void say_nothing_found(const struct arguments *arguments)
 
 static int run_audit_list(struct invocation *invocation)
 {
-    struct buffer path;
-    cJSON *answer = NULL;
+    struct hook_names hooks = {.invocation = invocation};
+    auto_row_list struct row_list entries = {.member = "entries", .edit = hook_names_edit, .edit_arg = &hooks};
+    auto_buffer struct buffer path = {.data = NULL};
     int code = list_path(invocation, &path);
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "entries",
-                         arguments_number(&invocation->arguments, "limit", SHOWN_DEFAULT), &answer);
-    const bool is_cut = default_limit_has_cut(invocation, path.data, "entries", json_get_string(answer, "next_cursor"));
-    buffer_deinit(&path);
+        code = row_list_read(invocation, path.data, arguments_number(&invocation->arguments, "limit", SHOWN_DEFAULT),
+                             &entries);
     if (code != EXIT_CODE_OK)
         return code;
-    hook_names_insert(invocation, answer);
+
+    const bool is_cut = default_limit_has_cut(invocation, path.data, "entries", row_list_cursor(&entries));
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
-        code = invocation_show(invocation, answer);
+        code = row_list_print(invocation, &entries, NULL);
     else
-        code = show_entries(invocation, json_get(answer, "entries"));
-    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE &&
-        cJSON_GetArraySize(json_get(answer, "entries")) == 0)
+        code = show_entries(invocation, &entries);
+    cJSON_Delete(hooks.known);
+
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && entries.count == 0)
         say_nothing_found(&invocation->arguments);
     if (code == EXIT_CODE_OK && is_cut)
         code = default_limit_report(invocation, SHOWN_DEFAULT);
-    cJSON_Delete(answer);
     return code;
 }
 
 /* --- export --- */
 
-/* Prints one page. *cursor: of the next one; "": there is none. */
-static int export_page(struct invocation *invocation, const char *path, char cursor[CURSOR_MAX])
-{
-    struct buffer whole;
-    const cJSON *entry;
-    cJSON *page = NULL;
-    buffer_init(&whole, PATH_BYTES_MAX);
-    buffer_append_string(&whole, path);
-    if (cursor[0] != '\0')
-        query_append(&whole, "cursor", cursor);
-    int code = whole.failed == STATUS_OK
-                   ? rest_json(invocation, NULL, &(struct request){.method = "GET", .path = whole.data}, &page, NULL)
-                   : complain_usage("the filters are too long");
-    buffer_deinit(&whole);
-    if (code != EXIT_CODE_OK)
-        return code;
-    cJSON_ArrayForEach(entry, json_get(page, "entries")) {
-        json_print(&invocation->out, entry); /* the same bytes as in the state, over which the hashes go */
-        buffer_append_char(&invocation->out, '\n');
-    }
-    const char *next = json_get_string(page, "next_cursor");
-    if (next != NULL && (strlen(next) >= CURSOR_MAX || strcmp(next, cursor) == 0)) {
-        complain(NULL, "the server's cursor does not advance; the export is not complete");
-        code = EXIT_CODE_REFUSED;
-    }
-    (void)snprintf(cursor, CURSOR_MAX, "%s", next != NULL ? next : ""); /* fits */
-    cJSON_Delete(page);
-    return code == EXIT_CODE_OK ? invocation_print(invocation) : code;
-}
-
 static int run_audit_export(struct invocation *invocation)
 {
-    char cursor[CURSOR_MAX] = "", limit[16];
-    struct buffer path;
+    auto_row_list struct row_list entries = {.member = "entries"};
+    auto_buffer struct buffer path = {.data = NULL};
     int code = list_path(invocation, &path);
-    (void)snprintf(limit, sizeof limit, "%d", LIST_PAGE); /* fits */
     query_append(&path, "order", "asc");
-    query_append(&path, "limit", limit);
-    do {
-        if (code == EXIT_CODE_OK)
-            code = export_page(invocation, path.data, cursor);
-    } while (code == EXIT_CODE_OK && cursor[0] != '\0');
-    buffer_deinit(&path);
-    return code;
+    if (code == EXIT_CODE_OK)
+        code = row_list_read(invocation, path.data, 0, &entries);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const cJSON *entry;
+    ROW_LIST_EACH(entry, &entries) {
+        json_print(&invocation->out, entry); /* the same bytes as in the state, over which the hashes go */
+        buffer_append_char(&invocation->out, '\n');
+        invocation_hold(invocation);
+    }
+    return invocation_discard_if_failed(invocation, entries.code);
 }
 
 /* --- flags and help --- */

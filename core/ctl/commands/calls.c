@@ -20,6 +20,7 @@
 #include "lib/base/limits.h"
 #include "ctl/terminal/show.h"
 #include "ctl/commands/call_file.h"
+#include "lib/base/cleanup.h"
 
 enum { SHOWN_DEFAULT = 50, BATCH_BYTES = 48 * 1024, BODY_MAX = 1 << 20 };
 
@@ -269,8 +270,7 @@ static void cell_params(struct cell *cell)
         json_print(cell->text, cell_value(cell));
 }
 
-/* `first` and the calls that follow it. */
-static int show_calls(struct invocation *invocation, const cJSON *answer, const cJSON *first)
+static int show_calls(struct invocation *invocation, struct row_list *calls)
 {
     static const struct column columns[] = {
         {"KEY", .member = "key"},
@@ -282,18 +282,9 @@ static int show_calls(struct invocation *invocation, const cJSON *answer, const 
         {"ERROR", .member = "error"},
         END_OF_COLUMNS,
     };
-    struct listing listing;
-    if (wants_document(invocation))
-        return invocation_show(invocation, answer);
-    if (invocation->format == FORMAT_NAME) {
-        for (const cJSON *call = first; call != NULL && json_get_string(call, "key") != NULL; call = call->next)
-            buffer_appendf(&invocation->out, "%s\n", json_get_string(call, "key"));
-        return EXIT_CODE_OK;
-    }
-    listing_init(&listing, invocation, (struct layout){.columns = columns});
-    for (const cJSON *call = first; call != NULL; call = call->next)
-        listing_add(&listing, call);
-    return invocation_table(invocation, &listing.table);
+    if (invocation->format != FORMAT_TABLE)
+        return row_list_print(invocation, calls, "key");
+    return listing_show_list(invocation, (struct layout){.columns = columns}, calls);
 }
 
 /* The list has only the waiting calls. */
@@ -312,12 +303,12 @@ static void hint_at_others(struct invocation *invocation)
     cJSON_Delete(job);
 }
 
-/* Appends the calls of one status (NULL: the default) to those of *answer, which may be NULL. Sets *is_cut if the
- * default limit leaves calls out. */
-static int read_calls(struct invocation *invocation, const char *status, cJSON **answer, bool *is_cut)
+/* Appends the calls of one status (NULL: the default) to `calls`. Sets *is_cut if the default limit leaves calls out.
+ */
+static int read_calls(struct invocation *invocation, const char *status, struct row_list *calls, bool *is_cut)
 {
     const struct arguments *arguments = &invocation->arguments;
-    cJSON *calls = json_get(*answer, "calls"), *more = NULL, *call;
+    const bool is_first = calls->summary == NULL;
     struct buffer path;
     int code = calls_path(invocation, NULL, &path);
     if (status != NULL)
@@ -325,15 +316,11 @@ static int read_calls(struct invocation *invocation, const char *status, cJSON *
     if (arguments_has(arguments, "group"))
         query_append(&path, "group", arguments_text(arguments, "group"));
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "calls", arguments_number(arguments, "limit", SHOWN_DEFAULT),
-                         calls != NULL ? &more : answer);
-    *is_cut |= default_limit_has_cut(invocation, path.data, "calls",
-                                     json_get_string(calls != NULL ? more : *answer, "next_cursor"));
-    while ((call = cJSON_DetachItemFromArray(json_get(more, "calls"), 0)) != NULL)
-        (void)cJSON_AddItemToArray(calls, call); /* allocates nothing */
-    if (calls != NULL)
-        cJSON_DeleteItemFromObjectCaseSensitive(*answer, "next_cursor"); /* it belongs to one status */
-    cJSON_Delete(more);
+        code = row_list_read(invocation, path.data, arguments_number(arguments, "limit", SHOWN_DEFAULT), calls);
+    if (code == EXIT_CODE_OK)
+        *is_cut |= default_limit_has_cut(invocation, path.data, "calls", row_list_cursor(calls));
+    if (!is_first)
+        cJSON_DeleteItemFromObjectCaseSensitive(calls->summary, "next_cursor"); /* it belongs to one status */
     buffer_deinit(&path);
     return code;
 }
@@ -342,24 +329,33 @@ static int run_call_list(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
     struct buffer statuses;
-    cJSON *answer = NULL;
+    auto_row_list struct row_list calls = {.member = "calls"};
     bool is_cut = false;
     int code;
     buffer_init(&statuses, PATH_BYTES_MAX);
     selection_join(arguments, "status", &statuses);
     char *rest = statuses.data;
     do
-        code = read_calls(invocation, strsep(&rest, ","), &answer, &is_cut);
+        code = read_calls(invocation, strsep(&rest, ","), &calls, &is_cut);
     while (code == EXIT_CODE_OK && rest != NULL);
     if (code == EXIT_CODE_OK)
-        code = show_calls(invocation, answer, cJSON_GetArrayItem(json_get(answer, "calls"), 0));
+        code = show_calls(invocation, &calls);
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && !arguments_has(arguments, "status"))
         hint_at_others(invocation);
     if (code == EXIT_CODE_OK && is_cut)
         code = default_limit_report(invocation, SHOWN_DEFAULT);
-    cJSON_Delete(answer);
     buffer_deinit(&statuses);
     return code;
+}
+
+static int show_call(struct invocation *invocation, const cJSON *call)
+{
+    if (wants_document(invocation))
+        return invocation_show(invocation, call);
+
+    auto_row_list struct row_list calls = {.member = "calls"};
+    row_list_add(&calls, call);
+    return show_calls(invocation, &calls);
 }
 
 static int run_call_get(struct invocation *invocation)
@@ -370,7 +366,7 @@ static int run_call_get(struct invocation *invocation)
     if (code == EXIT_CODE_OK)
         code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &answer, NULL);
     if (code == EXIT_CODE_OK)
-        code = show_calls(invocation, answer, answer);
+        code = show_call(invocation, answer);
     cJSON_Delete(answer);
     buffer_deinit(&path);
     return code;

@@ -302,14 +302,16 @@ void cell_trigger(struct cell *cell)
         buffer_appendf(cell->text, " %s", key);
 }
 
-static bool differ_in_values(const cJSON *runs)
+static bool differ_in_values(struct row_list *runs)
 {
-    const cJSON *run, *first = NULL;
-    cJSON_ArrayForEach(run, runs) {
+    auto_json cJSON *first = NULL;
+    cJSON *run;
+    ROW_LIST_EACH_WITH(run, runs, FIELD_NAMES("params")) {
         const cJSON *params = json_get(run, "params");
-        if (first != NULL && params != NULL && !cJSON_Compare(first, params, true))
+        if (first == NULL)
+            first = cJSON_DetachItemFromObjectCaseSensitive(run, "params");
+        else if (params != NULL && !cJSON_Compare(first, params, true))
             return true;
-        first = first != NULL ? first : params;
     }
     return false;
 }
@@ -326,7 +328,7 @@ static void cell_result_and_values(struct cell *cell)
     cell_result(cell);
 }
 
-int show_executions(struct invocation *invocation, const cJSON *rows)
+int show_executions(struct invocation *invocation, struct row_list *rows)
 {
     static const struct column columns[] = {
         {"ID", .member = "id"},
@@ -346,7 +348,7 @@ int show_executions(struct invocation *invocation, const cJSON *rows)
     if (invocation->for_people)
         return run_view_list(invocation, rows, shows_values);
     const struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX, .arg = &shows_values};
-    return listing_show(invocation, layout, rows);
+    return listing_show_list(invocation, layout, rows);
 }
 
 static void append_id(struct invocation *invocation, const cJSON *execution)
@@ -359,8 +361,8 @@ static void append_id(struct invocation *invocation, const cJSON *execution)
 
 /* --- as CSV --- */
 
-/* Prints a page without its first line, unless it is the first page. *ret_rows: its runs. */
-static int print_csv(struct invocation *invocation, const struct response *response, bool is_first, int64_t *ret_rows)
+/* Appends a page without its first line, unless it is the first page. *ret_rows: its runs. */
+static void append_csv(struct invocation *invocation, const struct response *response, bool is_first, int64_t *ret_rows)
 {
     const char *text = response->body.data != NULL ? response->body.data : "", *end = strchr(text, '\n');
     size_t head = end != NULL ? (size_t)(end - text) + 1 : 0;
@@ -369,7 +371,7 @@ static int print_csv(struct invocation *invocation, const struct response *respo
         ++*ret_rows;
     head = is_first ? 0 : head;
     buffer_append(&invocation->out, text + head, response->body.size - head);
-    return invocation_print(invocation);
+    invocation_hold(invocation);
 }
 
 /* The server writes the lines: it knows which texts a spreadsheet would take for formulas. */
@@ -393,69 +395,66 @@ static int export_csv(struct invocation *invocation, const char *path, int64_t l
                                &(struct request){.method = "GET", .path = page.data, .accept = "text/csv"}, &response);
         buffer_deinit(&page);
         if (code != EXIT_CODE_OK)
-            return code;
-        code = print_csv(invocation, &response, is_first, &rows);
+            return invocation_discard_if_failed(invocation, code);
+        append_csv(invocation, &response, is_first, &rows);
         memcpy(cursor, response.next_cursor, sizeof cursor);
         response_deinit(&response);
         is_first = false;
         left -= rows;
-    } while (code == EXIT_CODE_OK && left > 0 && cursor[0] != '\0');
-    if (code == EXIT_CODE_OK && default_limit_has_cut(invocation, path, "executions", cursor))
+    } while (left > 0 && cursor[0] != '\0');
+    if (default_limit_has_cut(invocation, path, "executions", cursor))
         code = default_limit_report(invocation, LIST_DEFAULT);
     return code;
 }
 
 /* Only if the list reaches back to the runs that retention has deleted. */
-static void note_deleted_runs(const cJSON *answer)
+static void note_deleted_runs(struct row_list *runs)
 {
-    const cJSON *rows = json_get(answer, "executions"),
-                *oldest = cJSON_GetArrayItem(rows, cJSON_GetArraySize(rows) - 1);
-    char time[TIME_TEXT_SIZE];
-    int64_t since_ms, oldest_ms;
-    if (!json_get_time(answer, "complete_since", &since_ms))
+    int64_t since_ms, at_ms;
+    if (!json_get_time(runs->summary, "complete_since", &since_ms))
         return;
-    const bool is_reached = json_get_time(oldest, "scheduled_time", &oldest_ms) && oldest_ms < since_ms;
+
+    bool is_reached = true;
+    const cJSON *run;
+    if (row_list_cursor(runs) != NULL) {
+        is_reached = false;
+        ROW_LIST_EACH_WITH(run, runs, FIELD_NAMES("scheduled_time")) /* The last one is the oldest. */
+            is_reached = json_get_time(run, "scheduled_time", &at_ms) && at_ms < since_ms;
+    }
+
+    char time[TIME_TEXT_SIZE];
     time_format(since_ms, time);
-    if (is_reached || json_get_string(answer, "next_cursor") == NULL)
+    if (is_reached)
         inform("the list is complete only from %.10s %.8s UTC on; retention has deleted earlier runs", time, time + 11);
 }
 
 static int run_execution_list(struct invocation *invocation)
 {
-    struct buffer path;
-    cJSON *answer = NULL;
-    const cJSON *row;
+    const int64_t limit = arguments_number(&invocation->arguments, "limit", LIST_DEFAULT);
+    auto_buffer struct buffer path = {.data = NULL};
     int code = list_path(invocation, &path);
-    if (code == EXIT_CODE_OK && invocation->format == FORMAT_CSV) {
-        code = export_csv(invocation, path.data, arguments_number(&invocation->arguments, "limit", LIST_DEFAULT));
-        buffer_deinit(&path);
-        return code;
-    }
-    if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "executions",
-                         arguments_number(&invocation->arguments, "limit", LIST_DEFAULT), &answer);
-    const bool is_cut =
-        default_limit_has_cut(invocation, path.data, "executions", json_get_string(answer, "next_cursor"));
-    buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = json_get(answer, "executions");
-    if (invocation->format == FORMAT_TABLE)
-        code = show_executions(invocation, rows);
-    else if (invocation->format != FORMAT_NAME)
-        code = invocation_show(invocation, answer);
-    else
-        cJSON_ArrayForEach(row, rows)
-            append_id(invocation, row);
+    if (invocation->format == FORMAT_CSV)
+        return export_csv(invocation, path.data, limit);
+
+    auto_row_list struct row_list runs = {.member = "executions"};
+    code = row_list_read(invocation, path.data, limit, &runs);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    const bool is_cut = default_limit_has_cut(invocation, path.data, "executions", row_list_cursor(&runs));
+    const bool is_table = invocation->format == FORMAT_TABLE;
+    code = is_table ? show_executions(invocation, &runs) : row_list_print(invocation, &runs, "id");
     if (code == EXIT_CODE_OK && is_cut)
         code = default_limit_report(invocation, LIST_DEFAULT);
-    if (invocation->format == FORMAT_TABLE)
-        note_deleted_runs(answer);
-    if (invocation->format == FORMAT_TABLE && cJSON_GetArraySize(rows) == 0 &&
-        arguments_has(&invocation->arguments, "call"))
+    if (!is_table)
+        return code;
+
+    note_deleted_runs(&runs);
+    if (runs.count == 0 && arguments_has(&invocation->arguments, "call"))
         complain(NULL, "no run matches; retention may have deleted it, or hook.key gave the call another key. "
                        "`chronosctl call get JOB KEY` shows a call that waits or has failed");
-    cJSON_Delete(answer);
     return code;
 }
 

@@ -9,7 +9,7 @@
 
 bool is_terminal(const cJSON *execution); /* also true for an unknown status, because waiting could never end */
 int get_execution(struct invocation *invocation, const char *id, cJSON **ret);
-int show_executions(struct invocation *invocation, const cJSON *rows); /* a table */
+int show_executions(struct invocation *invocation, struct row_list *rows); /* a table */
 /* Writers for a run or a host run. */
 void cell_elapsed(struct cell *cell); /* its duration so far */
 void cell_result(struct cell *cell);  /* the most useful part of its result, such as "exit 3" */

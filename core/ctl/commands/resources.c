@@ -192,18 +192,15 @@ static void append_name(struct invocation *invocation, const cJSON *row)
     buffer_append_char(&invocation->out, '\n');
 }
 
-static int show_table(struct invocation *invocation, const cJSON *rows)
+static int show_table(struct invocation *invocation, struct row_list *rows)
 {
     static const struct column *const columns[] = {
         [KIND_CALENDAR] = calendar_columns, [KIND_LOCK] = lock_columns,   [KIND_VARIABLE] = variable_columns,
         [KIND_NOTIFIER] = notifier_columns, [KIND_PAUSE] = pause_columns,
     };
     struct layout layout = {.columns = columns[resource_kind(invocation)], .cell_width_max = CELL_WIDTH_MAX};
-    const cJSON *row;
-    cJSON_ArrayForEach(row, rows) {
-        layout.wants_optional |= cJSON_HasObjectItem(row, "tags");
-    }
-    return listing_show(invocation, layout, rows);
+    layout.wants_optional = row_list_has_field(rows, "tags");
+    return listing_show_list(invocation, layout, rows);
 }
 
 int resource_get_list(struct invocation *invocation, enum kind kind, cJSON **ret)
@@ -217,21 +214,26 @@ int resource_get_list(struct invocation *invocation, enum kind kind, cJSON **ret
 
 int resource_list(struct invocation *invocation, enum kind kind, resource_table show)
 {
-    cJSON *answer;
-    const cJSON *row;
-    int code = resource_get_list(invocation, kind, &answer);
+    auto_row_list struct row_list rows = {.member = kinds[kind].list};
+    auto_buffer struct buffer path = {.data = NULL};
+    api_path(&path, kinds[kind].list, NULL, NULL);
+    const int code = row_list_read(invocation, path.data, 0, &rows);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = json_get(answer, kinds[kind].list);
+
     if (invocation->format == FORMAT_TABLE)
-        code = show(invocation, rows);
-    else if (invocation->format != FORMAT_NAME)
-        code = invocation_show(invocation, answer);
-    else
-        cJSON_ArrayForEach(row, rows)
-            append_name(invocation, row);
-    cJSON_Delete(answer);
-    return code;
+        return show(invocation, &rows);
+    return row_list_print(invocation, &rows, "name");
+}
+
+/* Prints a table of rows that are in memory. */
+static int show_array(struct invocation *invocation, const cJSON *array, resource_table show)
+{
+    auto_row_list struct row_list rows = {.member = "rows"};
+    const cJSON *row;
+    cJSON_ArrayForEach(row, array)
+        row_list_add(&rows, row);
+    return show(invocation, &rows);
 }
 
 int run_resource_list(struct invocation *invocation)
@@ -242,7 +244,7 @@ int run_resource_list(struct invocation *invocation)
     int code = locks_read_with_jobs(invocation, &locks);
     if (code != EXIT_CODE_OK)
         return code;
-    code = show_table(invocation, locks);
+    code = show_array(invocation, locks, show_table);
     cJSON_Delete(locks);
     return code;
 }
@@ -319,7 +321,7 @@ static int show_messages(struct invocation *invocation, const char *name)
     const cJSON *rows = json_get(answer, "executions");
     buffer_append_string(&invocation->out, cJSON_GetArraySize(rows) > 0 ? "\nmessages:\n" : "");
     if (cJSON_GetArraySize(rows) > 0)
-        code = show_executions(invocation, rows);
+        code = show_array(invocation, rows, show_executions);
     cJSON_Delete(answer);
     return code;
 }

@@ -17,7 +17,7 @@ int run_pause_delete(struct invocation *invocation);
 /* Reads all pages of the list. Returns an exit code, as the next ones do. */
 int resource_get_list(struct invocation *invocation, enum kind kind, cJSON **ret);
 /* Prints the list in the chosen format; `show` prints the table. */
-typedef int (*resource_table)(struct invocation *invocation, const cJSON *rows);
+typedef int (*resource_table)(struct invocation *invocation, struct row_list *rows);
 int resource_list(struct invocation *invocation, enum kind kind, resource_table show);
 
 /* Reads a resource; *ret is NULL if there is none. `etag` gets its version. Returns an exit code. */

@@ -123,21 +123,25 @@ struct list_context {
     bool shows_values, shows_seconds;
 };
 
-static bool are_of_one_job(const cJSON *runs)
+/* Whether all runs belong to one job. `job` then has its id. */
+static bool are_of_one_job(struct row_list *runs, struct buffer *job)
 {
     const cJSON *run;
-    cJSON_ArrayForEach(run, runs)
-        if (!json_has_string(run, "job_id", json_get_text(runs->child, "job_id")))
+    ROW_LIST_EACH_WITH(run, runs, FIELD_NAMES("job_id")) {
+        if (job->size == 0)
+            buffer_append_string(job, json_get_text(run, "job_id"));
+        if (job->size == 0 || !json_has_string(run, "job_id", job->data))
             return false;
-    return cJSON_GetArraySize(runs) > 0;
+    }
+    return job->size > 0;
 }
 
 /* Whether two neighbouring rows have different times within one minute. */
-static bool need_seconds(const cJSON *runs)
+static bool need_seconds(struct row_list *runs)
 {
     int64_t previous_ms = 0, at_ms;
     const cJSON *run;
-    cJSON_ArrayForEach(run, runs) {
+    ROW_LIST_EACH_WITH(run, runs, FIELD_NAMES("scheduled_time")) {
         if (!json_get_time(run, "scheduled_time", &at_ms))
             continue;
         if (at_ms != previous_ms && at_ms / MINUTE_MS == previous_ms / MINUTE_MS)
@@ -148,12 +152,13 @@ static bool need_seconds(const cJSON *runs)
 }
 
 /* Maps the ids of jobs to their time zones. It sends one request, so it lacks the jobs beyond the first page. */
-static cJSON *read_zone_names(struct invocation *invocation, const cJSON *runs)
+static cJSON *read_zone_names(struct invocation *invocation, struct row_list *runs)
 {
-    const bool is_one = are_of_one_job(runs);
+    auto_buffer struct buffer only_job = {.limit = CELL_TEXT_MAX};
+    const bool is_one = are_of_one_job(runs, &only_job);
     auto_json cJSON *response = NULL;
     if (is_one)
-        response = rest_peek(invocation, "jobs", json_get_text(runs->child, "job_id"), "?fields=id," JOB_ZONE_FIELDS);
+        response = rest_peek(invocation, "jobs", only_job.data, "?fields=id," JOB_ZONE_FIELDS);
     else
         response = rest_peek(invocation, "jobs", NULL, "?limit=1000&fields=id," JOB_ZONE_FIELDS);
 
@@ -165,11 +170,11 @@ static cJSON *read_zone_names(struct invocation *invocation, const cJSON *runs)
 }
 
 /* Returns the time zone that the known jobs of the runs share, or NULL. It borrows from `zone_names`. */
-static const char *find_shared_zone(const cJSON *zone_names, const cJSON *runs)
+static const char *find_shared_zone(const cJSON *zone_names, struct row_list *runs)
 {
     const char *shared = NULL;
     const cJSON *run;
-    cJSON_ArrayForEach(run, runs) {
+    ROW_LIST_EACH_WITH(run, runs, FIELD_NAMES("job_id")) {
         const char *name = json_get_string(zone_names, json_get_text(run, "job_id"));
         if (shared == NULL)
             shared = name;
@@ -247,7 +252,7 @@ static void cell_long_result(struct cell *cell)
         buffer_clear(cell->text);
 }
 
-int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_values)
+int run_view_list(struct invocation *invocation, struct row_list *runs, bool shows_values)
 {
     struct list_context context = {.shows_values = shows_values, .shows_seconds = need_seconds(runs)};
 
@@ -270,7 +275,7 @@ int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_v
         {"DETAILS", .write = cell_long_result, .usual = "-"},
         END_OF_COLUMNS,
     };
-    const int code = listing_show(invocation, (struct layout){.columns = columns, .arg = &context}, runs);
+    const int code = listing_show_list(invocation, (struct layout){.columns = columns, .arg = &context}, runs);
     when_zone_close(&context.zone);
     return code;
 }

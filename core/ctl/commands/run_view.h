@@ -2,11 +2,12 @@
 #ifndef CHRONOS_CTL_COMMANDS_RUN_VIEW_H
 #define CHRONOS_CTL_COMMANDS_RUN_VIEW_H
 
+#include "ctl/client/row_list.h"
 #include "ctl/terminal/card.h"
 
 /* --- run_view.c --- */
 
-int run_view_list(struct invocation *invocation, const cJSON *runs, bool shows_values);
+int run_view_list(struct invocation *invocation, struct row_list *runs, bool shows_values);
 /* Prints the headline, and opens a card with the most important lines. */
 void run_view_begin(struct invocation *invocation, struct card *card, const cJSON *run);
 bool run_view_covers(const char *member); /* the card has this member of a run already, or needs no line for it */

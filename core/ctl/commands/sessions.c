@@ -17,7 +17,7 @@ static void cell_short_id(struct cell *cell)
     buffer_appendf(cell->text, "%.*s", ID_SHOWN, id != NULL ? id : "?");
 }
 
-static int show_table(struct invocation *invocation, const cJSON *rows)
+static int show_table(struct invocation *invocation, struct row_list *rows)
 {
     static const struct column columns[] = {
         {"ID", .write = cell_short_id},
@@ -29,7 +29,7 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
         {"ENDS", .member = "expires_at", .write = cell_time},
         END_OF_COLUMNS,
     };
-    return listing_show(invocation, (struct layout){.columns = columns}, rows);
+    return listing_show_list(invocation, (struct layout){.columns = columns}, rows);
 }
 
 static int run_session_list(struct invocation *invocation)

@@ -11,7 +11,7 @@
 
 /* --- list --- */
 
-static int show_table(struct invocation *invocation, const cJSON *rows)
+static int show_table(struct invocation *invocation, struct row_list *rows)
 {
     static const struct column columns[] = {
         {"NAME", .member = "name"},
@@ -24,7 +24,7 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
         {"NODES", .member = "node_tags", .write = cell_scope_tags, .if_empty = "all"},
         END_OF_COLUMNS,
     };
-    return listing_show(invocation, (struct layout){.columns = columns}, rows);
+    return listing_show_list(invocation, (struct layout){.columns = columns}, rows);
 }
 
 static int run_team_list(struct invocation *invocation)

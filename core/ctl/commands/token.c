@@ -181,7 +181,7 @@ static void cell_state(struct cell *cell)
         cell_validity(cell);
 }
 
-static int show_table(struct invocation *invocation, const cJSON *rows)
+static int show_table(struct invocation *invocation, struct row_list *rows)
 {
     static const struct column columns[] = {
         {"NAME", .member = "name"},
@@ -193,7 +193,7 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
         {"LAST USE", .member = "last_used_at", .write = cell_time},
         END_OF_COLUMNS,
     };
-    return listing_show(invocation, (struct layout){.columns = columns}, rows);
+    return listing_show_list(invocation, (struct layout){.columns = columns}, rows);
 }
 
 static int run_token_list(struct invocation *invocation)

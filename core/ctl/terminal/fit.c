@@ -27,23 +27,18 @@ static size_t larger(size_t a, size_t b)
     return a > b ? a : b;
 }
 
-static struct bytes text_of(const struct table *table, size_t cell)
+static bool cell_is(const struct table_cell *cell, const char *text)
 {
-    return (struct bytes){table->text.data + table->cells[cell].offset, table->cells[cell].size};
-}
-
-static bool cell_is(const struct table *table, size_t cell, const char *text)
-{
-    const struct bytes own = text_of(table, cell);
-    return own.size == strlen(text) && memcmp(own.data, text, own.size) == 0;
+    return cell->text.size == strlen(text) && memcmp(cell->text.data, text, cell->text.size) == 0;
 }
 
 /* --- widths --- */
 
 static bool holds_only(const struct table *table, size_t column, const char *text)
 {
-    for (size_t cell = column; cell < table->cell_count; cell += table->column_count)
-        if (!cell_is(table, cell, text))
+    auto_table_row struct table_row row = {.table = table};
+    while (table_row_next(&row))
+        if (!cell_is(&row.cells[column], text))
             return false;
     return true;
 }
@@ -61,9 +56,10 @@ static bool is_too_wide(const struct fitting *f)
 static size_t measure_parts(const struct table *table, size_t column)
 {
     size_t least = TEXT_WIDTH_MIN;
-    for (size_t cell = column; cell < table->cell_count; cell += table->column_count)
-        if (table->cells[cell].width > least)
-            least = larger(least, wrap_least_width(text_of(table, cell)));
+    auto_table_row struct table_row row = {.table = table};
+    while (table_row_next(&row))
+        if (row.cells[column].width > least)
+            least = larger(least, wrap_least_width(row.cells[column].text));
     return least;
 }
 
@@ -87,9 +83,10 @@ static void shrink(struct fitting *f, const size_t least[TABLE_COLUMNS_MAX])
 static size_t measure_short_names(const struct table *table, size_t room)
 {
     size_t widest = larger(1, strlen(table->headers[0]));
-    for (size_t cell = 0; cell < table->cell_count; cell += table->column_count) {
-        const size_t width = table->cells[cell].width;
-        if (width <= room || wrap_least_width(text_of(table, cell)) < width)
+    auto_table_row struct table_row row = {.table = table};
+    while (table_row_next(&row)) {
+        const size_t width = row.cells[0].width;
+        if (width <= room || wrap_least_width(row.cells[0].text) < width)
             widest = larger(widest, width);
     }
     return widest;
@@ -169,34 +166,24 @@ static bool print_line(const struct fitting *f, struct row *row, struct buffer *
     return has_more;
 }
 
-static void print_moved_cells(const struct fitting *f, size_t first, struct buffer *out)
+static void print_moved_cells(const struct fitting *f, const struct table_cell *cells, struct buffer *out)
 {
     const struct table *table = f->table;
     const size_t begin = out->size;
     for (size_t column = f->count; column < table->column_count; column++) {
-        if (f->widths[column] == 0 || cell_is(table, first + column, "-"))
+        if (f->widths[column] == 0 || cell_is(&cells[column], "-"))
             continue;
-        const struct bytes text = text_of(table, first + column);
+        const struct bytes text = cells[column].text;
         buffer_append_string(out, out->size > begin ? "; " : "  ");
         if (strcmp(table->headers[column], details_header) != 0)
             buffer_appendf(out, "%s: ", table->headers[column]);
-        style_append(out, table->cells[first + column].style, f->colour, text.data, text.size);
+        style_append(out, cells[column].style, f->colour, text.data, text.size);
     }
     wrap_lines(out, begin, f->width);
 }
 
-static bool pass_failure(const struct table *table, struct buffer *out)
-{
-    if (out->failed == STATUS_OK)
-        out->failed = table->text.failed;
-    return out->failed != STATUS_OK;
-}
-
 void table_print_fitted(const struct table *table, size_t width, bool colour, struct buffer *out)
 {
-    if (pass_failure(table, out))
-        return;
-
     struct fitting f = {.table = table, .width = width, .count = table->column_count, .colour = colour};
     fit(&f);
 
@@ -205,31 +192,31 @@ void table_print_fitted(const struct table *table, size_t width, bool colour, st
         row.rest[column] = (struct bytes){table->headers[column], strlen(table->headers[column])};
     (void)print_line(&f, &row, out); /* No column is narrower than its header. */
 
-    for (size_t first = 0; first + table->column_count <= table->cell_count; first += table->column_count) {
+    auto_table_row struct table_row stored = {.table = table};
+    const struct table_cell *cells = stored.cells;
+    while (table_row_next_to_print(&stored, out)) {
         for (size_t column = 0; column < f.count; column++) {
-            row.rest[column] = text_of(table, first + column);
-            row.styles[column] = table->cells[first + column].style;
+            row.rest[column] = cells[column].text;
+            row.styles[column] = cells[column].style;
         }
         for (bool has_more = true; has_more;)
             has_more = print_line(&f, &row, out);
-        print_moved_cells(&f, first, out);
+        print_moved_cells(&f, cells, out);
     }
 }
 
 void table_print_card(const struct table *table, size_t width, bool colour, struct buffer *out)
 {
-    if (pass_failure(table, out))
-        return;
-
     const size_t indent = WRAP_INDENT + (table->widths[0] < LABEL_WIDTH_MAX ? table->widths[0] : LABEL_WIDTH_MAX) + GAP;
-    for (size_t cell = 0; cell + 1 < table->cell_count; cell += 2) {
-        const struct bytes label = text_of(table, cell), value = text_of(table, cell + 1);
-        const size_t label_end = WRAP_INDENT + table->cells[cell].width, column = larger(indent, label_end + GAP);
+    auto_table_row struct table_row row = {.table = table};
+    while (table_row_next_to_print(&row, out)) {
+        const struct bytes label = row.cells[0].text, value = row.cells[1].text;
+        const size_t label_end = WRAP_INDENT + row.cells[0].width, column = larger(indent, label_end + GAP);
         buffer_appendf(out, "%*s%.*s%*s", WRAP_INDENT, "", (int)label.size, (const char *)label.data,
                        (int)(column - label_end), "");
 
         auto_buffer struct buffer styled = {.limit = out->limit};
-        style_append(&styled, table->cells[cell + 1].style, colour, value.data, value.size);
+        style_append(&styled, row.cells[1].style, colour, value.data, value.size);
         if (width > 0) {
             wrap_append(out, buffer_bytes(&styled), column, indent, width);
         } else {

@@ -114,58 +114,73 @@ void show_bytes(int64_t bytes, char out[RELATIVE_TEXT_SIZE])
 
 /* --- JSON --- */
 
+struct json_printer {
+    struct buffer *out;
+    const struct json_stream *stream;
+    struct buffer token; /* a key or a single value, before it is escaped */
+};
+
 static void append_indent(struct buffer *out, int depth)
 {
-    buffer_appendf(out, "\n%*s", depth * INDENT, "");
+    buffer_append_char(out, '\n');
+    for (int i = 0; i < depth * INDENT; i++)
+        buffer_append_char(out, ' ');
 }
 
-static void append_scalar(struct buffer *out, const cJSON *value)
+static void append_token(struct json_printer *printer)
 {
-    struct buffer text;
-    buffer_init(&text, SCALAR_MAX);
-    json_print(&text, value);
-    text_append_escaped(out, text.data, text.size);
-    if (text.failed != STATUS_OK && out->failed == STATUS_OK)
-        out->failed = text.failed;
-    buffer_deinit(&text);
+    text_append_escaped(printer->out, printer->token.data, printer->token.size);
+    if (printer->out->failed == STATUS_OK)
+        printer->out->failed = printer->token.failed;
+    buffer_clear(&printer->token);
 }
 
-static void append_key(struct buffer *out, const char *key)
+static void append_key(struct json_printer *printer, const char *key)
 {
-    struct buffer text;
-    buffer_init(&text, SCALAR_MAX);
-    struct json_writer w = json_writer_on(&text);
+    struct json_writer w = json_writer_on(&printer->token);
     json_string(&w, key);
-    text_append_escaped(out, text.data, text.size);
-    buffer_append_string(out, ": ");
-    buffer_deinit(&text);
+    append_token(printer);
+    buffer_append_string(printer->out, ": ");
 }
 
-static void append_json(struct buffer *out, const cJSON *value, int depth)
+static void append_json(struct json_printer *printer, const cJSON *value, int depth)
 {
+    struct buffer *out = printer->out;
     bool is_object = cJSON_IsObject(value);
     if (!is_object && !cJSON_IsArray(value)) {
-        append_scalar(out, value);
+        json_print(&printer->token, value);
+        append_token(printer);
         return;
     }
+
     buffer_append_char(out, is_object ? '{' : '[');
-    for (const cJSON *child = value->child; child != NULL && out->failed == STATUS_OK; child = child->next) {
+    const cJSON *child = json_stream_next(printer->stream, value, NULL);
+    const bool is_empty = child == NULL;
+    while (child != NULL && out->failed == STATUS_OK) {
         append_indent(out, depth + 1);
         if (is_object)
-            append_key(out, child->string);
-        append_json(out, child, depth + 1);
-        if (child->next != NULL)
+            append_key(printer, child->string);
+        append_json(printer, child, depth + 1);
+        child = json_stream_next(printer->stream, value, child);
+        if (child != NULL)
             buffer_append_char(out, ',');
     }
-    if (value->child != NULL)
+    if (!is_empty)
         append_indent(out, depth);
     buffer_append_char(out, is_object ? '}' : ']');
 }
 
+void show_json_stream(const cJSON *value, const struct json_stream *stream, struct buffer *out)
+{
+    struct json_printer printer = {.out = out, .stream = stream, .token = {.limit = SCALAR_MAX}};
+    append_json(&printer, value, 0);
+    buffer_append_char(out, '\n');
+    buffer_deinit(&printer.token);
+}
+
 void show_json(const cJSON *value, struct buffer *out)
 {
-    append_json(out, value, 0);
-    buffer_append_char(out, '\n');
+    show_json_stream(value, NULL, out);
 }
 
 /* --- states --- */

@@ -9,6 +9,7 @@
 
 #include "ctl/terminal/table.h"
 #include "lib/base/buffer.h"
+#include "model/files/json.h"
 
 bool show_read_time(const char *text, int64_t *ret_ms); /* RFC 3339; false also for NULL */
 
@@ -25,6 +26,8 @@ void show_bytes(int64_t bytes, char out[RELATIVE_TEXT_SIZE]);
 
 /* Writes indented JSON. Characters that could affect a terminal become \u escapes, which keep the value. */
 void show_json(const cJSON *value, struct buffer *out);
+void show_json_stream(const cJSON *value, const struct json_stream *stream,
+                      struct buffer *out); /* `stream` may be NULL */
 
 /* The state in `health` of a job or notifier; NULL if it has no `health`. */
 const char *show_health(const cJSON *object);

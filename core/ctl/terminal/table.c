@@ -1,16 +1,20 @@
 #include "ctl/terminal/table.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "ctl/terminal/text.h"
 #include "ctl/terminal/output.h"
-#include "lib/base/array.h"
 
 enum { COLUMN_GAP = 2 };
 
 static const char ellipsis[] = "\xe2\x80\xa6";
+
+/* In a row, this stands before the text of each cell. */
+struct cell_head {
+    uint32_t size, width;
+    enum cell_style style;
+};
 
 void table_init(struct table *table, const char *const *headers)
 {
@@ -26,7 +30,7 @@ void table_init(struct table *table, const char *const *headers)
 void table_deinit(struct table *table)
 {
     buffer_deinit(&table->text);
-    free(table->cells);
+    spool_deinit(&table->rows);
     *table = (struct table){.headers = NULL};
 }
 
@@ -48,11 +52,9 @@ static void cut_cell(struct table *table, size_t offset, size_t width)
 
 void table_cell(struct table *table, enum cell_style style, const char *text)
 {
-    size_t offset = table->text.size;
-    if (!ARRAY_RESERVE(&table->cells, &table->cell_capacity, table->cell_count + 1)) {
-        table->text.failed = STATUS_NO_MEMORY;
-        return;
-    }
+    struct cell_head head = {.style = style};
+    buffer_append(&table->text, &head, sizeof head);
+    const size_t offset = table->text.size;
     if (text == NULL || *text == '\0')
         text = "-";
     text_append_safe(&table->text, text, strlen(text), TEXT_ONE_LINE);
@@ -65,7 +67,52 @@ void table_cell(struct table *table, enum cell_style style, const char *text)
     }
     size_t *widest = &table->widths[table->cell_count % table->column_count];
     *widest = width > *widest ? width : *widest;
-    table->cells[table->cell_count++] = (struct table_cell){offset, table->text.size - offset, width, style};
+
+    head.size = (uint32_t)(table->text.size - offset);
+    head.width = (uint32_t)width;
+    memcpy(table->text.data + offset - sizeof head, &head, sizeof head);
+    if (++table->cell_count % table->column_count == 0) {
+        spool_add(&table->rows, buffer_bytes(&table->text));
+        table->text.size = 0;
+    }
+}
+
+void table_row_deinit(struct table_row *row)
+{
+    spool_reader_deinit(&row->reader);
+}
+
+bool table_row_next(struct table_row *row)
+{
+    struct bytes record;
+    row->reader.spool = &row->table->rows;
+    if (!spool_read(&row->reader, &record))
+        return false;
+
+    const char *at = record.data;
+    for (size_t column = 0; column < row->table->column_count; column++) {
+        struct cell_head head;
+        memcpy(&head, at, sizeof head);
+        row->cells[column] = (struct table_cell){{at + sizeof head, head.size}, head.width, head.style};
+        at += sizeof head + head.size;
+    }
+    return true;
+}
+
+bool table_row_next_to_print(struct table_row *row, struct buffer *out)
+{
+    const struct table *table = row->table;
+    if (out->failed == STATUS_OK)
+        out->failed = table->text.failed;
+    if (out->failed != STATUS_OK)
+        return false;
+
+    if (table->after_row != NULL)
+        table->after_row(table->after_row_arg);
+    if (table_row_next(row))
+        return true;
+    out->failed = row->reader.failed;
+    return false;
 }
 
 void table_cellf(struct table *table, enum cell_style style, const char *format, ...)
@@ -137,14 +184,15 @@ void table_print(const struct table *table, bool colour, struct buffer *out)
         append_gap(out, last ? 0 : table->widths[column] - width + COLUMN_GAP);
     }
     buffer_append_char(out, '\n');
-    for (size_t i = 0; i < table->cell_count; i++) {
-        const struct table_cell *cell = &table->cells[i];
-        bool last = (i + 1) % table->column_count == 0;
-        style_append(out, cell->style, colour, table->text.data + cell->offset, cell->size);
-        append_gap(out, last ? 0 : table->widths[i % table->column_count] - cell->width + COLUMN_GAP);
-        if (last)
-            buffer_append_char(out, '\n');
+
+    auto_table_row struct table_row row = {.table = table};
+    while (table_row_next_to_print(&row, out)) {
+        for (size_t column = 0; column < table->column_count; column++) {
+            const struct table_cell *cell = &row.cells[column];
+            const bool last = column + 1 == table->column_count;
+            style_append(out, cell->style, colour, cell->text.data, cell->text.size);
+            append_gap(out, last ? 0 : table->widths[column] - cell->width + COLUMN_GAP);
+        }
+        buffer_append_char(out, '\n');
     }
-    if (table->text.failed != STATUS_OK && out->failed == STATUS_OK)
-        out->failed = table->text.failed;
 }

@@ -24,6 +24,8 @@ struct json_size json_size_of_text(const char *text, size_t size);
 
 struct json_weight {
     size_t values, keys, bytes; /* bytes: of keys and strings */
+    size_t depth;               /* of lists and objects; 0 for a single value */
+    size_t members;             /* of the largest object */
 };
 struct json_weight json_weight_of(const cJSON *value);
 
@@ -61,7 +63,24 @@ struct json_arena *json_arena_free(struct json_arena *arena);
 
 /* Writes JSON values as YAML that every YAML reader, also an old one, reads as the same values. */
 
+/* The elements of one array of a document, for a writer that needs only one of them at a time. */
+struct json_stream {
+    const cJSON *array;              /* an empty array in the document, which stands for the elements */
+    const cJSON *(*next)(void *arg); /* NULL: the end. An element is valid until the next call */
+    void *arg;
+};
+/* Returns the child of `parent` that follows `child` (NULL: the first one), or NULL. `stream` may be NULL. */
+static inline const cJSON *json_stream_next(const struct json_stream *stream, const cJSON *parent, const cJSON *child)
+{
+    if (stream != NULL && parent == stream->array)
+        return stream->next(stream->arg);
+    return child != NULL ? child->next : parent->child;
+}
+
 /* Appends one document. NO_MEMORY, TOO_LARGE (the buffer's limit), or INTERNAL with libyaml's message. */
 must_use enum status json_to_yaml(const cJSON *value, struct buffer *out, struct error *err);
+/* The same with a stream, which may be NULL. Its function may take the text out of `out`. */
+must_use enum status json_stream_to_yaml(const cJSON *value, const struct json_stream *stream, struct buffer *out,
+                                         struct error *err);
 
 #endif

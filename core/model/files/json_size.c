@@ -45,20 +45,28 @@ struct json_size json_size_of_text(const char *text, size_t size)
     return found;
 }
 
-static void add_weight(struct json_weight *weight, const cJSON *value)
+static void add_weight(struct json_weight *weight, const cJSON *value, size_t depth)
 {
     weight->values++;
     weight->keys += value->string != NULL;
     weight->bytes += value->string != NULL ? strlen(value->string) : 0;
     weight->bytes += value->valuestring != NULL ? strlen(value->valuestring) : 0;
-    for (const cJSON *child = value->child; child != NULL; child = child->next)
-        add_weight(weight, child); /* each parser limits the depth */
+    if ((value->type & (cJSON_Array | cJSON_Object)) != 0 && depth >= weight->depth)
+        weight->depth = depth + 1;
+
+    size_t members = 0;
+    for (const cJSON *child = value->child; child != NULL; child = child->next) {
+        members += child->string != NULL;
+        add_weight(weight, child, depth + 1); /* each parser limits the depth */
+    }
+    if (members > weight->members)
+        weight->members = members;
 }
 
 struct json_weight json_weight_of(const cJSON *value)
 {
     struct json_weight weight = {.values = 0};
     if (value != NULL)
-        add_weight(&weight, value);
+        add_weight(&weight, value, 0);
     return weight;
 }

@@ -42,11 +42,16 @@ static bool has_unsafe(const char *text, size_t size)
 static bool emit_string(yaml_emitter_t *emitter, const char *text)
 {
     size_t size = strlen(text);
-    if (has_unsafe(text, size) || yaml_text_is_ambiguous(text))
+
+    /* Most texts are printable ASCII, which needs none of the searches below. */
+    const size_t plain = plain_text_size(text, size);
+    const char *rest = text + plain;
+    const size_t rest_size = size - plain;
+    if (has_unsafe(rest, rest_size) || yaml_text_is_ambiguous(text))
         return emit_scalar(emitter, text, size, false, YAML_DOUBLE_QUOTED_SCALAR_STYLE);
-    if (memchr(text, '\n', size) != NULL)
+    if (memchr(rest, '\n', rest_size) != NULL)
         return emit_scalar(emitter, text, size, false, YAML_LITERAL_SCALAR_STYLE);
-    if (lookalike_find(text, size) != NULL) /* without quotes, the reader warns of some */
+    if (lookalike_find(rest, rest_size) != NULL) /* without quotes, the reader warns of some */
         return emit_scalar(emitter, text, size, false, YAML_DOUBLE_QUOTED_SCALAR_STYLE);
     yaml_event_t event;
     return yaml_scalar_event_initialize(&event, NULL, NULL, (const yaml_char_t *)text, (int)size, 1, 1,
@@ -54,28 +59,29 @@ static bool emit_string(yaml_emitter_t *emitter, const char *text)
            yaml_emitter_emit(emitter, &event);
 }
 
-static bool emit_value(yaml_emitter_t *emitter, const cJSON *value);
+static bool emit_value(yaml_emitter_t *emitter, const cJSON *value, const struct json_stream *stream);
 
-static bool emit_list(yaml_emitter_t *emitter, const cJSON *list)
+static bool emit_list(yaml_emitter_t *emitter, const cJSON *list, const struct json_stream *stream)
 {
     yaml_event_t event;
-    yaml_sequence_style_t style = list->child == NULL ? YAML_FLOW_SEQUENCE_STYLE : YAML_BLOCK_SEQUENCE_STYLE;
+    const cJSON *element = json_stream_next(stream, list, NULL);
+    yaml_sequence_style_t style = element == NULL ? YAML_FLOW_SEQUENCE_STYLE : YAML_BLOCK_SEQUENCE_STYLE;
     if (!yaml_sequence_start_event_initialize(&event, NULL, NULL, 1, style) || !yaml_emitter_emit(emitter, &event))
         return false;
-    for (const cJSON *element = list->child; element != NULL; element = element->next)
-        if (!emit_value(emitter, element))
+    for (; element != NULL; element = json_stream_next(stream, list, element))
+        if (!emit_value(emitter, element, stream))
             return false;
     return yaml_sequence_end_event_initialize(&event) && yaml_emitter_emit(emitter, &event);
 }
 
-static bool emit_object(yaml_emitter_t *emitter, const cJSON *object)
+static bool emit_object(yaml_emitter_t *emitter, const cJSON *object, const struct json_stream *stream)
 {
     yaml_event_t event;
     yaml_mapping_style_t style = object->child == NULL ? YAML_FLOW_MAPPING_STYLE : YAML_BLOCK_MAPPING_STYLE;
     if (!yaml_mapping_start_event_initialize(&event, NULL, NULL, 1, style) || !yaml_emitter_emit(emitter, &event))
         return false;
     for (const cJSON *member = object->child; member != NULL; member = member->next)
-        if (!emit_string(emitter, member->string) || !emit_value(emitter, member))
+        if (!emit_string(emitter, member->string) || !emit_value(emitter, member, stream))
             return false;
     return yaml_mapping_end_event_initialize(&event) && yaml_emitter_emit(emitter, &event);
 }
@@ -91,28 +97,34 @@ static bool emit_plain(yaml_emitter_t *emitter, const cJSON *value)
     return done;
 }
 
-static bool emit_value(yaml_emitter_t *emitter, const cJSON *value)
+static bool emit_value(yaml_emitter_t *emitter, const cJSON *value, const struct json_stream *stream)
 {
     if (cJSON_IsObject(value))
-        return emit_object(emitter, value);
+        return emit_object(emitter, value, stream);
     if (cJSON_IsArray(value))
-        return emit_list(emitter, value);
+        return emit_list(emitter, value, stream);
     if (cJSON_IsString(value))
         return emit_string(emitter, value->valuestring);
     return emit_plain(emitter, value);
 }
 
-static bool emit_document(yaml_emitter_t *emitter, const cJSON *value)
+static bool emit_document(yaml_emitter_t *emitter, const cJSON *value, const struct json_stream *stream)
 {
     yaml_event_t event;
     return yaml_stream_start_event_initialize(&event, YAML_UTF8_ENCODING) && yaml_emitter_emit(emitter, &event) &&
            yaml_document_start_event_initialize(&event, NULL, NULL, NULL, 1) && yaml_emitter_emit(emitter, &event) &&
-           emit_value(emitter, value) && yaml_document_end_event_initialize(&event, 1) &&
+           emit_value(emitter, value, stream) && yaml_document_end_event_initialize(&event, 1) &&
            yaml_emitter_emit(emitter, &event) && yaml_stream_end_event_initialize(&event) &&
            yaml_emitter_emit(emitter, &event);
 }
 
 enum status json_to_yaml(const cJSON *value, struct buffer *out, struct error *err)
+{
+    return json_stream_to_yaml(value, NULL, out, err);
+}
+
+enum status json_stream_to_yaml(const cJSON *value, const struct json_stream *stream, struct buffer *out,
+                                struct error *err)
 {
     yaml_emitter_t emitter;
     if (!yaml_emitter_initialize(&emitter))
@@ -121,7 +133,7 @@ enum status json_to_yaml(const cJSON *value, struct buffer *out, struct error *e
     yaml_emitter_set_unicode(&emitter, 1);
     yaml_emitter_set_width(&emitter, -1);
     enum status status = STATUS_OK;
-    bool done = emit_document(&emitter, value) && yaml_emitter_flush(&emitter);
+    bool done = emit_document(&emitter, value, stream) && yaml_emitter_flush(&emitter);
     if (!done && out->failed != STATUS_OK)
         status = error_set(err, out->failed, "the answer is too large");
     else if (!done && emitter.error == YAML_EMITTER_ERROR)

@@ -1,5 +1,6 @@
 foreach(path arguments/arguments arguments/when client/client manifest/job_match manifest/json_to_yaml manifest/manifest
-             manifest/yaml_anchors manifest/yaml_to_json terminal/name_ranges terminal/round terminal/show terminal/table)
+             manifest/yaml_anchors manifest/yaml_to_json terminal/name_ranges terminal/round terminal/show terminal/spool
+             terminal/table)
   get_filename_component(folder ${path} DIRECTORY)
   get_filename_component(test ${path} NAME)
   chronos_unit_test(ctl_${test} tier=main SOURCES ${folder}/test_${test}.c USES chronos_ctl)

@@ -7,6 +7,7 @@
 #include "ctl/commands/cron/cron.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
+#include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
 enum { TWINS_SHOWN_MAX = 10, TWIN_HOSTS_WIDTH = 40, FAILURES_SHOWN_MAX = 10 };
@@ -202,12 +203,25 @@ static int entry_table(struct invocation *invocation, const cJSON *entries)
     return code != EXIT_CODE_OK ? code : cron_show_notes(invocation, true);
 }
 
+static int show_entries(struct invocation *invocation, struct row_list *entries)
+{
+    if (invocation->format != FORMAT_TABLE)
+        return row_list_print(invocation, entries, "id");
+
+    /* The remarks below the table compare entries with each other. */
+    auto_json cJSON *all = NULL;
+    const int code = row_list_to_json(entries, &all);
+    if (code != EXIT_CODE_OK)
+        return code;
+    return entry_table(invocation, json_get(all, "entries"));
+}
+
 static int run_cron_list(struct invocation *invocation)
 {
     static const char *const filters[] = {"user", "kind", "search", "reason"};
     const struct arguments *arguments = &invocation->arguments;
     struct buffer path;
-    cJSON *answer = NULL;
+    auto_row_list struct row_list entries = {.member = "entries"};
     if (arguments_switch(arguments, "notes", false) || arguments_switch(arguments, "refusals", false))
         return cron_show_notes(invocation, false);
     int code = cron_path(invocation, "entries", &path);
@@ -221,14 +235,9 @@ static int run_cron_list(struct invocation *invocation)
     if (code == EXIT_CODE_OK)
         code = path.failed != STATUS_OK
                    ? complain_usage("the filters are too long")
-                   : rest_list(invocation, path.data, "entries", arguments_number(arguments, "limit", 0), &answer);
-    const cJSON *entries = json_get(answer, "entries");
-    if (code == EXIT_CODE_OK && invocation->format == FORMAT_NAME)
-        host_append_names(invocation, entries, "id");
-    else if (code == EXIT_CODE_OK)
-        code =
-            invocation->format == FORMAT_TABLE ? entry_table(invocation, entries) : invocation_show(invocation, answer);
-    cJSON_Delete(answer);
+                   : row_list_read(invocation, path.data, arguments_number(arguments, "limit", 0), &entries);
+    if (code == EXIT_CODE_OK)
+        code = show_entries(invocation, &entries);
     buffer_deinit(&path);
     return code;
 }

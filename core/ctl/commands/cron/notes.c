@@ -60,7 +60,7 @@ static void cell_place(struct cell *cell)
     cron_append_place(cell->object, cell->text);
 }
 
-static int show_all(struct invocation *invocation, const cJSON *answer)
+static int show_all(struct invocation *invocation, struct row_list *notes)
 {
     static const struct column columns[] = {
         {"HOST", .member = "host"},
@@ -68,31 +68,29 @@ static int show_all(struct invocation *invocation, const cJSON *answer)
         {"NOTE", .member = "detail"},
         END_OF_COLUMNS,
     };
-    if (invocation->format == FORMAT_NAME) {
-        host_append_names(invocation, json_get(answer, "notes"), "host");
-        return EXIT_CODE_OK;
-    }
     if (invocation->format != FORMAT_TABLE)
-        return invocation_show(invocation, answer);
-    if (arguments_switch(&invocation->arguments, "refusals", false) &&
-        cJSON_GetArraySize(json_get(answer, "notes")) == 0) {
+        return row_list_print(invocation, notes, "host");
+    if (arguments_switch(&invocation->arguments, "refusals", false) && notes->count == 0) {
         complain(NULL, "no host has reported a reason to refuse the takeover");
         return EXIT_CODE_OK;
     }
-    return listing_show(invocation, (struct layout){.columns = columns}, json_get(answer, "notes"));
+    return listing_show_list(invocation, (struct layout){.columns = columns}, notes);
 }
 
 int cron_show_notes(struct invocation *invocation, bool is_brief)
 {
     struct buffer path;
     cJSON *answer = NULL;
+    auto_row_list struct row_list notes = {.member = "notes"};
     int code = cron_path(invocation, "notes", &path);
     if (!is_brief && arguments_switch(&invocation->arguments, "refusals", false))
         query_append(&path, "takeover", "true");
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "notes", is_brief ? BRIEF_NOTES_MAX : 0, &answer);
+        code = row_list_read(invocation, path.data, is_brief ? BRIEF_NOTES_MAX : 0, &notes);
+    if (code == EXIT_CODE_OK && is_brief)
+        code = row_list_to_json(&notes, &answer);
     if (code == EXIT_CODE_OK)
-        code = is_brief ? tell_briefly(json_get(answer, "notes")) : show_all(invocation, answer);
+        code = is_brief ? tell_briefly(json_get(answer, "notes")) : show_all(invocation, &notes);
     cJSON_Delete(answer);
     buffer_deinit(&path);
     return code;

@@ -115,12 +115,12 @@ static void group_by_scope(const cJSON *host, cJSON *groups)
 }
 
 /* --scope replaces, while --tag adds; so a team can lose its hosts by mistake. */
-static void tell_replaced(const cJSON *before, const cJSON *scope)
+static void tell_replaced(struct row_list *before, const cJSON *scope)
 {
     cJSON *groups = cJSON_CreateObject();
     const cJSON *host, *names;
     struct buffer subject;
-    cJSON_ArrayForEach(host, json_get(before, "hosts"))
+    ROW_LIST_EACH(host, before)
         if (!cJSON_Compare(json_get(host, "for"), scope, true))
             group_by_scope(host, groups);
     buffer_init(&subject, OUT_BYTES_MAX);
@@ -135,7 +135,8 @@ static void tell_replaced(const cJSON *before, const cJSON *scope)
 
 static int run_host_update(struct invocation *invocation)
 {
-    cJSON *patch = cJSON_CreateObject(), *names = NULL, *before = NULL;
+    cJSON *patch = cJSON_CreateObject(), *names = NULL;
+    auto_row_list struct row_list before = {.member = "hosts"};
     int code = patch != NULL ? fill_edit(&invocation->arguments, patch) : complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = host_select(invocation, false, &names, NULL);
@@ -144,8 +145,7 @@ static int run_host_update(struct invocation *invocation)
     if (code == EXIT_CODE_OK)
         code = change_each(invocation, names, patch, "updated");
     if (code == EXIT_CODE_OK)
-        tell_replaced(before, json_get(patch, "for"));
-    cJSON_Delete(before);
+        tell_replaced(&before, json_get(patch, "for"));
     cJSON_Delete(names);
     cJSON_Delete(patch);
     return code;

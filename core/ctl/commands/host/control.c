@@ -14,7 +14,8 @@ static int run_execution_hosts(struct invocation *invocation)
     const struct arguments *arguments = &invocation->arguments;
     char id[REFERENCE_SIZE];
     struct buffer path;
-    cJSON *patterns = NULL, *answer = NULL;
+    cJSON *patterns = NULL;
+    auto_row_list struct row_list runs = {.member = "hosts"};
     int code = resolve_execution(invocation, arguments->operands[0], id);
     if (code == EXIT_CODE_OK)
         code = host_patterns(arguments->operands + 1, arguments->operand_count - 1, &patterns);
@@ -24,11 +25,10 @@ static int run_execution_hosts(struct invocation *invocation)
     host_query_patterns(&path, patterns);
     selection_query(arguments, "status", "status", &path);
     code = path.failed == STATUS_OK
-               ? rest_list(invocation, path.data, "hosts", arguments_number(arguments, "limit", 0), &answer)
+               ? row_list_read(invocation, path.data, arguments_number(arguments, "limit", 0), &runs)
                : complain_usage("the filters are too long");
     if (code == EXIT_CODE_OK)
-        code = host_show_runs(invocation, answer, "hosts", true);
-    cJSON_Delete(answer);
+        code = host_show_runs(invocation, &runs, true);
     cJSON_Delete(patterns);
     buffer_deinit(&path);
     return code;

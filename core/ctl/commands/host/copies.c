@@ -118,7 +118,8 @@ int copies_force_handover(struct invocation *invocation, const char *reference, 
 
 /* --- lists --- */
 
-int copies_list(struct invocation *invocation, struct buffer *path, cJSON **ret)
+/* Reads the copies at `path`, filtered by the flags --stage, --unknown and --lagging. */
+static int read_copies(struct invocation *invocation, struct buffer *path, struct row_list *copies)
 {
     const struct arguments *arguments = &invocation->arguments;
     const bool is_unknown = arguments_switch(arguments, "unknown", false);
@@ -128,7 +129,7 @@ int copies_list(struct invocation *invocation, struct buffer *path, cJSON **ret)
         query_append(path, "stage", is_unknown ? "unknown,newer" : arguments_text(arguments, "stage"));
     if (arguments_switch(arguments, "lagging", false))
         query_append(path, "lagging", "true");
-    return rest_list(invocation, path->data, "copies", arguments_number(arguments, "limit", 0), ret);
+    return row_list_read(invocation, path->data, arguments_number(arguments, "limit", 0), copies);
 }
 
 static void cell_job(struct cell *cell)
@@ -144,7 +145,7 @@ static void cell_lags(struct cell *cell)
         cell->style = CELL_BUSY;
 }
 
-static int show_copies(struct invocation *invocation, const cJSON *answer, bool has_job)
+static int show_copies(struct invocation *invocation, struct row_list *copies, bool has_job)
 {
     static const struct column columns[] = {
         {"HOST", .member = "host"},
@@ -158,23 +159,17 @@ static int show_copies(struct invocation *invocation, const cJSON *answer, bool 
         END_OF_COLUMNS,
     };
     const struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX, .wants_optional = has_job};
-    const cJSON *rows = json_get(answer, "copies");
-    if (invocation->format == FORMAT_NAME) {
-        host_append_names(invocation, rows, has_job ? "job_name" : "host");
-        return EXIT_CODE_OK;
-    }
     if (invocation->format != FORMAT_TABLE)
-        return invocation_show(invocation, answer);
-    return listing_show(invocation, layout, rows);
+        return row_list_print(invocation, copies, has_job ? "job_name" : "host");
+    return listing_show_list(invocation, layout, copies);
 }
 
 static int list_and_show(struct invocation *invocation, struct buffer *path, bool has_job)
 {
-    cJSON *answer = NULL;
-    int code = copies_list(invocation, path, &answer);
+    auto_row_list struct row_list copies = {.member = "copies"};
+    int code = read_copies(invocation, path, &copies);
     if (code == EXIT_CODE_OK)
-        code = show_copies(invocation, answer, has_job);
-    cJSON_Delete(answer);
+        code = show_copies(invocation, &copies, has_job);
     buffer_deinit(path);
     return code;
 }

@@ -19,7 +19,4 @@ void copies_warn_of_deleted(struct invocation *invocation, const cJSON *jobs);
 /* Ends the wait of a job for its old hosts. *ret is the answer; free it with cJSON_Delete. */
 int copies_force_handover(struct invocation *invocation, const char *reference, cJSON **ret);
 
-/* *ret is {"copies": [...]} for `path`, filtered by the flags --stage, --unknown and --lagging. */
-int copies_list(struct invocation *invocation, struct buffer *path, cJSON **ret);
-
 #endif

@@ -3,6 +3,7 @@
 #define CHRONOS_CTL_COMMANDS_HOST_HOST_H
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/row_list.h"
 
 /* clang-format off */
 #define HOST_TAG_FLAG {"tag", 0, FLAG_LIST, "KEY=VALUE", "only hosts with this tag; repeatable, all must match"}
@@ -20,9 +21,9 @@ int host_patterns(const char *const *words, size_t count, cJSON **ret);
 bool host_is_pattern(const char *text); /* it has * or ? */
 /* Adds the query parameter `name`, unless there are no patterns. */
 void host_query_patterns(struct buffer *path, const cJSON *patterns);
-/* *ret is {"hosts": [...]} with the hosts that match the operands and, if `is_filtered`, HOST_FILTER_FLAGS; at most
+/* Reads the hosts that match the operands and, if `is_filtered`, HOST_FILTER_FLAGS; at most
  * `limit` (0: all). */
-int host_list(struct invocation *invocation, bool is_filtered, int64_t limit, cJSON **ret);
+int host_list(struct invocation *invocation, bool is_filtered, int64_t limit, struct row_list *hosts);
 /* *ret is an array of the names that the operands select, each once: a pattern must match a host. `is_filtered`: the
  * command has HOST_FILTER_FLAGS. *ret_is_exact (may be NULL): the user has written each name. */
 int host_select(struct invocation *invocation, bool is_filtered, cJSON **ret, bool *ret_is_exact);
@@ -38,7 +39,7 @@ void host_append_names(struct invocation *invocation, const cJSON *rows, const c
 
 /* --- list.c --- */
 
-/* A table of host runs: those of one host, or (`by_host`) those of one run. In other formats it prints `answer`. */
-int host_show_runs(struct invocation *invocation, const cJSON *answer, const char *member, bool by_host);
+/* Prints host runs: those of one host, or (`by_host`) those of one run. */
+int host_show_runs(struct invocation *invocation, struct row_list *runs, bool by_host);
 
 #endif

@@ -38,7 +38,7 @@ static void cell_cron(struct cell *cell)
         buffer_appendf(cell->text, "replaced (%d line%s)", count, count == 1 ? "" : "s");
 }
 
-static int host_table(struct invocation *invocation, const cJSON *rows)
+static int host_table(struct invocation *invocation, struct row_list *rows)
 {
     static const struct column columns[] = {
         {"NAME", .member = "name"},
@@ -58,10 +58,8 @@ static int host_table(struct invocation *invocation, const cJSON *rows)
         END_OF_COLUMNS,
     };
     struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX};
-    const cJSON *row;
-    cJSON_ArrayForEach(row, rows)
-        layout.wants_optional |= json_get(row, "watched_lines") != NULL;
-    return listing_show(invocation, layout, rows);
+    layout.wants_optional = row_list_has_field(rows, "watched_lines");
+    return listing_show_list(invocation, layout, rows);
 }
 
 static bool is_unfiltered(const struct arguments *arguments)
@@ -72,21 +70,16 @@ static bool is_unfiltered(const struct arguments *arguments)
 
 static int run_host_list(struct invocation *invocation)
 {
-    cJSON *answer = NULL;
-    int code = host_list(invocation, true, arguments_number(&invocation->arguments, "limit", 0), &answer);
+    auto_row_list struct row_list hosts = {.member = "hosts"};
+    int code = host_list(invocation, true, arguments_number(&invocation->arguments, "limit", 0), &hosts);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = json_get(answer, "hosts");
-    if (invocation->format == FORMAT_NAME)
-        host_append_names(invocation, rows, "name");
-    else if (invocation->format == FORMAT_TABLE)
-        code = host_table(invocation, rows);
-    else
-        code = invocation_show(invocation, answer);
-    if (invocation->format == FORMAT_TABLE && invocation->out_is_terminal && rows->child == NULL &&
-        is_unfiltered(&invocation->arguments))
+    if (invocation->format != FORMAT_TABLE)
+        return row_list_print(invocation, &hosts, "name");
+
+    code = host_table(invocation, &hosts);
+    if (invocation->out_is_terminal && hosts.count == 0 && is_unfiltered(&invocation->arguments))
         complain(NULL, "you see no hosts; chronosctl host token create NAME prints the command that adds one");
-    cJSON_Delete(answer);
     return code;
 }
 
@@ -110,7 +103,7 @@ static int run_host_get(struct invocation *invocation)
 
 /* --- runs --- */
 
-int host_show_runs(struct invocation *invocation, const cJSON *answer, const char *member, bool by_host)
+int host_show_runs(struct invocation *invocation, struct row_list *runs, bool by_host)
 {
     static const struct column of_host[] = {
         {"RUN", .member = "execution"},
@@ -133,14 +126,9 @@ int host_show_runs(struct invocation *invocation, const cJSON *answer, const cha
         END_OF_COLUMNS,
     };
     const struct layout layout = {.columns = by_host ? of_run : of_host, .cell_width_max = CELL_WIDTH_MAX};
-    const cJSON *rows = json_get(answer, member);
-    if (invocation->format == FORMAT_NAME) {
-        host_append_names(invocation, rows, by_host ? "host" : "execution");
-        return EXIT_CODE_OK;
-    }
     if (invocation->format != FORMAT_TABLE)
-        return invocation_show(invocation, answer);
-    return listing_show(invocation, layout, rows);
+        return row_list_print(invocation, runs, by_host ? "host" : "execution");
+    return listing_show_list(invocation, layout, runs);
 }
 
 static int run_host_runs(struct invocation *invocation)
@@ -148,7 +136,7 @@ static int run_host_runs(struct invocation *invocation)
     const struct arguments *arguments = &invocation->arguments;
     char job[REFERENCE_SIZE];
     struct buffer path;
-    cJSON *answer = NULL;
+    auto_row_list struct row_list runs = {.member = "runs"};
     int code = EXIT_CODE_OK;
     api_path(&path, "hosts", arguments->operands[0], "/runs");
     if (arguments_has(arguments, "job") &&
@@ -156,13 +144,12 @@ static int run_host_runs(struct invocation *invocation)
         query_append(&path, "job", job);
     selection_query(arguments, "status", "status", &path);
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "runs", arguments_number(arguments, "limit", RUNS_DEFAULT), &answer);
+        code = row_list_read(invocation, path.data, arguments_number(arguments, "limit", RUNS_DEFAULT), &runs);
     if (code == EXIT_CODE_OK)
-        code = host_show_runs(invocation, answer, "runs", false);
-    const bool is_cut = default_limit_has_cut(invocation, path.data, "runs", json_get_string(answer, "next_cursor"));
+        code = host_show_runs(invocation, &runs, false);
+    const bool is_cut = default_limit_has_cut(invocation, path.data, "runs", row_list_cursor(&runs));
     if (code == EXIT_CODE_OK && is_cut)
         code = default_limit_report(invocation, RUNS_DEFAULT);
-    cJSON_Delete(answer);
     buffer_deinit(&path);
     return code;
 }

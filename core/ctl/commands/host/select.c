@@ -50,13 +50,14 @@ void host_query_patterns(struct buffer *path, const cJSON *patterns)
 }
 
 /* As host_patterns_match. */
-static bool matches_list(const cJSON *patterns, const char *name)
+static bool matches_list(const void *arg, const cJSON *host)
 {
-    const cJSON *pattern;
+    const char *name = json_get_text(host, "name");
+    const cJSON *patterns = arg, *pattern;
     bool is_included = false, only_excludes = true;
     cJSON_ArrayForEach(pattern, patterns) {
         const bool excludes = host_pattern_excludes(pattern->valuestring);
-        const bool matches = name != NULL && host_pattern_matches(pattern->valuestring, name);
+        const bool matches = host_pattern_matches(pattern->valuestring, name);
         if (excludes && matches)
             return false;
         is_included |= matches;
@@ -65,20 +66,8 @@ static bool matches_list(const cJSON *patterns, const char *name)
     return is_included || only_excludes;
 }
 
-static void keep_matching(cJSON *rows, const cJSON *patterns, int64_t limit)
-{
-    int64_t kept = 0;
-    for (cJSON *row = rows->child, *next; row != NULL; row = next) {
-        next = row->next;
-        if ((limit == 0 || kept < limit) && matches_list(patterns, json_get_string(row, "name")))
-            kept++;
-        else
-            cJSON_Delete(cJSON_DetachItemViaPointer(rows, row));
-    }
-}
-
 static int list_matching(struct invocation *invocation, const cJSON *patterns, bool is_filtered, int64_t limit,
-                         cJSON **ret)
+                         struct row_list *hosts)
 {
     const struct arguments *arguments = &invocation->arguments;
     const bool is_long = cJSON_GetArraySize(patterns) > QUERY_PATTERNS_MAX;
@@ -93,19 +82,19 @@ static int list_matching(struct invocation *invocation, const cJSON *patterns, b
     if (code == EXIT_CODE_OK && path.failed != STATUS_OK)
         code = complain_usage("the filters are too long");
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "hosts", is_long ? 0 : limit, ret);
+        code = row_list_read(invocation, path.data, is_long ? 0 : limit, hosts);
     if (code == EXIT_CODE_OK && is_long)
-        keep_matching(json_get(*ret, "hosts"), patterns, limit);
+        code = row_list_keep(hosts, "name", matches_list, patterns, limit);
     buffer_deinit(&path);
     return code;
 }
 
-int host_list(struct invocation *invocation, bool is_filtered, int64_t limit, cJSON **ret)
+int host_list(struct invocation *invocation, bool is_filtered, int64_t limit, struct row_list *hosts)
 {
     cJSON *patterns = NULL;
     int code = host_patterns(invocation->arguments.operands, invocation->arguments.operand_count, &patterns);
     if (code == EXIT_CODE_OK)
-        code = list_matching(invocation, patterns, is_filtered, limit, ret);
+        code = list_matching(invocation, patterns, is_filtered, limit, hosts);
     cJSON_Delete(patterns);
     return code;
 }
@@ -196,8 +185,11 @@ int host_select(struct invocation *invocation, bool is_filtered, cJSON **ret, bo
     const cJSON *pattern;
     bool is_exact = true;
     int code = host_patterns(arguments->operands, arguments->operand_count, &patterns);
+    auto_row_list struct row_list hosts = {.member = "hosts"};
     if (code == EXIT_CODE_OK)
-        code = list_matching(invocation, patterns, is_filtered, 0, &answer);
+        code = list_matching(invocation, patterns, is_filtered, 0, &hosts);
+    if (code == EXIT_CODE_OK)
+        code = row_list_to_json(&hosts, &answer);
     const cJSON *rows = json_get(answer, "hosts");
     if (code == EXIT_CODE_OK)
         code = check_each_matches(invocation, patterns, rows, has_filter);

@@ -8,7 +8,6 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
-#include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
@@ -21,12 +20,9 @@ static bool continues_series(const cJSON *run, const cJSON *older)
     return are_skipped && json_has_string(older, "reason", json_get_text(run, "reason"));
 }
 
-/* Deletes the older runs of the series that `run` ends, and counts them in its result. False: out of memory. */
-static bool fold_series(cJSON *runs, cJSON *run)
+/* Says in the result of a run that it stands for a series of `count` runs. False: out of memory. */
+static bool mark_series(cJSON *run, int count)
 {
-    int count = 1;
-    for (; continues_series(run, run->next); count++)
-        cJSON_Delete(cJSON_DetachItemViaPointer(runs, run->next));
     if (count == 1)
         return true;
 
@@ -40,31 +36,25 @@ static bool fold_series(cJSON *runs, cJSON *run)
 }
 
 /* Sets *is_cut if the default limit leaves runs out. */
-static int show_folded(struct invocation *invocation, cJSON *runs, int64_t limit, bool *is_cut)
+static int show_folded(struct invocation *invocation, struct row_list *runs, int64_t limit, bool *is_cut)
 {
-    cJSON *run = cJSON_GetArrayItem(runs, 0);
-    for (int64_t rows = 0; run != NULL && rows < limit; run = run->next, rows++)
-        if (!fold_series(runs, run))
+    auto_row_list struct row_list folded = {.member = runs->member};
+    auto_row_walk struct row_walk walk = {.list = runs};
+    (void)row_walk_next(&walk);
+    while (walk.row != NULL && folded.count < limit) {
+        auto_json cJSON *run = row_walk_take(&walk);
+        int count = 1;
+        while (continues_series(run, row_walk_next(&walk)))
+            count++;
+        if (!mark_series(run, count))
             return complain_no_memory();
-
-    *is_cut |= run != NULL && !arguments_has(&invocation->arguments, "limit");
-    while (run != NULL) {
-        cJSON *older = run->next;
-        cJSON_Delete(cJSON_DetachItemViaPointer(runs, run));
-        run = older;
+        row_list_add(&folded, run);
     }
-    return show_executions(invocation, runs);
-}
+    if (runs->code != EXIT_CODE_OK)
+        return runs->code;
 
-static int show_ids(struct invocation *invocation, const cJSON *runs)
-{
-    const cJSON *run;
-    cJSON_ArrayForEach(run, runs) {
-        const char *id = json_get_text(run, "id");
-        text_append_safe(&invocation->out, id, strlen(id), TEXT_ONE_LINE);
-        buffer_append_char(&invocation->out, '\n');
-    }
-    return EXIT_CODE_OK;
+    *is_cut |= walk.row != NULL && !arguments_has(&invocation->arguments, "limit");
+    return show_executions(invocation, &folded);
 }
 
 static int run_job_history(struct invocation *invocation)
@@ -77,20 +67,14 @@ static int run_job_history(struct invocation *invocation)
     const bool is_table = invocation->format == FORMAT_TABLE;
     const int64_t limit = arguments_number(&invocation->arguments, "limit", ROWS_DEFAULT);
     auto_buffer struct buffer path = {.size = 0};
-    auto_json cJSON *response = NULL;
+    auto_row_list struct row_list runs = {.member = "executions"};
     api_path(&path, "jobs", job, "/executions");
-    code = rest_list(invocation, path.data, "executions", is_table ? limit + SKIPS_READ_MAX : limit, &response);
+    code = row_list_read(invocation, path.data, is_table ? limit + SKIPS_READ_MAX : limit, &runs);
     if (code != EXIT_CODE_OK)
         return code;
 
-    cJSON *runs = cJSON_GetObjectItemCaseSensitive(response, "executions");
-    bool is_cut = default_limit_has_cut(invocation, path.data, "executions", json_get_string(response, "next_cursor"));
-    if (is_table)
-        code = show_folded(invocation, runs, limit, &is_cut);
-    else if (invocation->format == FORMAT_NAME)
-        code = show_ids(invocation, runs);
-    else
-        code = invocation_show(invocation, response);
+    bool is_cut = default_limit_has_cut(invocation, path.data, "executions", row_list_cursor(&runs));
+    code = is_table ? show_folded(invocation, &runs, limit, &is_cut) : row_list_print(invocation, &runs, "id");
 
     if (code == EXIT_CODE_OK && is_cut)
         code = default_limit_report(invocation, ROWS_DEFAULT);

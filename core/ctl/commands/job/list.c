@@ -1,4 +1,5 @@
 /* `job list`, and the filters that other commands share with it. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -10,7 +11,6 @@
 #include "ctl/commands/job/view.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
-#include "ctl/terminal/text.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "model/typed/pairs.h"
@@ -54,18 +54,6 @@ int job_list_path(struct invocation *invocation, struct buffer *path)
     return code;
 }
 
-static void append_names(struct invocation *invocation, const cJSON *rows)
-{
-    const cJSON *row;
-    cJSON_ArrayForEach(row, rows) {
-        const char *name = json_get_string(row, "name");
-        if (name == NULL)
-            continue;
-        text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
-        buffer_append_char(&invocation->out, '\n');
-    }
-}
-
 static void cell_enabled(struct cell *cell)
 {
     cell_yes_no(cell);
@@ -95,7 +83,7 @@ static void cell_command(struct cell *cell)
     cell_put(cell, CELL_PLAIN, command != NULL ? command : json_get_string(cell->object, "url"));
 }
 
-static int job_table(struct invocation *invocation, const cJSON *rows)
+static int job_table(struct invocation *invocation, struct row_list *rows)
 {
     static const struct column columns[] = {
         {"NAME", .member = "name"},
@@ -117,13 +105,18 @@ static int job_table(struct invocation *invocation, const cJSON *rows)
 
     /* Scripts count the columns, so only people get the command, with --wide. */
     const struct layout layout = {.columns = columns, .cell_width_max = 60, .wants_optional = complain_is_for_people()};
-    return listing_show(invocation, layout, rows);
+    return listing_show_list(invocation, layout, rows);
+}
+
+static void prepare_urls(void *invocation, cJSON *job)
+{
+    secret_urls_prepare(invocation, job, SHOWS_ALL_URLS);
 }
 
 static int run_job_list(struct invocation *invocation)
 {
     auto_buffer struct buffer path = {.data = NULL};
-    cJSON *answer = NULL;
+    auto_row_list struct row_list jobs = {.member = "jobs", .edit = prepare_urls, .edit_arg = invocation};
     int64_t limit = arguments_number(&invocation->arguments, "limit", 0);
     static const char *const same[] = {"node", "sort"};
     int code = job_list_path(invocation, &path);
@@ -140,22 +133,15 @@ static int run_job_list(struct invocation *invocation)
         if (arguments_has(&invocation->arguments, same[i]))
             query_append(&path, same[i], arguments_text(&invocation->arguments, same[i]));
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "jobs", limit, &answer);
+        code = row_list_read(invocation, path.data, limit, &jobs);
     if (code != EXIT_CODE_OK)
         return code;
-    cJSON *rows = json_get(answer, "jobs");
-    secret_urls_prepare_list(invocation, rows, SHOWS_ALL_URLS);
-    if (invocation->format == FORMAT_NAME)
-        append_names(invocation, rows);
-    else if (invocation->for_people)
-        code = job_view_list(invocation, rows, path.data);
-    else if (invocation->format == FORMAT_TABLE)
-        code = job_table(invocation, rows);
-    else
-        code = invocation_show(invocation, answer);
-    if (limit == 0 && invocation->format == FORMAT_TABLE && cJSON_GetArraySize(rows) > LONG_LIST)
-        inform("these are %d jobs; --limit, --name-prefix or --tag shortens the list", cJSON_GetArraySize(rows));
-    cJSON_Delete(answer);
+    if (invocation->format != FORMAT_TABLE)
+        return row_list_print(invocation, &jobs, "name");
+
+    code = invocation->for_people ? job_view_list(invocation, &jobs, path.data) : job_table(invocation, &jobs);
+    if (limit == 0 && jobs.count > LONG_LIST)
+        inform("these are %" PRId64 " jobs; --limit, --name-prefix or --tag shortens the list", jobs.count);
     return code;
 }
 

@@ -41,13 +41,6 @@ void secret_urls_prepare(const struct invocation *invocation, cJSON *job, enum s
         secret_urls_prepare(invocation, json_get(job, "document"), shown);
 }
 
-void secret_urls_prepare_list(const struct invocation *invocation, cJSON *jobs, enum shown_urls shown)
-{
-    cJSON *job;
-    cJSON_ArrayForEach(job, jobs)
-        secret_urls_prepare(invocation, job, shown);
-}
-
 void secret_url_append(const struct invocation *invocation, const char *job, const char *url, enum shown_urls shown,
                        struct buffer *out)
 {

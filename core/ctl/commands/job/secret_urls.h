@@ -11,8 +11,6 @@ enum shown_urls { SHOWS_NO_URL, SHOWS_PING_URL, SHOWS_ALL_URLS };
 
 /* Removes the other URLs from a job, or from an entry of a plan, and makes a hook_url whole. */
 void secret_urls_prepare(const struct invocation *invocation, cJSON *job, enum shown_urls shown);
-/* The same for each item of a list, which may be NULL. */
-void secret_urls_prepare_list(const struct invocation *invocation, cJSON *jobs, enum shown_urls shown);
 /* Appends the whole URL, or else the command that shows it. */
 void secret_url_append(const struct invocation *invocation, const char *job, const char *url, enum shown_urls shown,
                        struct buffer *out);

@@ -179,30 +179,31 @@ static struct layout layout_of(const struct list_form *form)
 }
 
 /* Returns the time zone of most schedules (Boyer-Moore majority vote), or any of their zones if there is no majority.
- * NULL: no job has a schedule. */
-static const char *find_usual_zone(const cJSON *jobs)
+ * It borrows from `zone`. NULL: no job has a schedule. */
+static const char *find_usual_zone(struct row_list *jobs, struct buffer *zone)
 {
-    const char *zone = NULL;
     int lead = 0;
     const cJSON *job;
-    cJSON_ArrayForEach(job, jobs) {
+    ROW_LIST_EACH_WITH(job, jobs, FIELD_NAMES("schedule", "timezone")) {
         if (!has_clock(job))
             continue;
-        if (lead == 0)
-            zone = json_get_text(job, "timezone");
-        lead += json_has_string(job, "timezone", zone) ? 1 : -1;
+        if (lead == 0) {
+            buffer_clear(zone);
+            buffer_append_string(zone, json_get_text(job, "timezone"));
+        }
+        lead += zone->size > 0 && json_has_string(job, "timezone", zone->data) ? 1 : -1;
     }
-    return zone;
+    return zone->size > 0 ? zone->data : NULL;
 }
 
 /* Returns the width to which the schedules must be cut in this form, or 0 if the table fits the terminal. */
-static size_t measure_cut(const struct invocation *invocation, const cJSON *jobs, const struct list_form *form)
+static size_t measure_cut(const struct invocation *invocation, struct row_list *jobs, const struct list_form *form)
 {
     struct listing listing;
     listing_init(&listing, invocation, layout_of(form));
-    const cJSON *job = cJSON_GetArrayItem(jobs, 0);
-    for (int i = 0; job != NULL && i < JOBS_MEASURED_MAX; job = job->next, i++)
-        listing_add(&listing, job);
+    auto_row_walk struct row_walk walk = {.list = jobs};
+    for (int i = 0; i < JOBS_MEASURED_MAX && row_walk_next(&walk) != NULL; i++)
+        listing_add(&listing, walk.row);
 
     const size_t schedules = listing.table.widths[SCHEDULE_COLUMN];
     size_t others = 0;
@@ -217,13 +218,14 @@ static size_t measure_cut(const struct invocation *invocation, const cJSON *jobs
     return others + SCHEDULE_WIDTH_MIN < width ? width - others : SCHEDULE_WIDTH_MIN;
 }
 
-/* Shortens the form step by step, until the table fits. */
-static void choose_form(const struct invocation *invocation, const cJSON *jobs, struct list_form *form)
+/* Shortens the form step by step, until the table fits. The form borrows from `zone`. */
+static void choose_form(const struct invocation *invocation, struct row_list *jobs, struct list_form *form,
+                        struct buffer *zone)
 {
     if (measure_cut(invocation, jobs, form) == 0)
         return;
 
-    form->usual_zone = find_usual_zone(jobs);
+    form->usual_zone = find_usual_zone(jobs, zone);
     if (measure_cut(invocation, jobs, form) == 0)
         return;
 
@@ -231,7 +233,7 @@ static void choose_form(const struct invocation *invocation, const cJSON *jobs, 
     form->schedule_width = measure_cut(invocation, jobs, form);
 }
 
-int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *path)
+int job_view_list(struct invocation *invocation, struct row_list *jobs, const char *path)
 {
     auto_buffer struct buffer query = {.limit = CELL_TEXT_MAX};
     buffer_append_string(&query, path);
@@ -242,8 +244,11 @@ int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *
 
     auto_json cJSON *page = rest_try(invocation, &(struct request){.method = "GET", .path = query.data});
     struct list_form form = {.overviews = json_get(page, "jobs")};
-    choose_form(invocation, jobs, &form);
-    const int code = listing_show(invocation, layout_of(&form), jobs);
+    auto_buffer struct buffer zone = {.limit = CELL_TEXT_MAX};
+    choose_form(invocation, jobs, &form, &zone);
+    const int code = listing_show_list(invocation, layout_of(&form), jobs);
+    if (code != EXIT_CODE_OK)
+        return code;
 
     if (form.usual_zone != NULL)
         say_line(invocation, "Schedules are in %s unless they name a time zone%s.", form.usual_zone,

@@ -2,10 +2,11 @@
 #ifndef CHRONOS_CTL_COMMANDS_JOB_VIEW_H
 #define CHRONOS_CTL_COMMANDS_JOB_VIEW_H
 
+#include "ctl/client/row_list.h"
 #include "ctl/commands/job/secret_urls.h"
 #include "ctl/terminal/card.h"
 
-int job_view_list(struct invocation *invocation, const cJSON *jobs, const char *path); /* `path` has listed them */
+int job_view_list(struct invocation *invocation, struct row_list *jobs, const char *path); /* `path` has listed them */
 
 /* Prints the headline, and opens a card with the reason of the job's state. */
 void job_view_begin(struct invocation *invocation, struct card *card, const cJSON *job);

@@ -132,7 +132,7 @@ static void cell_values(struct cell *cell)
 
 /* --- list --- */
 
-static int show_list(struct invocation *invocation, const cJSON *pipelines)
+static int show_list(struct invocation *invocation, struct row_list *pipelines)
 {
     static const struct column columns[] = {
         {"NAME", .header_for_people = "PIPELINE", .member = "name"},
@@ -147,33 +147,27 @@ static int show_list(struct invocation *invocation, const cJSON *pipelines)
     };
     if (invocation->for_people)
         say_line(invocation, "A pipeline is a job together with the jobs that depend on it.");
-    return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, pipelines);
+    return listing_show_list(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX},
+                             pipelines);
 }
 
 static int run_pipeline_list(struct invocation *invocation)
 {
     const struct arguments *arguments = &invocation->arguments;
-    const cJSON *pipeline;
+    auto_row_list struct row_list pipelines = {.member = "pipelines"};
     struct buffer path;
-    cJSON *answer;
     api_path(&path, "pipelines", NULL, NULL);
     if (arguments_has(arguments, "step"))
         query_append(&path, "q", arguments_text(arguments, "step"));
     if (arguments_switch(arguments, "problems", false))
         query_append(&path, "problems", "true");
-    int code = rest_list(invocation, path.data, "pipelines", arguments_number(arguments, "limit", 0), &answer);
+    const int code = row_list_read(invocation, path.data, arguments_number(arguments, "limit", 0), &pipelines);
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    if (invocation->format == FORMAT_TABLE)
-        code = show_list(invocation, json_get(answer, "pipelines"));
-    else if (invocation->format != FORMAT_NAME)
-        code = invocation_show(invocation, answer);
-    else
-        cJSON_ArrayForEach(pipeline, json_get(answer, "pipelines"))
-            show_name(invocation, pipeline);
-    cJSON_Delete(answer);
-    return code;
+    if (invocation->format != FORMAT_TABLE)
+        return row_list_print(invocation, &pipelines, "name");
+    return show_list(invocation, &pipelines);
 }
 
 /* --- get --- */

@@ -15,43 +15,57 @@
 
 /* --- the selection --- */
 
-int problems_keep_tagged(struct invocation *invocation, cJSON *problems)
+/* Appends the names of the jobs that --tag selects, each with its NUL. */
+static int read_tagged_names(struct invocation *invocation, struct buffer *names)
 {
-    if (!arguments_has(&invocation->arguments, "tag"))
-        return EXIT_CODE_OK;
-
     auto_buffer struct buffer path = {.limit = 0};
-    auto_json cJSON *answer = NULL;
+    auto_row_list struct row_list jobs = {.member = "jobs"};
     api_path(&path, "jobs", NULL, "?fields=name");
     int code = append_tag_filters(invocation, &path);
     if (code == EXIT_CODE_OK && path.failed)
         code = complain_usage("the filters are too long");
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "jobs", 0, &answer);
+        code = row_list_read(invocation, path.data, 0, &jobs);
     if (code != EXIT_CODE_OK)
         return code;
-    if (cJSON_GetArraySize(json_get(answer, "jobs")) == 0) {
+    if (jobs.count == 0) {
         complain(NULL, "no job has these tags");
         return EXIT_CODE_NOT_FOUND;
     }
 
-    struct map names;
-    cJSON *job;
-    bool is_whole = true;
-    map_init(&names);
-    cJSON_ArrayForEach(job, json_get(answer, "jobs")) {
+    const cJSON *job;
+    ROW_LIST_EACH(job, &jobs) {
         const char *name = json_get_text(job, "name");
-        is_whole &= map_put(&names, name, strlen(name), job, NULL) == STATUS_OK;
+        buffer_append(names, name, strlen(name) + 1);
     }
+    return names->failed == STATUS_OK ? jobs.code : complain_no_memory();
+}
 
-    for (cJSON *problem = cJSON_GetArrayItem(problems, 0), *next; problem != NULL; problem = next) {
-        const char *name = json_get_text(problem, "job_name");
-        next = problem->next;
-        if (map_get(&names, name, strlen(name)) == NULL)
-            cJSON_Delete(cJSON_DetachItemViaPointer(problems, problem));
-    }
-    map_deinit(&names);
-    return is_whole ? EXIT_CODE_OK : complain_no_memory();
+static bool is_of_tagged_job(const void *names, const cJSON *problem)
+{
+    const char *name = json_get_text(problem, "job_name");
+    return map_get(names, name, strlen(name)) != NULL;
+}
+
+int problems_keep_tagged(struct invocation *invocation, struct row_list *problems, int64_t limit)
+{
+    if (!arguments_has(&invocation->arguments, "tag"))
+        return EXIT_CODE_OK;
+
+    auto_buffer struct buffer names = {.limit = OUT_BYTES_MAX};
+    int code = read_tagged_names(invocation, &names);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    struct map tagged;
+    bool is_whole = true;
+    map_init(&tagged);
+    for (char *name = names.data; name < names.data + names.size; name += strlen(name) + 1)
+        is_whole &= map_put(&tagged, name, strlen(name), name, NULL) == STATUS_OK;
+
+    code = is_whole ? row_list_keep(problems, "job_name", is_of_tagged_job, &tagged, limit) : complain_no_memory();
+    map_deinit(&tagged);
+    return code;
 }
 
 /* Takes `problem`. */
@@ -143,12 +157,13 @@ int batch_select(struct invocation *invocation, cJSON **ret)
     if (!has_tags && !arguments_switch(arguments, "all", false))
         return complain_usage("%s needs jobs or problems, --tag KEY=VALUE or --all", arguments->command->name);
 
+    auto_row_list struct row_list problems = {.member = "problems"};
     auto_json cJSON *answer = NULL;
-    const int code = problems_get(invocation, NULL, 0, &answer);
-    if (code != EXIT_CODE_OK)
-        return code;
+    int code = problems_read_tagged(invocation, NULL, 0, &problems);
+    if (code == EXIT_CODE_OK)
+        code = row_list_to_json(&problems, &answer);
     *ret = cJSON_DetachItemFromObjectCaseSensitive(answer, "problems");
-    return problems_keep_tagged(invocation, *ret);
+    return code;
 }
 
 /* --- plan and totals --- */

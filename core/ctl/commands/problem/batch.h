@@ -3,11 +3,15 @@
 #define CHRONOS_CTL_COMMANDS_PROBLEM_BATCH_H
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/row_list.h"
 
 /* commands.c. `job` NULL: of all jobs. `limit` 0: all. */
 int problems_get(struct invocation *invocation, const char *job, int64_t limit, cJSON **ret);
-/* With --tag, removes the problems of other jobs from the array. */
-int problems_keep_tagged(struct invocation *invocation, cJSON *problems);
+/* The same for the problems of the jobs that --tag selects, or without that flag of all jobs. */
+int problems_read_tagged(struct invocation *invocation, const char *job, int64_t limit, struct row_list *problems);
+/* With --tag, removes the problems of other jobs, and keeps at most `limit` (0: all). NOT_FOUND: no job has the tags.
+ */
+int problems_keep_tagged(struct invocation *invocation, struct row_list *problems, int64_t limit);
 
 /* An array of the problems that the operands, --tag or --all select. One unknown operand fails all. Free *ret also
  * after an error. */

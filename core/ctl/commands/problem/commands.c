@@ -30,7 +30,7 @@ static void append_id(struct invocation *invocation, const char *id)
 
 /* --- list --- */
 
-int problems_get(struct invocation *invocation, const char *job, int64_t limit, cJSON **ret)
+static int read_problems(struct invocation *invocation, const char *job, int64_t limit, struct row_list *problems)
 {
     char reference[REFERENCE_SIZE];
     struct buffer path;
@@ -40,9 +40,26 @@ int problems_get(struct invocation *invocation, const char *job, int64_t limit, 
     api_path(&path, "problems", NULL, NULL);
     if (job != NULL)
         query_append(&path, "job", reference);
-    code = rest_list(invocation, path.data, "problems", limit, ret);
+    code = row_list_read(invocation, path.data, limit, problems);
     buffer_deinit(&path);
     return code;
+}
+
+int problems_get(struct invocation *invocation, const char *job, int64_t limit, cJSON **ret)
+{
+    auto_row_list struct row_list problems = {.member = "problems"};
+    const int code = read_problems(invocation, job, limit, &problems);
+    if (code != EXIT_CODE_OK)
+        return code;
+    return row_list_to_json(&problems, ret);
+}
+
+int problems_read_tagged(struct invocation *invocation, const char *job, int64_t limit, struct row_list *problems)
+{
+    const int code = read_problems(invocation, job, arguments_has(&invocation->arguments, "tag") ? 0 : limit, problems);
+    if (code != EXIT_CODE_OK)
+        return code;
+    return problems_keep_tagged(invocation, problems, limit);
 }
 
 static void cell_cause(struct cell *cell)
@@ -65,28 +82,17 @@ static int run_list(struct invocation *invocation)
         END_OF_COLUMNS,
     };
     const struct arguments *arguments = &invocation->arguments;
-    const cJSON *problem;
     const int64_t limit = arguments_number(arguments, "limit", 0);
-    auto_json cJSON *answer = NULL;
-    int code = problems_get(invocation, arguments_text(arguments, "job"), arguments_has(arguments, "tag") ? 0 : limit,
-                            &answer);
-    cJSON *problems = json_get(answer, "problems");
-    if (code == EXIT_CODE_OK)
-        code = problems_keep_tagged(invocation, problems);
+    auto_row_list struct row_list problems = {.member = "problems"};
+    const int code = problems_read_tagged(invocation, arguments_text(arguments, "job"), limit, &problems);
     if (code != EXIT_CODE_OK)
         return code;
-    for (int64_t count = cJSON_GetArraySize(problems); limit > 0 && count > limit; count--)
-        cJSON_DeleteItemFromArray(problems, (int)limit);
+
     if (invocation->for_people)
-        code = problems_show_briefly(invocation, problems);
-    else if (invocation->format == FORMAT_TABLE)
-        code = listing_show(invocation, (struct layout){columns, .cell_width_max = CELL_WIDTH_MAX}, problems);
-    else if (invocation->format != FORMAT_NAME)
-        code = invocation_show(invocation, answer);
-    else
-        cJSON_ArrayForEach(problem, problems)
-            append_id(invocation, json_get_text(problem, "id"));
-    return code;
+        return problems_show_briefly(invocation, &problems);
+    if (invocation->format != FORMAT_TABLE)
+        return row_list_print(invocation, &problems, "id");
+    return listing_show_list(invocation, (struct layout){columns, .cell_width_max = CELL_WIDTH_MAX}, &problems);
 }
 
 /* --- get --- */

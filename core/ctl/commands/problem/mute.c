@@ -138,7 +138,8 @@ static int run_create(struct invocation *invocation)
         return code;
 
     /* This warns of a mistyped tag. The mute is still created, because its jobs may come later. */
-    code = problems_keep_tagged(invocation, NULL);
+    auto_row_list struct row_list none = {.member = "problems"};
+    code = problems_keep_tagged(invocation, &none, 0);
     if (code != EXIT_CODE_OK && code != EXIT_CODE_NOT_FOUND)
         return code;
     code = EXIT_CODE_OK;

@@ -3,6 +3,7 @@
 #define CHRONOS_CTL_COMMANDS_PROBLEM_PROBLEMS_H
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/row_list.h"
 
 #define PROBLEM_SKIP_COMMAND "chronosctl round retry %s --skip --comment reviewed" /* with the item's round */
 
@@ -12,7 +13,7 @@
  * `page` may be NULL. `job` NULL: the answer is about all jobs. */
 void problems_append(const struct invocation *invocation, const cJSON *page, const char *job, struct buffer *out);
 /* The list for people. Returns an exit code. */
-int problems_show_briefly(struct invocation *invocation, const cJSON *problems);
+int problems_show_briefly(struct invocation *invocation, struct row_list *problems);
 /* Appends the lines of the problem's "changes" or "advice", indented. */
 void problem_append_lines(const cJSON *problem, const char *field, struct buffer *out);
 /* The problem's "subject", "cause", "alert" or "retry_refusal" in the present layout. It may borrow from `room`. */

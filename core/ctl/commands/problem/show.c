@@ -255,20 +255,25 @@ static void append_head(const struct invocation *invocation, const cJSON *proble
     append_facts(invocation, problem, out);
 }
 
-int problems_show_briefly(struct invocation *invocation, const cJSON *problems)
+int problems_show_briefly(struct invocation *invocation, struct row_list *problems)
 {
     struct buffer *out = &invocation->out;
-    const size_t begin = out->size;
+    const char *separator = "";
     const cJSON *problem;
-    cJSON_ArrayForEach(problem, problems) {
-        if (problem != problems->child)
-            buffer_append_char(out, '\n');
-        append_head(invocation, problem, out);
-    }
-    if (cJSON_GetArraySize(problems) == 0)
-        buffer_append_string(out, "No problems found\n");
+    ROW_LIST_EACH(problem, problems) {
+        buffer_append_string(out, separator);
+        separator = "\n";
 
-    say_wrap(invocation, out, begin);
+        const size_t begin = out->size;
+        append_head(invocation, problem, out);
+        say_wrap(invocation, out, begin);
+        invocation_hold(invocation);
+    }
+    if (problems->code != EXIT_CODE_OK)
+        return invocation_discard_if_failed(invocation, problems->code);
+
+    if (problems->count == 0)
+        buffer_append_string(out, "No problems found\n");
     return say_if_outdated(invocation);
 }
 

@@ -54,11 +54,20 @@ static void rewrite_members(struct invocation *invocation, cJSON *known, cJSON *
     }
 }
 
-void hook_names_insert(struct invocation *invocation, cJSON *response)
+void hook_names_edit(void *hook_names, cJSON *row)
 {
-    if (!invocation->for_people)
+    struct hook_names *names = hook_names;
+    if (!names->invocation->for_people)
         return;
 
-    auto_json cJSON *known = cJSON_CreateObject();
-    rewrite_members(invocation, known, response);
+    if (names->known == NULL)
+        names->known = cJSON_CreateObject();
+    rewrite_members(names->invocation, names->known, row);
+}
+
+void hook_names_insert(struct invocation *invocation, cJSON *response)
+{
+    struct hook_names names = {.invocation = invocation};
+    hook_names_edit(&names, response);
+    cJSON_Delete(names.known);
 }

@@ -10,4 +10,11 @@
  * gives "a hook". Changes nothing in the output for scripts, and reports no error. */
 void hook_names_insert(struct invocation *invocation, cJSON *response);
 
+/* The same as the `edit` of a row_list, for an entry of the audit log or an approval. The caller deletes `known`. */
+struct hook_names {
+    struct invocation *invocation;
+    cJSON *known; /* NULL at first */
+};
+void hook_names_edit(void *hook_names, cJSON *row);
+
 #endif

@@ -126,27 +126,21 @@ int items_show(struct invocation *invocation, const char *round)
         END_OF_COLUMNS,
     };
     auto_buffer struct buffer path = {.limit = 0};
-    auto_json cJSON *answer = NULL;
+    auto_row_list struct row_list items = {.member = "items"};
     items_path(invocation, round, &path);
     query_append(&path, "steps", "true");
-    int code = rest_list(invocation, path.data, "items", 0, &answer);
+    int code = row_list_read(invocation, path.data, 0, &items);
     if (code != EXIT_CODE_OK)
         return code;
+    if (invocation->format != FORMAT_TABLE)
+        return row_list_print(invocation, &items, "id");
 
-    const cJSON *items = json_get(answer, "items"), *item;
-    if (invocation->format == FORMAT_TABLE) {
-        const int64_t deleted = json_get_int(answer, "deleted", 0);
-        if (deleted == 0 || cJSON_GetArraySize(items) > 0)
-            code =
-                listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, items);
-        if (deleted > 0)
-            buffer_appendf(&invocation->out, "Retention has deleted %" PRId64 " item%s of this round.\n", deleted,
-                           deleted == 1 ? "" : "s");
-        return code;
-    }
-    if (invocation->format != FORMAT_NAME)
-        return invocation_show(invocation, answer);
-    cJSON_ArrayForEach(item, items)
-        code = round_show(invocation, item, false);
+    const int64_t deleted = json_get_int(items.summary, "deleted", 0);
+    if (deleted == 0 || items.count > 0)
+        code = listing_show_list(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX},
+                                 &items);
+    if (code == EXIT_CODE_OK && deleted > 0)
+        buffer_appendf(&invocation->out, "Retention has deleted %" PRId64 " item%s of this round.\n", deleted,
+                       deleted == 1 ? "" : "s");
     return code;
 }

@@ -19,7 +19,7 @@ enum { LIST_DEFAULT = 50, CELL_WIDTH_MAX = 60 };
 
 /* --- list --- */
 
-static int list_rounds(struct invocation *invocation, cJSON **ret, bool *ret_is_cut)
+static int list_rounds(struct invocation *invocation, struct row_list *rounds, bool *ret_is_cut)
 {
     const struct arguments *arguments = &invocation->arguments;
     const char *job = arguments_text(arguments, "job");
@@ -35,9 +35,9 @@ static int list_rounds(struct invocation *invocation, cJSON **ret, bool *ret_is_
     selection_query(arguments, "status", "status", &path);
     code = append_tag_filters(invocation, &path);
     if (code == EXIT_CODE_OK)
-        code = rest_list(invocation, path.data, "rounds", arguments_number(arguments, "limit", LIST_DEFAULT), ret);
+        code = row_list_read(invocation, path.data, arguments_number(arguments, "limit", LIST_DEFAULT), rounds);
     if (code == EXIT_CODE_OK)
-        *ret_is_cut = default_limit_has_cut(invocation, path.data, "rounds", json_get_string(*ret, "next_cursor"));
+        *ret_is_cut = default_limit_has_cut(invocation, path.data, "rounds", row_list_cursor(rounds));
     return code;
 }
 
@@ -64,21 +64,12 @@ static void cell_items(struct cell *cell)
         items_append(cell_value(cell), cell->text);
 }
 
-static bool has_items(const cJSON *rounds)
-{
-    const cJSON *round;
-    cJSON_ArrayForEach(round, rounds)
-        if (json_get(round, "items") != NULL)
-            return true;
-    return false;
-}
-
 static void cell_values(struct cell *cell)
 {
     step_values_append(cell_value(cell), cell->text);
 }
 
-static int show_table(struct invocation *invocation, const cJSON *rounds)
+static int show_table(struct invocation *invocation, struct row_list *rounds)
 {
     static const struct column columns[] = {
         {"ID", .header_for_people = "ROUND ID", .member = "id"},
@@ -95,29 +86,21 @@ static int show_table(struct invocation *invocation, const cJSON *rounds)
     if (invocation->for_people)
         say_line(invocation, "A round is one run of a job and of the jobs that depend on it.");
     const struct layout layout = {
-        .columns = columns, .cell_width_max = CELL_WIDTH_MAX, .wants_optional = has_items(rounds)};
-    return listing_show(invocation, layout, rounds);
+        .columns = columns, .cell_width_max = CELL_WIDTH_MAX, .wants_optional = row_list_has_field(rounds, "items")};
+    return listing_show_list(invocation, layout, rounds);
 }
 
 static int run_round_list(struct invocation *invocation)
 {
-    const cJSON *round;
-    cJSON *answer;
+    auto_row_list struct row_list rounds = {.member = "rounds"};
     bool is_cut = false;
-    int code = list_rounds(invocation, &answer, &is_cut);
+    int code = list_rounds(invocation, &rounds, &is_cut);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rounds = json_get(answer, "rounds");
-    if (invocation->format == FORMAT_TABLE)
-        code = show_table(invocation, rounds);
-    else if (invocation->format != FORMAT_NAME)
-        code = invocation_show(invocation, answer);
-    else
-        cJSON_ArrayForEach(round, rounds)
-            code = round_show(invocation, round, false);
+    code = invocation->format == FORMAT_TABLE ? show_table(invocation, &rounds)
+                                              : row_list_print(invocation, &rounds, "id");
     if (code == EXIT_CODE_OK && is_cut)
         code = default_limit_report(invocation, LIST_DEFAULT);
-    cJSON_Delete(answer);
     return code;
 }
 

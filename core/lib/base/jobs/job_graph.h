@@ -16,10 +16,11 @@ struct job_node {
     struct job_node *next_sorted; /* after job_graph_sort */
     struct job_node **parents;
     uint32_t parent_count, parent_capacity;
-    uint32_t level;  /* after job_graph_sort: the length of the longest path to a job without parents */
-    bool has_cycle;  /* after job_graph_sort: it is in a cycle, or below one */
-    bool is_defined; /* false: it was only named as a parent */
-    bool is_coming;  /* for the caller: a dry run would create the job */
+    uint32_t level;    /* after job_graph_sort: the length of the longest path to a job without parents */
+    bool has_cycle;    /* after job_graph_sort: it is in a cycle, or below one */
+    bool is_defined;   /* false: it was only named as a parent */
+    bool is_coming;    /* for the caller: a dry run would create the job, or an export has yet to write it */
+    uint64_t position; /* for the caller: where an export finds the job */
     struct {
         struct job_node *child; /* from which the search came */
         uint32_t followed;

@@ -187,6 +187,38 @@ static void test_random_strings(void **state)
     }
 }
 
+/* job export does not read its text back, so each class of characters must survive, in each style of YAML. */
+static void test_characters(void **state)
+{
+    static const char *const places[][2] = {{"", ""}, {"a ", " b"}, {"* ", "'"}, {"a\n", "\n"}, {"", "\nb"}};
+    (void)state;
+    for (unsigned code = 1; code <= 0x10ffff; code++) {
+        const bool is_surrogate = code >= 0xd800 && code <= 0xdfff;
+        const bool is_special = code < 0x100 || (code >= 0x2000 && code < 0x2070) || code == 0xfeff;
+        const bool is_at_an_edge = (code + 3) % 0x10000 < 4 || code == 0xd7ff || code == 0xe000;
+        const bool is_tested = is_special || is_at_an_edge || code % 1009 == 0;
+        if (is_surrogate || !is_tested)
+            continue;
+
+        char escape[16];
+        if (code < 0x10000)
+            (void)snprintf(escape, sizeof escape, "\"\\u%04x\"", code);
+        else
+            (void)snprintf(escape, sizeof escape, "\"\\u%04x\\u%04x\"", 0xd7c0 + (code >> 10), 0xdc00 + code % 1024);
+        cJSON *character = cJSON_Parse(escape), *list = cJSON_CreateArray();
+        for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+            char text[32];
+            (void)snprintf(text, sizeof text, "%s%s%s", places[i][0], character->valuestring, places[i][1]);
+            cJSON *object = cJSON_CreateObject();
+            assert_non_null(cJSON_AddStringToObject(object, text, text));
+            assert_true(cJSON_AddItemToArray(list, object));
+        }
+        assert_survives(list);
+        cJSON_Delete(list);
+        cJSON_Delete(character);
+    }
+}
+
 static void test_limit(void **state)
 {
     struct buffer out;
@@ -206,6 +238,7 @@ int main(void)
         cmocka_unit_test(test_ambiguous),
         cmocka_unit_test(test_no_control_characters),
         cmocka_unit_test(test_random_strings),
+        cmocka_unit_test(test_characters),
         cmocka_unit_test(test_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

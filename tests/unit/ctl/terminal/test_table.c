@@ -189,18 +189,20 @@ static void test_fitted_tables_lose_nothing(void **state)
         struct table table;
         random_seed(&random, seed);
         table_init(&table, headers + random_below(&random, 8));
+        auto_buffer struct buffer all = {.limit = CELL_TEXT_MAX};
         for (size_t cell = 0; cell < 3 * table.column_count; cell++) {
             auto_buffer struct buffer text = {.limit = CELL_TEXT_MAX};
             for (uint64_t left = random_below(&random, 5); left > 0; left--)
                 buffer_appendf(&text, "%s%s", parts[random_below(&random, PARTS)], left > 1 ? " " : "");
             table_cell(&table, cell % 2 == 0 ? CELL_BAD : CELL_PLAIN, text.data);
+            buffer_appendf(&all, "%s\n", text.size > 0 ? text.data : "-");
         }
 
         const size_t width = 40 + random_below(&random, 80);
         auto_buffer struct buffer out = {.limit = CELL_TEXT_MAX};
         table_print_fitted(&table, width, true, &out);
         for (size_t i = 0; i < PARTS; i++)
-            if (count_in(&out, parts[i]) != count_in(&table.text, parts[i]))
+            if (count_in(&out, parts[i]) != count_in(&all, parts[i]))
                 fail_msg("seed %d breaks %s:\n%s", (int)seed, parts[i], out.data);
         for (const char *line = out.data; *line != '\0'; line += strcspn(line, "\n") + 1)
             if (wrap_width((struct bytes){line, strcspn(line, "\n")}) > width)
