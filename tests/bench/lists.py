@@ -1,16 +1,23 @@
-"""Compares what a page of jobs costs with many jobs and with few.
+"""Compares what a page of jobs costs with many jobs and with few, and measures chronosctl with whole lists.
 
     python3 -B tests/bench/lists.py [--jobs 1000000] [--few 10000] [--rounds 30] [--limit 100] [--store FOLDER]
+    python3 -B tests/bench/lists.py --client 20000 50000 100000 [--rounds 5] [--program CHRONOSCTL]
 
 Two nodes run side by side, one with each number of jobs. For the first page, one from the middle and the last one of each order, and for the
 first page of each filter, the pages are read alternately. Prints one line of JSON for each: `ms` is the median time with many jobs, `few_ms`
 with few, `ratio` the median of the ratios of neighbouring rounds. `--store` keeps the jobs in this folder for the next call. The exit code
 says whether everything could be measured.
+
+With `--client`, one node gets these numbers of jobs, and chronosctl lists and exports them in each format. `memory_mb` is its peak [30], and
+`cpu_ratio` is its CPU time divided by that of the node [3 for an export]; the times are medians. `is_refused` shows an export that is larger
+than `job import` reads, which happens with more than about 50,000 jobs.
 """
 import argparse
 import http.client
 import json
+import os
 import statistics
+import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -19,6 +26,8 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 
 import measured_build  # noqa: F401 (it refuses a build without optimisation)
+from processes import cpu_s  # noqa: E402
+from support.ctl import CTL  # noqa: E402
 from support.harness import Node # noqa: E402
 
 JOBS = "/api/v1/jobs"
@@ -27,6 +36,10 @@ ORDERS = ("sort=name", "sort=created_at", "sort=last_run", "sort=next_run", "las
 FILTERS = ("name=job-0005", "tag.team=ops", "q=nothing", "enabled=false", "state=attention", "state=running", "overview=true")
 IMPORTS, LINES = 4, 10000  # at the same time, which the node allows; in each of them
 RUNS = 300  # so many jobs have a last run, spread over all
+COMMANDS = ("job list", "job list --wide", "job list -o name", "job list -o json", "job list -o yaml", "job export", "job export -o json")
+# A child inherits the peak memory of its parent, so a small process starts chronosctl.
+STARTER = ("import os, sys; _, status, used = os.wait4(os.posix_spawn(sys.argv[1], sys.argv[1:], os.environ), 0);"
+           "print(os.waitstatus_to_exitcode(status), used.ru_utime + used.ru_stime, used.ru_maxrss * 1024, file=sys.stderr)")
 
 
 class Client:
@@ -100,14 +113,45 @@ def node_with(count, options):
     return Node(config, folder)
 
 
+def call(node, command, layout, program):
+    """Returns the CPU seconds of chronosctl and of the node, the peak bytes of chronosctl, and whether it has refused an export."""
+    environment = {"PATH": os.environ["PATH"], "CHRONOSCTL_SERVER": f"127.0.0.1:{node.port}", "CHRONOSCTL_LAYOUT": layout}
+    before = cpu_s(node.process.pid)
+    said = subprocess.run([sys.executable, "-ISc", STARTER, program, *command.split()], env=environment, stdout=subprocess.DEVNULL,
+                          stderr=subprocess.PIPE, text=True, check=True).stderr
+    of_node = cpu_s(node.process.pid) - before
+    code, seconds, peak = map(float, said.splitlines()[-1].split())
+    assert code == 0 or "export in parts" in said, said
+    return seconds, of_node, peak, code != 0
+
+
+def measure_client(count, options):
+    with node_with(count, options) as node:
+        if node.metric("chronos_jobs") != count:
+            fill(node, count)
+        for command, layout in (*((command, "plain") for command in COMMANDS), ("job list", "people")):
+            client, of_node, peaks, refusals = zip(*(call(node, command, layout, options.program) for _ in range(options.rounds)))
+            figure = {"memory_mb": round(max(peaks) / 1e6, 1), "cpu_ms": round(statistics.median(client) * 1000),
+                      "node_cpu_ms": round(statistics.median(of_node) * 1000),
+                      "cpu_ratio": round(statistics.median(a / b for a, b in zip(client, of_node)), 1), "is_refused": any(refusals)}
+            print(json.dumps({"name": command, "layout": layout, **figure, "jobs": count}), flush=True)
+
+
 def main():
     parser = argparse.ArgumentParser(description="Compares pages of many jobs with pages of few.")
     parser.add_argument("--jobs", type=int, default=1000000)
     parser.add_argument("--few", type=int, default=10000)
-    parser.add_argument("--rounds", type=int, default=30)
+    parser.add_argument("--rounds", type=int, help="default: 30, or 5 with --client")
     parser.add_argument("--limit", type=int, default=100)
     parser.add_argument("--store", type=Path, help="keeps the jobs here")
+    parser.add_argument("--client", type=int, nargs="+", metavar="JOBS", help="measures chronosctl instead")
+    parser.add_argument("--program", default=CTL, help="another chronosctl")
     options = parser.parse_args()
+    options.rounds = options.rounds or (5 if options.client else 30)
+    if options.client:
+        for count in options.client:
+            measure_client(count, options)
+        return
     with node_with(options.few, options) as few, node_with(options.jobs, options) as many:
         for node, count in ((few, options.few), (many, options.jobs)):
             if node.metric("chronos_jobs") != count:
