@@ -117,7 +117,7 @@ static void say_missed(struct invocation *invocation, const cJSON *row, bool is_
 
 static int say_all_missed(struct invocation *invocation, const char *reference, const cJSON *answer)
 {
-    auto_json cJSON *job = rest_peek(invocation, "jobs", reference, "?fields=" JOB_ZONE_FIELDS);
+    auto_json cJSON *job = rest_peek(invocation, "jobs", reference, NULL);
     const cJSON *row = cJSON_GetArrayItem(json_get(answer, "missed"), 0);
     const cJSON *run = cJSON_GetArrayItem(json_get(answer, "skipped"), 0);
     if (row == NULL && run == NULL)

@@ -575,7 +575,7 @@ static void append_pause_time(struct invocation *invocation, const cJSON *pause,
     const cJSON *jobs = json_get(pause, "jobs");
     auto_json cJSON *job = NULL;
     if (invocation->for_people && cJSON_GetArraySize(jobs) == 1 && cJSON_IsString(jobs->child))
-        job = rest_peek(invocation, "jobs", jobs->child->valuestring, "?fields=" JOB_ZONE_FIELDS);
+        job = rest_peek(invocation, "jobs", jobs->child->valuestring, NULL);
 
     int64_t at_ms;
     if (job == NULL || !json_get_time(pause, field, &at_ms)) {

@@ -158,7 +158,7 @@ static cJSON *read_zone_names(struct invocation *invocation, struct row_list *ru
     const bool is_one = are_of_one_job(runs, &only_job);
     auto_json cJSON *response = NULL;
     if (is_one)
-        response = rest_peek(invocation, "jobs", only_job.data, "?fields=id," JOB_ZONE_FIELDS);
+        response = rest_peek(invocation, "jobs", only_job.data, NULL);
     else
         response = rest_peek(invocation, "jobs", NULL, "?limit=1000&fields=id," JOB_ZONE_FIELDS);
 
@@ -290,7 +290,7 @@ void run_view_begin(struct invocation *invocation, struct card *card, const cJSO
     buffer_appendf(&text, "%s: ", json_get_text(run, "job_name"));
     run_view_result(invocation, text.size > 0 ? text.data : "", run);
 
-    auto_json cJSON *job = rest_peek(invocation, "jobs", json_get_text(run, "job_id"), "?fields=" JOB_ZONE_FIELDS);
+    auto_json cJSON *job = rest_peek(invocation, "jobs", json_get_text(run, "job_id"), NULL);
     card_begin(invocation, card, job_file_zone(job));
     card_add(invocation, "full run id", CELL_PLAIN, json_get_string(run, "id"));
     for (size_t i = 0; i < sizeof times / sizeof *times; i++) {

@@ -17,7 +17,7 @@ int job_zone_open(struct invocation *invocation, const char *reference, struct w
 {
     struct buffer path;
     cJSON *job;
-    api_path(&path, "jobs", reference, "?fields=" JOB_ZONE_FIELDS);
+    api_path(&path, "jobs", reference, NULL); /* Version 0.9.0 refuses `fields` with round_timezone. */
     int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &job, NULL);
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)

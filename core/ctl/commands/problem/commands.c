@@ -138,7 +138,7 @@ static void begin_card(struct invocation *invocation, struct card *card, const c
 {
     auto_json cJSON *job = NULL;
     if (json_get_string(problem, "job_id") != NULL)
-        job = rest_peek(invocation, "jobs", json_get_text(problem, "job_id"), "?fields=" JOB_ZONE_FIELDS);
+        job = rest_peek(invocation, "jobs", json_get_text(problem, "job_id"), NULL);
     card_begin(invocation, card, job_file_zone(job));
 
     auto_buffer struct buffer room = {.limit = CELL_TEXT_MAX};
