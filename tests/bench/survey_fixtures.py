@@ -245,7 +245,7 @@ class Fixtures(contextlib.ExitStack):
         return self.write("timers.txt", self.repeated("# /etc/systemd/system/task-NUMBER.timer\n[Timer]\nOnCalendar=daily\n\n"
                                                       "# /etc/systemd/system/task-NUMBER.service\n[Service]\nExecStart=/bin/task NUMBER\n\n"))
 
-    # --- pauses, mutes and sessions ---
+    # --- pauses, mutes, sessions and secrets ---
 
     @cached_property
     def new_pauses(self) -> str:
@@ -284,6 +284,11 @@ class Fixtures(contextlib.ExitStack):
     @cached_property
     def login(self) -> str:
         self.site.node.ctl("login", "ana", stdin=self.value_of("password"))
+        return ""
+
+    @cached_property
+    def finished_rotation(self) -> str:
+        self.site.node.ctl("variable", "rotate")
         return ""
 
     # --- hosts ---

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from processes import cpu_s
 from support.browser import Browser
 from support.joining import CTL
-from survey_calls import Call
+from survey_calls import EVERYTHING_AIM, Call
 from survey_fixtures import Fixtures
 from survey_installation import DEADLINE_S, Installation
 
@@ -41,6 +41,7 @@ window.fetch = async (url, options) => {
   }
 };
 """
+PAUSE_MAX_S, BACKGROUND_S = 0.02, 0.0005  # the CPU time of heartbeats and timers in such a pause stays below the latter
 GO_TO = "Object.assign(requests, {bytes: 0, last: performance.now(), refused: []}); location.hash = arguments[0]"
 IS_SHOWN = "return requests.open === 0 && performance.now() - requests.last > 150 && document.querySelector('main *') && requests"
 
@@ -80,6 +81,16 @@ def idle_cpu_s(site: Installation) -> float:
     return now
 
 
+def settled_cpu_s(site: Installation) -> float:
+    """As idle_cpu_s, for work in batches, between which the node sleeps for some milliseconds."""
+    now = idle_cpu_s(site)
+    while True:
+        time.sleep(PAUSE_MAX_S)
+        before, now = now, idle_cpu_s(site)
+        if now - before < BACKGROUND_S:
+            return before
+
+
 def peak_mib(pid: int) -> float:
     """Returns the peak of the memory without mapped files since the last call."""
     status = dict(re.findall(r"^(VmHWM|RssFile):\s+(\d+)", Path(f"/proc/{pid}/status").read_text(), re.MULTILINE))
@@ -108,7 +119,8 @@ class Meter:
             client = (self.open_screen if call.is_screen else self.run_command if call.is_command else self.send_request)(filled)
             if call.until:
                 getattr(site, call.until)()
-            return Sample((idle_cpu_s(site) - begin_s) * 1000, max(0, peak_mib(pid) - begin_mib), *client)
+            end_s = settled_cpu_s(site) if call.aim == EVERYTHING_AIM else idle_cpu_s(site)
+            return Sample((end_s - begin_s) * 1000, max(0, peak_mib(pid) - begin_mib), *client)
 
     def send_request(self, call: Call) -> Client:
         method, path = call.line.split()

@@ -16,7 +16,7 @@ AS_PERSON = {"Authorization": "Bearer $session_token"}
 MONITORING = [
     everything("GET audit?limit=50&principal=nobody"),
     one("GET audit?limit=50"),
-    one("GET audit?limit=50&job=$job"),
+    everything("GET audit?limit=50&job=$job"),
     *(one(f"GET {path}") for path in ("/health", "/live", "/ready", "/version", "debug", "openapi.json", "attention", "job-fields")),
     one("GET attention", **AS_TEAM),
     one("GET events", note="until the stream begins"),
@@ -46,7 +46,7 @@ JOBS = [
     one("POST jobs?dry_run=true", COMMAND),
     one("PUT jobs/$spare_job", {**COMMAND, "name": "$spare_job"}),
     one("PATCH jobs/$spare_job", {"description": "$name"}),
-    one("PATCH jobs/stuck", {"description": "$name"}),
+    everything("PATCH jobs/stuck", {"description": "$name"}),  # each waiting run gets the new version
     one("PATCH jobs/queue", {"description": "$name"}),
     everything("PATCH jobs/autonomous", {"env": {"EDITION": "$name"}}),
     one("DELETE jobs/$spare_job"),
@@ -76,8 +76,9 @@ JOBS = [
 ]
 
 RUNS = [
-    *(one(f"GET executions?limit=50{query}") for query in ("", "&overview=true", "&status=failed", "&status=pending", "&tag.team=team-0")),
-    one("GET executions?limit=50", **AS_TEAM),
+    *(one(f"GET executions?limit=50{query}") for query in ("", "&overview=true", "&status=failed", "&status=pending")),
+    everything("GET executions?limit=50&tag.team=team-0"),  # these search, because the newest runs belong to no team
+    everything("GET executions?limit=50", **AS_TEAM),
     everything("GET executions?limit=50&node=absent"),
     one("GET jobs/busy/executions?limit=50"),
     one("GET jobs/stuck/executions?limit=50"),
@@ -202,7 +203,7 @@ CLUSTER = [
     one("POST executors/noop/test", {"config": {}}),
     one("PATCH cluster/nodes/$node", {"drained": False}),
     one("POST cluster/nodes/$node/crontabs", {"crontab": "root", "cause": "", "job": "$job"}),
-    one("POST cluster/secrets-key/rotate"),
+    one("POST cluster/secrets-key/rotate", needs="$finished_rotation"),
     everything("POST cluster/snapshots"),
     everything("POST cluster/snapshot"),
     everything("GET cluster/snapshots/$snapshot"),
