@@ -22,11 +22,26 @@ void run_list_push(struct run_list *list, struct run *run)
     list->count++;
 }
 
+static bool is_newer(const struct run *run, const struct run *other)
+{
+    return id_compare(&run->execution, &other->execution) > 0;
+}
+
+/* Returns the newest run of the list that is older than `run`, or NULL. Most runs are newer than all others, or return
+ * to the place that they have just left. */
+static struct run *find_predecessor(const struct run_list *list, const struct run *run)
+{
+    struct run *behind_hint = list->hint != NULL ? list->hint->next : list->head;
+    struct run *after = behind_hint != NULL && is_newer(behind_hint, run) ? list->hint : list->tail;
+    while (after != NULL && is_newer(after, run))
+        after = after->previous;
+    return after;
+}
+
 void run_list_insert(struct run_list *list, struct run *run)
 {
-    struct run *after = list->tail; /* most runs are newer than all others */
-    while (after != NULL && id_compare(&after->execution, &run->execution) > 0)
-        after = after->previous;
+    struct run *after = find_predecessor(list, run);
+    list->hint = run;
     if (after == list->tail) {
         run_list_push(list, run);
         return;
@@ -46,6 +61,7 @@ void run_list_remove(struct run *run)
         return;
     *(run->previous != NULL ? &run->previous->next : &list->head) = run->next;
     *(run->next != NULL ? &run->next->previous : &list->tail) = run->previous;
+    list->hint = run->previous;
     list->count--;
     run->list = NULL;
     run->next = run->previous = NULL;
@@ -102,11 +118,21 @@ enum { START_EXPECTED_MS = 1500, START_LOOK_MS = 250 };
 
 bool job_awaits_start(const struct scheduler *s, const struct job *job)
 {
-    const bool has_runs = job != NULL && job->runs != NULL;
-    for (const struct run *run = has_runs ? job->runs->share->turns : NULL; run != NULL; run = run->turn_next)
-        if (run->phase == PHASE_ASSIGNED && !run->pinned && !run->is_detached && !run_is_deferred(run) &&
-            !run->demand->head.is_on_hosts && s->wall_ms - run->assigned_ms > START_EXPECTED_MS)
+    if (job == NULL || job->runs == NULL)
+        return false;
+
+    /* Thousands of ready runs can follow the assigned ones. */
+    uint32_t left = job->runs->share->assigned;
+    for (const struct run *run = job->runs->share->turns; run != NULL && left > 0; run = run->turn_next) {
+        if (run->phase != PHASE_ASSIGNED)
+            continue;
+        left--;
+
+        const bool should_start =
+            !run->pinned && !run->is_detached && !run_is_deferred(run) && !run->demand->head.is_on_hosts;
+        if (should_start && s->wall_ms - run->assigned_ms > START_EXPECTED_MS)
             return true;
+    }
     return false;
 }
 
@@ -161,6 +187,8 @@ void run_classify(struct scheduler *s, struct run *run)
     rollout_follow_pause(s, run);
     wait_watch(s, run);
     const bool is_idle = run->phase == PHASE_WAITING || run->phase == PHASE_APPROVAL || run_rests(s, run);
+    if (run->phase == PHASE_ASSIGNED)
+        sets_note_turn(run, false); /* so it moves to the front, for job_awaits_start */
     sets_note_turn(run, !is_idle || run->in_flight);
     if (run->in_flight)
         return;

@@ -23,6 +23,7 @@ enum { LISTS_READ_MAX = 2 }; /* at once; each can take 10 MiB */
 /* A doubly linked list of runs; a run is in at most one such list. */
 struct run_list {
     struct run *head, *tail;
+    struct run *hint; /* the run that was inserted last, or the one before the run that was removed last; or NULL */
     uint32_t count;
 };
 
@@ -73,6 +74,7 @@ struct job_share {
     struct run_list due_retries;         /* runs of sets whose retry waits for a place */
     uint32_t runs, runs_of_sets;         /* open ones */
     uint32_t resting;                    /* runs of sets in PHASE_BACKOFF */
+    uint32_t assigned;                   /* runs in PHASE_ASSIGNED, which move to the front of `turns` */
     int64_t held_from_ms, held_until_ms; /* by nodes/late_order.c; 0: never */
 };
 

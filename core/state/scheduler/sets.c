@@ -38,6 +38,7 @@ void sets_count_run(const struct run *run, int sign)
     struct job_share *share = run->share;
     share->runs += (uint32_t)sign;
     share->runs_of_sets += run->is_of_set ? (uint32_t)sign : 0;
+    share->assigned += run->phase == PHASE_ASSIGNED ? (uint32_t)sign : 0;
     share->resting += run->is_of_set && run->phase == PHASE_BACKOFF ? (uint32_t)sign : 0;
 }
 
