@@ -30,6 +30,7 @@ struct search *search_new(const struct search_query *query)
     for (int i = 0; i <= IN_RECORD; i++)
         buffer_init(&search->sources[i].items, i == IN_RECORD ? RECORD_ITEMS_MAX : AHEAD_MAX + SEARCH_ANSWER_MAX);
     buffer_init(&search->record, RECORD_MAX);
+    buffer_init(&search->run, ENTRY_SIZE_MAX);
     return search;
 }
 
@@ -40,6 +41,7 @@ void search_free(struct search *search)
     for (int i = 0; i <= IN_RECORD; i++)
         buffer_deinit(&search->sources[i].items);
     buffer_deinit(&search->record);
+    buffer_deinit(&search->run);
     free(search);
 }
 
@@ -290,7 +292,7 @@ static bool advance_any_node(struct search *search, struct state_view *view, str
 }
 
 struct error_match {
-    const struct search *search;
+    struct search *search;
     struct state_view *view;
     struct buffer *out;
 };
@@ -354,6 +356,7 @@ static void note_deleted_runs(struct search *search, struct state_view *view)
 enum search_state search_step(struct search *search, struct state_view *view, struct buffer *out)
 {
     const uint64_t begun_ns = clock_read_monotonic_ns(search->query.clock), until_ns = begun_ns + SEARCH_SLICE_NS;
+    search->run_id = (struct id){{0}}; /* in this view, an edit may have made a parameter private */
     if (begun_ns - search->told_ns >= PROGRESS_EVERY_NS) {
         search->told_ns = begun_ns;
         stream_write_progress(search, out);

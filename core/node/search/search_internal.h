@@ -65,6 +65,8 @@ struct search {
     char errors[TARGETS_MAX][ERROR_TEXT_SIZE]; /* of the targets with IN_ERROR */
     struct source sources[SEARCH_NODES_MAX + 1];
     struct buffer record; /* scratch */
+    struct buffer run;    /* of search_read_run */
+    struct id run_id;     /* zero: `run` has nothing that was read in this step */
     /* For the stream: */
     uint64_t runs, outputs, bytes, matches, gaps[GAP_COUNT];
     int64_t time_ms;
@@ -75,13 +77,16 @@ struct search {
 /* --- targets.c --- */
 /* Adds the targets of the next runs to the batch; there may be none. NOT_FOUND: the batch is full. */
 must_use enum status targets_add(struct search *search, struct state_view *view, struct error *err);
+/* Puts the JSON of a run into search->run, without the parameters that the caller may not see. */
+must_use enum status search_read_run(struct search *search, struct state_view *view, const struct id *execution,
+                                     struct error *err);
 /* What the state has of the output; `out` may be NULL. NOT_FOUND: nothing. */
 must_use enum status target_read_record(struct search *search, struct state_view *view, const struct target *target,
                                         struct buffer *out, bool *ret_is_whole, struct error *err);
 
 /* --- stream.c --- */
 /* Writes a match in the current target. */
-void stream_write_match(const struct search *search, struct state_view *view, const struct search_match *match,
+void stream_write_match(struct search *search, struct state_view *view, const struct search_match *match,
                         struct buffer *out);
 void stream_write_progress(const struct search *search, struct buffer *out);
 void stream_write_end(const struct search *search, struct buffer *out);

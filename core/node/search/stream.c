@@ -5,10 +5,7 @@
 #include "lib/base/json.h"
 #include "node/search/search_internal.h"
 
-#include "lib/base/cleanup.h"
 #include "node/job/json_slice.h"
-#include "node/views/private_params.h"
-#include "node/views/run_json.h"
 
 static struct json_writer begin_item(const char *type, struct buffer *out)
 {
@@ -31,27 +28,22 @@ static void member_text(struct json_writer *w, const char *key, const char *text
 }
 
 /* Writes the parameters of the run that the caller may see. */
-static void write_params(const struct search *search, struct state_view *view, const struct id *execution,
+static void write_params(struct search *search, struct state_view *view, const struct id *execution,
                          struct json_writer *w)
 {
     enum { PARAMS_TEXT_MAX = SEARCH_STEP_MAX / 8 };
-    auto_buffer struct buffer run = {.limit = ENTRY_SIZE_MAX};
     struct error ignored; /* retention may have deleted the run since the walk */
-    if (execution_write(view, execution, &run, &ignored) != STATUS_OK)
+    if (search_read_run(search, view, execution, &ignored) != STATUS_OK)
         return;
 
-    private_params_hide_in_run(view, &search->query.scope, &run, 0);
-    if (run.failed != STATUS_OK)
-        return;
-
-    const struct bytes params = json_member_text(buffer_bytes(&run), "params");
+    const struct bytes params = json_member_text(buffer_bytes(&search->run), "params");
     if (params.size == 0 || params.size > PARAMS_TEXT_MAX)
         return;
     json_key(w, "params");
     json_raw(w, params.data, params.size);
 }
 
-void stream_write_match(const struct search *search, struct state_view *view, const struct search_match *match,
+void stream_write_match(struct search *search, struct state_view *view, const struct search_match *match,
                         struct buffer *out)
 {
     const struct target *target = &search->targets[search->current];

@@ -308,20 +308,33 @@ static bool wants_job(struct search *search, struct state_view *view, uint64_t s
     return known->is_wanted;
 }
 
+enum status search_read_run(struct search *search, struct state_view *view, const struct id *execution,
+                            struct error *err)
+{
+    if (id_compare(execution, &search->run_id) == 0)
+        return STATUS_OK; /* an output can have thousands of matches */
+
+    search->run_id = (struct id){{0}};
+    buffer_clear(&search->run);
+    TRY(execution_write(view, execution, &search->run, err));
+    private_params_hide_in_run(view, &search->query.scope, &search->run, 0);
+    if (search->run.failed != STATUS_OK)
+        return error_no_memory(err);
+
+    search->run_id = *execution;
+    return STATUS_OK;
+}
+
 /* Whether the run search->at has the parameters of the query. Those that the caller may not see do not count. */
-static enum status match_params(const struct search *search, struct state_view *view, bool *ret, struct error *err)
+static enum status match_params(struct search *search, struct state_view *view, bool *ret, struct error *err)
 {
     const struct search_query *query = &search->query;
     *ret = query->params.count == 0;
     if (*ret)
         return STATUS_OK;
 
-    auto_buffer struct buffer run = {.limit = ENTRY_SIZE_MAX};
-    TRY(execution_write(view, &search->at, &run, err));
-    private_params_hide_in_run(view, &query->scope, &run, 0);
-    if (run.failed != STATUS_OK)
-        return error_no_memory(err);
-    return param_query_match(&query->params, buffer_bytes(&run), ret, err);
+    TRY(search_read_run(search, view, &search->at, err));
+    return param_query_match(&query->params, buffer_bytes(&search->run), ret, err);
 }
 
 /* *ret_row is only set for a run that has ended. It is borrowed until the next read. */
@@ -383,10 +396,10 @@ static enum status add_run(struct search *search, struct state_view *view, bool 
     return status;
 }
 
-/* *ret zero: the table has no further run. Passes over ended runs that their header excludes; a damaged one is left for
- * add_run. */
+/* *ret zero: the table has no further run. Passes over ended runs that their header excludes, but only down to the open
+ * run `next_open`, after which the walk would pass over them again. A damaged run is left for add_run. */
 static enum status find_next(const struct search *search, struct state_view *view, const struct row_table *table,
-                             struct id *ret, struct error *err)
+                             const struct id *next_open, struct id *ret, struct error *err)
 {
     struct rows rows = rows_backward(view, KEY(table), KEY(table, &search->at), err);
     struct execution_row row;
@@ -397,8 +410,8 @@ static enum status find_next(const struct search *search, struct state_view *vie
         const struct id id = key_id(&rows.key, 0);
         if (search->after_host == 0 && id_compare(&id, &search->at) == 0)
             continue;
-        if (table == &executions_table && passed_over++ < PASSED_OVER_MAX &&
-            execution_row_decode(rows.bytes, &row, &ignored) == STATUS_OK &&
+        const bool may_pass = next_open != NULL && id_compare(&id, next_open) > 0 && passed_over++ < PASSED_OVER_MAX;
+        if (may_pass && execution_row_decode(rows.bytes, &row, &ignored) == STATUS_OK &&
             !wants_row(&search->query, row.serial, row.scheduled_ms))
             continue;
         *ret = id;
@@ -412,9 +425,9 @@ enum status targets_add(struct search *search, struct state_view *view, struct e
     struct id open, ended = {{0}};
     if (!has_space(search))
         return STATUS_NOT_FOUND;
-    enum status status = find_next(search, view, &open_table, &open, err);
+    enum status status = find_next(search, view, &open_table, NULL, &open, err);
     if (status == STATUS_OK)
-        status = find_next(search, view, &executions_table, &ended, err);
+        status = find_next(search, view, &executions_table, &open, &ended, err);
     const bool is_open = id_compare(&open, &ended) > 0;
     const struct id *next = is_open ? &open : &ended;
     search->is_walked = status != STATUS_OK || id_is_zero(next);
