@@ -4,14 +4,16 @@
 #include <string.h>
 
 #include "lib/base/array.h"
+#include "lib/base/cleanup.h"
 #include "model/lookup.h"
 #include "model/scope.h"
 #include "node/index/job_filter.h"
 #include "node/views/shown_state.h"
 #include "state/preflight/preflight.h"
+#include "state/scheduler/pause_table.h"
 #include "state/tables.h"
 
-enum { COPIES_BYTES_MAX = 256 << 20 };
+enum { COPIES_BYTES_MAX = 256 << 20, PAUSED_NAMES_BYTES_MAX = 256 << 10 };
 
 void attention_scan_deinit(struct attention_scan *scan)
 {
@@ -206,26 +208,53 @@ static enum status judge_candidates(struct attention_scan *scan, struct state_vi
                             : problem_list_add_others(&scan->problems, reader, view, err);
 }
 
-static bool is_counted_as_paused(struct attention_scan *scan, struct bytes row)
+static bool is_counted_as_paused(struct attention_scan *scan, const struct job_row *job)
 {
-    struct job_row job;
     struct error ignored; /* a read of the job reports a damaged row */
     bool is_in_scope = true;
-    if (job_row_decode(row, &job, &ignored) != STATUS_OK || job_is_disabled_by_person(&job) ||
-        job_is_hidden(job.document) || !health_is_paused(&scan->reader.health, job.document, NULL))
+    if (job_is_disabled_by_person(job) || job_is_hidden(job->document) ||
+        !health_is_paused(&scan->reader.health, job->document, NULL))
         return false;
     if (scope_is_all(&scan->caller.scope))
         return true;
     struct job_filter filter = {.scope = scan->caller.scope};
-    return job_filter_matches(&filter, &job, &is_in_scope, &ignored) == STATUS_OK && is_in_scope;
+    return job_filter_matches(&filter, job, &is_in_scope, &ignored) == STATUS_OK && is_in_scope;
 }
 
-static enum status count_paused(struct attention_scan *scan, struct state_view *view, struct error *err)
+static enum status count_paused_of_all(struct attention_scan *scan, struct state_view *view, struct error *err)
 {
     struct rows rows = rows_of(view, KEY(&jobs_table), err);
+    struct job_row job;
+    struct error ignored; /* a read of the job reports a damaged row */
     while (rows_next_key(&rows))
-        scan->counts.health[HEALTH_PAUSED] += is_counted_as_paused(scan, rows.bytes);
+        if (job_row_decode(rows.bytes, &job, &ignored) == STATUS_OK)
+            scan->counts.health[HEALTH_PAUSED] += is_counted_as_paused(scan, &job);
     return rows_end(&rows, STATUS_OK);
+}
+
+static void count_paused_of_name(struct attention_scan *scan, struct state_view *view, const char *name)
+{
+    struct id id;
+    struct error ignored; /* the job may be deleted; a read of the job reports a damaged row */
+    if (state_find_job(view, name, strlen(name), &id, &ignored) != STATUS_OK)
+        return;
+
+    struct job_row job;
+    if (state_get_job(view, &id, &job, &ignored) == STATUS_OK)
+        scan->counts.health[HEALTH_PAUSED] += is_counted_as_paused(scan, &job);
+}
+
+/* Most pauses name a few jobs, and then only these jobs are read. */
+static enum status count_paused(struct attention_scan *scan, struct state_view *view, struct error *err)
+{
+    const struct health_reader *reader = &scan->reader.health;
+    auto_buffer struct buffer names = {.limit = PAUSED_NAMES_BYTES_MAX};
+    if (!pause_table_append_names(reader->pauses, reader->now_ms, &names) || names.failed != STATUS_OK)
+        return count_paused_of_all(scan, view, err);
+
+    for (const char *name = NULL; (name = texts_next(buffer_bytes(&names), name)) != NULL;)
+        count_paused_of_name(scan, view, name);
+    return STATUS_OK;
 }
 
 /* The index can be older than the view, so the other counts may exceed the jobs for a moment. */

@@ -243,22 +243,35 @@ static bool visit_row(void *arg, const struct problem *problem)
     return !w->is_over;
 }
 
+/* Visits the problems of the owner. With an id in `wanted`, it leaves out those with other values than that problem.
+ * They cannot hide it, because only conditions are hidden by earlier rows, and conditions have no values. */
+static enum status walk_problems(struct walk *w, const struct id *wanted)
+{
+    const struct problem_owner *owner = w->owner;
+    struct job_marks marks = {.active = 0};
+    if (problem_serial_is_job(owner->serial))
+        TRY(state_get_marks(w->view, owner->serial, &marks, w->err));
+
+    bool may_have_rows = !owner->is_enabled || marks.failures > 0;
+    if (!may_have_rows)
+        TRY(row_exists(w->view, KEY(&health_table, owner->serial), &may_have_rows, w->err));
+    if (may_have_rows && wanted != NULL)
+        TRY(state_walk_problems_like(w->view, wanted, visit_row, w, w->err));
+    else if (may_have_rows)
+        TRY(state_walk_problems(w->view, owner->serial, visit_row, w, w->err));
+
+    const bool may_be_slow = marks.active > marks.waiting && owner->switched.state == HEALTH_OK &&
+                             !owner->is_notifier && (marks.flags & MARKS_IS_QUARANTINED) == 0;
+    if (w->is_over || w->has_slow || !may_be_slow)
+        return STATUS_OK;
+    return visit_slow_run(w);
+}
+
 enum status problems_walk(const struct health_reader *reader, struct state_view *view, struct problem_owner *owner,
                           problem_visit visit, void *arg, struct error *err)
 {
     struct walk w = {.reader = reader, .view = view, .owner = owner, .visit = visit, .arg = arg, .err = err};
-    struct job_marks marks = {.active = 0};
-    bool may_have_rows = !owner->is_enabled;
-    enum status status =
-        problem_serial_is_job(owner->serial) ? state_get_marks(view, owner->serial, &marks, err) : STATUS_OK;
-    may_have_rows |= marks.failures > 0;
-    if (status == STATUS_OK && !may_have_rows)
-        status = row_exists(view, KEY(&health_table, owner->serial), &may_have_rows, err);
-    if (status == STATUS_OK && may_have_rows)
-        status = state_walk_problems(view, owner->serial, visit_row, &w, err);
-    const bool may_be_slow = marks.active > marks.waiting && owner->switched.state == HEALTH_OK &&
-                             !owner->is_notifier && (marks.flags & MARKS_IS_QUARANTINED) == 0;
-    return status != STATUS_OK || w.is_over || w.has_slow || !may_be_slow ? status : visit_slow_run(&w);
+    return walk_problems(&w, NULL);
 }
 
 struct search {
@@ -281,12 +294,13 @@ enum status problem_find(const struct health_reader *reader, struct state_view *
 {
     const uint64_t serial = problem_id_serial(id);
     struct search search = {.id = id, .ret = ret};
+    struct walk w = {.reader = reader, .view = view, .owner = ret_owner, .visit = find_id, .arg = &search, .err = err};
     char text[ID_TEXT_SIZE];
     enum status status = !problem_serial_is_job(serial) || scope_has_job(view, serial, reader->scope)
                              ? problem_owner_read(reader, view, serial, ret_owner, err)
                              : STATUS_NOT_FOUND;
     if (status == STATUS_OK)
-        status = problems_walk(reader, view, ret_owner, find_id, &search, err);
+        status = walk_problems(&w, id);
     if (status == STATUS_OK)
         status = search.is_found ? problem_fit_scope(view, reader->scope, ret, err) : STATUS_NOT_FOUND;
     if (status != STATUS_NOT_FOUND)

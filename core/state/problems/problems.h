@@ -161,6 +161,9 @@ typedef bool (*problem_visit)(void *arg, const struct problem *problem);
  * yet has those that follow from its row of `health`. `visit` may read the view. */
 must_use enum status state_walk_problems(struct state_view *view, uint64_t serial, problem_visit visit, void *arg,
                                          struct error *err);
+/* The same for the job of this id, but it may leave out the problems whose values differ from those of that problem. */
+must_use enum status state_walk_problems_like(struct state_view *view, const struct id *id, problem_visit visit,
+                                              void *arg, struct error *err);
 /* NOT_FOUND, also for a dismissed one. */
 must_use enum status state_find_problem(struct state_view *view, const struct id *id, struct problem *ret,
                                         struct error *err);

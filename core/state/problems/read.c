@@ -183,6 +183,20 @@ enum status state_walk_problems(struct state_view *view, uint64_t serial, proble
     return or_absent(status);
 }
 
+enum status state_walk_problems_like(struct state_view *view, const struct id *id, problem_visit visit, void *arg,
+                                     struct error *err)
+{
+    const uint64_t serial = problem_id_serial(id);
+    bool has_tally = false;
+    TRY(row_exists(view, KEY(&problem_tallies_table, serial), &has_tally, err));
+    if (!has_tally)
+        return state_walk_problems(view, serial, visit, arg, err);
+
+    struct problem_place place; /* a problem without values has no row */
+    TRY(row_get_or_zeros(view, KEY(&problem_ids_table, serial, id), &place, err));
+    return walk_rows(view, KEY(&problems_table, serial, place.values), visit, arg, err);
+}
+
 struct search {
     const struct id *id;
     struct problem *ret;
@@ -201,17 +215,7 @@ static bool find_id(void *arg, const struct problem *problem)
 enum status state_find_problem(struct state_view *view, const struct id *id, struct problem *ret, struct error *err)
 {
     struct search search = {.id = id, .ret = ret};
-    const uint64_t serial = problem_id_serial(id);
-    bool has_tally = false;
-    TRY(row_exists(view, KEY(&problem_tallies_table, serial), &has_tally, err));
-
-    if (has_tally) {
-        struct problem_place place; /* a problem without values has no row */
-        TRY(row_get_or_zeros(view, KEY(&problem_ids_table, serial, id), &place, err));
-        TRY(walk_rows(view, KEY(&problems_table, serial, place.values), find_id, &search, err));
-    } else {
-        TRY(state_walk_problems(view, serial, find_id, &search, err));
-    }
+    TRY(state_walk_problems_like(view, id, find_id, &search, err));
     return search.is_found ? STATUS_OK : STATUS_NOT_FOUND;
 }
 

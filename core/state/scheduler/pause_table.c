@@ -436,3 +436,17 @@ bool pause_table_find(struct pause_table *table, const struct job_label *job, in
     pthread_mutex_unlock(&table->mutex);
     return pause != NULL;
 }
+
+bool pause_table_append_names(struct pause_table *table, int64_t at_ms, struct buffer *out)
+{
+    pthread_mutex_lock(&table->mutex);
+    bool are_named = true;
+    for (uint32_t i = 0; i < table->unnamed.count; i++)
+        are_named &= !pause_is_in_force(table->unnamed.items[i], at_ms);
+
+    const struct paused_name *name;
+    for (uint32_t cursor = 0; are_named && !out->failed && (name = map_next(&table->names, &cursor)) != NULL;)
+        buffer_append(out, name->text, strlen(name->text) + 1);
+    pthread_mutex_unlock(&table->mutex);
+    return are_named;
+}

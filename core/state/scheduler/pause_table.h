@@ -59,6 +59,10 @@ struct pause_found {
 };
 bool pause_table_find(struct pause_table *table, const struct job_label *job, int64_t at_ms, struct pause_found *ret);
 
+/* Any thread. If each pause in force has a list of jobs, appends the names of all lists of the table to `out`, each
+ * once and with a NUL. False: a pause in force may hold any job. */
+bool pause_table_append_names(struct pause_table *table, int64_t at_ms, struct buffer *out);
+
 /* Iterates over the spans of time in which a job is paused. Pauses that overlap or touch form one span. The table must
  * not change meanwhile. */
 struct pause_sweep {
