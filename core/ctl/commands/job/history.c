@@ -11,7 +11,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 
-enum { ROWS_DEFAULT = 50, SKIPS_READ_MAX = 10000 };
+enum { ROWS_DEFAULT = 50, SKIPS_READ_MAX = 10000, READ_GROWTH = 8 };
 
 /* `older` may be NULL. */
 static bool continues_series(const cJSON *run, const cJSON *older)
@@ -35,26 +35,64 @@ static bool mark_series(cJSON *run, int count)
     return cJSON_AddStringToObject(run, "error", text) != NULL;
 }
 
-/* Sets *is_cut if the default limit leaves runs out. */
-static int show_folded(struct invocation *invocation, struct row_list *runs, int64_t limit, bool *is_cut)
+/* Adds at most `limit` rows to `folded`. *ret_has_more: a further run follows them. */
+static int fold(struct row_list *runs, int64_t limit, struct row_list *folded, bool *ret_has_more)
 {
-    auto_row_list struct row_list folded = {.member = runs->member};
     auto_row_walk struct row_walk walk = {.list = runs};
     (void)row_walk_next(&walk);
-    while (walk.row != NULL && folded.count < limit) {
+    while (walk.row != NULL && folded->count < limit) {
         auto_json cJSON *run = row_walk_take(&walk);
         int count = 1;
         while (continues_series(run, row_walk_next(&walk)))
             count++;
         if (!mark_series(run, count))
             return complain_no_memory();
-        row_list_add(&folded, run);
+        row_list_add(folded, run);
     }
-    if (runs->code != EXIT_CODE_OK)
-        return runs->code;
 
-    *is_cut |= walk.row != NULL && !arguments_has(&invocation->arguments, "limit");
-    return show_executions(invocation, &folded);
+    *ret_has_more = walk.row != NULL;
+    return runs->code;
+}
+
+/* A row can stand for many runs, so this reads more and more runs until the table is full. *ret_is_cut: the default
+ * limit leaves runs out. */
+static int show_folded(struct invocation *invocation, const char *path, int64_t limit, bool *ret_is_cut)
+{
+    for (int64_t extra = limit + 1;; extra *= READ_GROWTH) {
+        if (extra > SKIPS_READ_MAX)
+            extra = SKIPS_READ_MAX;
+
+        auto_row_list struct row_list runs = {.member = "executions"};
+        auto_row_list struct row_list folded = {.member = "executions"};
+        bool has_more = false;
+        int code = row_list_read(invocation, path, limit + extra, &runs);
+        if (code == EXIT_CODE_OK)
+            code = fold(&runs, limit, &folded, &has_more);
+        if (code != EXIT_CODE_OK)
+            return code;
+
+        const char *cursor = row_list_cursor(&runs);
+        const bool is_final = has_more || cursor == NULL || extra == SKIPS_READ_MAX;
+        if (!is_final)
+            continue;
+
+        if (has_more)
+            *ret_is_cut = !arguments_has(&invocation->arguments, "limit");
+        else
+            *ret_is_cut = default_limit_has_cut(invocation, path, "executions", cursor);
+        return show_executions(invocation, &folded);
+    }
+}
+
+static int show_each_run(struct invocation *invocation, const char *path, int64_t limit, bool *ret_is_cut)
+{
+    auto_row_list struct row_list runs = {.member = "executions"};
+    const int code = row_list_read(invocation, path, limit, &runs);
+    if (code != EXIT_CODE_OK)
+        return code;
+
+    *ret_is_cut = default_limit_has_cut(invocation, path, "executions", row_list_cursor(&runs));
+    return row_list_print(invocation, &runs, "id");
 }
 
 static int run_job_history(struct invocation *invocation)
@@ -64,17 +102,14 @@ static int run_job_history(struct invocation *invocation)
     if (code != EXIT_CODE_OK)
         return code;
 
-    const bool is_table = invocation->format == FORMAT_TABLE;
     const int64_t limit = arguments_number(&invocation->arguments, "limit", ROWS_DEFAULT);
     auto_buffer struct buffer path = {.size = 0};
-    auto_row_list struct row_list runs = {.member = "executions"};
     api_path(&path, "jobs", job, "/executions");
-    code = row_list_read(invocation, path.data, is_table ? limit + SKIPS_READ_MAX : limit, &runs);
-    if (code != EXIT_CODE_OK)
-        return code;
-
-    bool is_cut = default_limit_has_cut(invocation, path.data, "executions", row_list_cursor(&runs));
-    code = is_table ? show_folded(invocation, &runs, limit, &is_cut) : row_list_print(invocation, &runs, "id");
+    bool is_cut = false;
+    if (invocation->format == FORMAT_TABLE)
+        code = show_folded(invocation, path.data, limit, &is_cut);
+    else
+        code = show_each_run(invocation, path.data, limit, &is_cut);
 
     if (code == EXIT_CODE_OK && is_cut)
         code = default_limit_report(invocation, ROWS_DEFAULT);
