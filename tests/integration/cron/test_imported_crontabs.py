@@ -81,7 +81,8 @@ class ImportedCrontabs(InstalledCase):
         self.shell("rm -f /etc/cron.d/*")
         for name, text in files.items():
             self.node.path(f"/etc/cron.d/{name}").write_bytes(text.encode())
-        self.shell(f"chronos-setup allow-user root; {IMPORT}")
+        said = self.shell(f"chronos-setup allow-user root; {IMPORT}")
+        self.assertIn("/etc/cron.d/crlf:1: the line ends in CR LF", said)
         jobs = {job["name"]: job for job in self.node.ask("job list")["jobs"]}
         self.assertEqual(self.shell("cd /etc/cron.d; grep -l ^#moved *").split(), ["mistake", "user", "zone"])
         self.assertNotEqual(jobs["date"]["timezone"], "Asia/Tokyo")

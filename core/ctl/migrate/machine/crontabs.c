@@ -21,7 +21,9 @@ struct reading {
     struct machine_crontab *crontab;
 };
 
-static const char *find_obstacle(const struct cron_system *cron, const struct converted_line *line)
+/* Returns why no job can replace the line, or NULL. The text may be in `reason`. */
+static const char *find_obstacle(const struct cron_system *cron, const struct converted_line *line,
+                                 struct buffer *reason)
 {
     if (line->entry == NULL)
         return cron_note_text(CRON_NOTE_LINE);
@@ -31,7 +33,11 @@ static const char *find_obstacle(const struct cron_system *cron, const struct co
         return "only cron runs @reboot lines";
     if (!cron_system_has_user(cron, line->entry->user, NULL))
         return "this machine does not have the user";
-    return line->job == NULL ? "the line has no command, or is not UTF-8 text" : NULL;
+    if (line->job != NULL)
+        return NULL;
+
+    buffer_append(reason, line->reason.data, line->reason.size);
+    return reason->size > 0 ? reason->data : "the line does not convert";
 }
 
 static bool take_line(void *arg, struct converted_line *read)
@@ -48,7 +54,7 @@ static bool take_line(void *arg, struct converted_line *read)
 
     line->is_entry = read->entry != NULL || read->syntax->kind == CRON_SYNTAX_REFUSED;
     if (line->is_entry)
-        plan->obstacle = find_obstacle(&reading->machine->cron, read);
+        plan->obstacle = find_obstacle(&reading->machine->cron, read, &plan->reason);
     if (read->entry == NULL)
         return true;
 
@@ -71,8 +77,10 @@ static enum status read_lines(struct machine *machine, struct machine_crontab *c
     moved_lines_write_plain(&crontab->lines, &crontab->plain);
     if (crontab->plans == NULL || crontab->plain.failed != STATUS_OK)
         return error_no_memory(err);
-    for (size_t i = 0; i < crontab->lines.count; i++)
+    for (size_t i = 0; i < crontab->lines.count; i++) {
+        buffer_init(&crontab->plans[i].reason, REMARKS_BYTES_MAX);
         buffer_init(&crontab->plans[i].remarks, REMARKS_BYTES_MAX);
+    }
 
     TRY(migration_init(&crontab->migration, crontab->label, err));
     const struct cron_conversion conversion = {.system = &machine->cron,
@@ -237,8 +245,10 @@ void crontabs_free(struct machine *machine)
 {
     for (size_t i = 0; i < machine->crontab_count; i++) {
         struct machine_crontab *crontab = &machine->crontabs[i];
-        for (size_t k = 0; crontab->plans != NULL && k < crontab->lines.count; k++)
+        for (size_t k = 0; crontab->plans != NULL && k < crontab->lines.count; k++) {
+            buffer_deinit(&crontab->plans[k].reason);
             buffer_deinit(&crontab->plans[k].remarks);
+        }
         free(crontab->plans);
         free(crontab->lines.all);
         migration_deinit(&crontab->migration);

@@ -22,6 +22,7 @@
 struct line_plan {
     char user[CRON_USER_MAX + 1];
     const char *obstacle;  /* why no job can replace the line; or NULL */
+    struct buffer reason;  /* why the conversion has made no job; `obstacle` may point to it */
     struct buffer remarks; /* the warnings of the conversion, each after a newline */
     cJSON *job;            /* of the line, or NULL; belongs to `migration` of the crontab */
     cJSON *new_job;        /* the same, if the import creates it; otherwise NULL */
