@@ -7,10 +7,12 @@ import sys
 import venv
 from pathlib import Path
 
+USER_CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+
 
 def need(*requirements):
     """Makes the packages importable. Installs them once, into a folder of the user's cache, as tests/openapi/install.sh does."""
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "chronos-tests"
+    cache = USER_CACHE / "chronos-tests"
     place = cache / f"python-{hashlib.sha256(repr((sys.version, requirements)).encode()).hexdigest()[:12]}"
     cache.mkdir(parents=True, exist_ok=True)
     with open(f"{place}.lock", "w") as lock:

@@ -6,11 +6,11 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from support import scratch
+from support import packages, scratch
 
-# Uses this machine's files, except /run, which contains temporary files.
+# Uses this machine's files, except /run, which contains temporary files. It has no network, so it needs the user's cache of packages.
 INIT = """#!/bin/sh
-export PATH={path} LC_ALL=C.UTF-8 TMPDIR=/run {environment}
+export PATH={path} LC_ALL=C.UTF-8 TMPDIR=/run XDG_CACHE_HOME='{cache}' {environment}
 mount -t proc proc /proc && mount -t sysfs sysfs /sys && mount -t tmpfs -o mode=755 tmpfs /run && mount -t cgroup2 cgroup2 /sys/fs/cgroup &&
     ip link set lo up && cd /run && {command} >{folder}/said 2>&1
 echo $? >{folder}/code
@@ -34,7 +34,7 @@ def run(command, environment=None, memory="1G", deadline_s=HANGS_AFTER_S):
         raise FileNotFoundError("linux.uml: `sh packaging/install-dependencies.sh ci` installs user-mode-linux")
     with tempfile.TemporaryDirectory(prefix="chronos-machine-") as folder:
         init = Path(folder) / "init"
-        init.write_text(INIT.format(folder=folder, path=os.environ["PATH"], command=" ".join(f"'{word}'" for word in command),
+        init.write_text(INIT.format(folder=folder, path=os.environ["PATH"], cache=packages.USER_CACHE, command=" ".join(f"'{word}'" for word in command),
                                     environment=" ".join(f"{name}='{value}'" for name, value in (environment or {}).items())))
         init.chmod(0o755)
         with open(Path(folder) / "console", "wb") as console:
