@@ -271,6 +271,16 @@ static void take_problem(struct inquiry *q, const struct problem *problem)
     q->facts.shares_message = q->serial != problem->key.serial || problem->key.kind == PROBLEM_SLOW;
 }
 
+/* Finds the mutes of a job. They borrow from the reader, or else from `loaded`. */
+static enum status select_mutes(const struct health_reader *reader, struct state_view *view, uint64_t job,
+                                struct mutes *loaded, struct job_mutes *ret, struct error *err)
+{
+    if (reader->mutes == NULL)
+        TRY(mutes_load(view, reader->now_ms, loaded, err));
+    mutes_select(reader->mutes != NULL ? reader->mutes : loaded, view, job, reader->now_ms, ret);
+    return STATUS_OK;
+}
+
 enum status delivery_write_of_problem(const struct health_reader *reader, struct state_view *view,
                                       const struct problem *problem, struct json_writer *w, struct error *err)
 {
@@ -278,10 +288,9 @@ enum status delivery_write_of_problem(const struct health_reader *reader, struct
     take_problem(&q, problem);
     TRY(problem_streak(view, problem, FEATURE_LEVEL, &q.facts.trouble.streak, err));
 
-    auto_mutes struct mutes all = {.count = 0};
+    auto_mutes struct mutes loaded = {.count = 0};
     struct job_mutes own;
-    TRY(mutes_load(view, reader->now_ms, &all, err));
-    mutes_select(&all, view, problem->key.serial, reader->now_ms, &own);
+    TRY(select_mutes(reader, view, problem->key.serial, &loaded, &own, err));
 
     const struct mute *mute = mute_of_problem(&own, view, problem);
     if (mute != NULL) {
@@ -295,10 +304,9 @@ enum status delivery_write_of_problem(const struct health_reader *reader, struct
 enum status delivery_write_of_warning(const struct health_reader *reader, struct state_view *view, uint64_t job,
                                       const struct early_warning *warning, struct json_writer *w, struct error *err)
 {
-    auto_mutes struct mutes all = {.count = 0};
+    auto_mutes struct mutes loaded = {.count = 0};
     struct job_mutes own;
-    TRY(mutes_load(view, reader->now_ms, &all, err));
-    mutes_select(&all, view, job, reader->now_ms, &own);
+    TRY(select_mutes(reader, view, job, &loaded, &own, err));
 
     struct inquiry q = {.view = view, .serial = job, .troubles = 1 << EVENT_EARLY_WARNING, .err = err};
     q.of_warning =

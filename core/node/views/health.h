@@ -27,6 +27,7 @@ enum { SLOW_FACTOR = 3, SLOW_MIN_MS = 10000 };
 struct plugin_registry;
 
 /* What health needs besides the state. */
+struct mutes;
 struct health_reader {
     int64_t now_ms;
     const struct scope *scope; /* of the caller; borrowed */
@@ -35,7 +36,8 @@ struct health_reader {
     struct pause_table *pauses;
     struct zone_loader zones;
     const struct plugin_registry *registry; /* for the plan of a retry */
-    uint64_t *advice_work; /* what the advice for one response has cost so far (retry/advice.h); may be NULL */
+    uint64_t *advice_work;     /* what the advice for one response has cost so far (retry/advice.h); may be NULL */
+    const struct mutes *mutes; /* loaded once for a response with many problems; NULL: each problem loads them */
 };
 /* Loop thread. False: no memory. */
 must_use bool health_reader_init(struct health_reader *reader, const struct plugin_registry *registry,

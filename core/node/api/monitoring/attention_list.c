@@ -16,6 +16,7 @@
 #include "node/api/request/scan.h"
 #include "node/index/attention_scan.h"
 #include "node/views/run_history.h"
+#include "state/health/mutes.h"
 
 struct overview {
     struct attention_scan scan;
@@ -27,6 +28,7 @@ struct overview {
     uint32_t limit; /* of each kind */
     struct finding_list findings;
     uint64_t advice_work;
+    struct mutes mutes;
     bool is_outdated; /* see cluster_find */
 };
 
@@ -36,6 +38,7 @@ static void discard(void *data)
     attention_scan_deinit(&overview->scan);
     recipient_lookup_end(&overview->recipients);
     finding_list_deinit(&overview->findings);
+    mutes_deinit(&overview->mutes);
     free(overview);
 }
 
@@ -85,6 +88,8 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
 
     TRY(attention_scan_read(&overview->scan, view, err));
     overview->scan.reader.health.advice_work = &overview->advice_work;
+    TRY(mutes_load(view, overview->scan.reader.health.now_ms, &overview->mutes, err));
+    overview->scan.reader.health.mutes = &overview->mutes;
     if (!overview->is_outdated)
         TRY(find_in_state(overview));
 

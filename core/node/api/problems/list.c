@@ -10,6 +10,7 @@
 #include "node/api/request/scan.h"
 #include "node/index/attention_scan.h"
 #include "model/scope.h"
+#include "state/health/mutes.h"
 
 enum { CURSOR_KIND = 'P' };
 
@@ -62,6 +63,10 @@ static enum status write_page(struct attention_scan *scan, const struct page *pa
     uint64_t advice_work = 0;
     struct health_reader of_page = scan->reader.health;
     of_page.advice_work = &advice_work;
+    auto_mutes struct mutes mutes = {.count = 0};
+    TRY(mutes_load(view, of_page.now_ms, &mutes, err));
+    of_page.mutes = &mutes;
+
     const struct health_reader *reader = &of_page;
     const size_t size_max = out->size + API_PAGE_BYTES;
     struct json_writer w = json_writer_on(out);
