@@ -29,6 +29,7 @@ struct paste {
     cJSON *converted; /* the jobs with the names of the converter; `names` points into them */
     struct map names;
     struct map schedules; /* those of the jobs */
+    struct map chosen;    /* the names that choose_name has given; it borrows them from the jobs */
     uint32_t count;
     struct error *err;
     enum status status;
@@ -38,6 +39,7 @@ static void paste_deinit(struct paste *paste)
 {
     map_deinit(&paste->names);
     map_deinit(&paste->schedules);
+    map_deinit(&paste->chosen);
     cJSON_Delete(paste->lines);
     cJSON_Delete(paste->converted);
     zone_table_free(paste->zones);
@@ -254,8 +256,8 @@ static enum status find_stored(struct paste *paste, struct state_view *view)
     return rows_end(&rows, status);
 }
 
-/* Gives the job the prefix of the scope, and a number if its name is in `chosen` or belongs to a stored job. */
-static enum status choose_name(struct paste *paste, struct state_view *view, cJSON *chosen, cJSON *job)
+/* Gives the job the prefix of the scope, and a number if an earlier line or a stored job has its name. */
+static enum status choose_name(struct paste *paste, struct state_view *view, cJSON *job)
 {
     char name[JOB_NAME_MAX + 1];
     const char *prefix = paste->caller->scope.name_prefix, *own = json_get_text(job, "name");
@@ -265,15 +267,17 @@ static enum status choose_name(struct paste *paste, struct state_view *view, cJS
     for (unsigned number = 2;; number++) {
         struct id ignored;
         const enum status status = state_find_job(view, name, strlen(name), &ignored, paste->err);
-        if (status == STATUS_NOT_FOUND && json_get(chosen, name) == NULL)
+        if (status == STATUS_NOT_FOUND && map_get(&paste->chosen, name, strlen(name)) == NULL)
             break;
         TRY(or_absent(status));
         (void)snprintf(name + size, sizeof name - size, "-%u", number);
     }
 
-    bool is_whole = cJSON_AddTrueToObject(chosen, name) != NULL;
-    is_whole &= cJSON_ReplaceItemInObjectCaseSensitive(job, "name", cJSON_CreateString(name));
-    return is_whole ? STATUS_OK : error_no_memory(paste->err);
+    if (!cJSON_ReplaceItemInObjectCaseSensitive(job, "name", cJSON_CreateString(name)))
+        return error_no_memory(paste->err);
+
+    const enum status status = map_put(&paste->chosen, json_get_text(job, "name"), strlen(name), job, NULL);
+    return status == STATUS_OK ? STATUS_OK : error_no_memory(paste->err);
 }
 
 /* --- the request --- */
@@ -338,6 +342,7 @@ enum status crontab_convert_request(const struct api *api, const struct caller *
                                                                  .err = err};
     map_init(&paste.names);
     map_init(&paste.schedules);
+    map_init(&paste.chosen);
     TRY(zone_table_new(scheduler_zone_loader(api->config.scheduler), &paste.zones, err));
 
     auto_json cJSON *json = NULL;
@@ -347,7 +352,6 @@ enum status crontab_convert_request(const struct api *api, const struct caller *
     TRY(read_body(&paste, json, &conversion, &format));
 
     auto_buffer struct buffer text = {.limit = TEXT_BYTES_MAX + 1};
-    auto_json cJSON *chosen = cJSON_CreateObject();
     append_clean(json_get_text(json, "text"), &text);
     if (text.failed != STATUS_OK || paste.lines == NULL || paste.converted == NULL)
         return error_no_memory(err);
@@ -364,7 +368,7 @@ enum status crontab_convert_request(const struct api *api, const struct caller *
     const cJSON *line;
     cJSON_ArrayForEach(line, paste.lines)
         if (json_get(line, "job") != NULL)
-            TRY(choose_name(&paste, view, chosen, json_get(line, "job")));
+            TRY(choose_name(&paste, view, json_get(line, "job")));
 
     struct json_writer w = json_writer_on(out);
     json_object_begin(&w);
