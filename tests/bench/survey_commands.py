@@ -101,9 +101,10 @@ PIPELINES = [
 ]
 
 RESOURCES = [
-    *(one(f"{kind} list") for kind in ("calendar", "lock", "variable", "notifier", "team", "pause", "mute", "token", "session")),
-    *(one(line) for line in ("calendar get calendar-0", "lock get lock-0", "variable get REGION_0", "notifier get notifier-0", "team get team-0",
-                             "pause get $pause")),
+    *(one(f"{kind} list") for kind in ("calendar", "variable", "notifier", "team", "pause", "mute", "token", "session")),
+    everything("lock list"),  # both name each job that has the lock
+    everything("lock get lock-0"),
+    *(one(line) for line in ("calendar get calendar-0", "variable get REGION_0", "notifier get notifier-0", "team get team-0", "pause get $pause")),
     *(one(f"{kind} delete $spare_{kind}") for kind in ("calendar", "lock", "variable", "notifier", "team", "token", "pause", "mute", "session")),
     one("calendar set $new_calendar 12-25"),
     one("calendar dismiss calendar-1"),

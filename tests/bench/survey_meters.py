@@ -17,7 +17,7 @@ from typing import NamedTuple
 from processes import cpu_s
 from support.browser import Browser
 from support.joining import CTL
-from survey_calls import EVERYTHING_AIM, Call
+from survey_calls import Call
 from survey_fixtures import Fixtures
 from survey_installation import DEADLINE_S, Installation
 
@@ -41,7 +41,8 @@ window.fetch = async (url, options) => {
   }
 };
 """
-PAUSE_MAX_S, BACKGROUND_S = 0.02, 0.0005  # the CPU time of heartbeats and timers in such a pause stays below the latter
+PAUSE_MAX_S = 0.015  # between two batches
+BACKGROUND_SHARE = 0.02  # of a CPU; heartbeats and timers need less
 GO_TO = "Object.assign(requests, {bytes: 0, last: performance.now(), refused: []}); location.hash = arguments[0]"
 IS_SHOWN = "return requests.open === 0 && performance.now() - requests.last > 150 && document.querySelector('main *') && requests"
 
@@ -71,23 +72,26 @@ def is_busy(pid: int) -> bool:
 
 
 def idle_cpu_s(site: Installation) -> float:
-    """Waits until the node and the hosts have been idle for a moment, and returns the node's CPU time."""
-    pid, begin, before = site.node.process.pid, time.monotonic(), 0.0
-    while (now := cpu_s(pid)) != before or is_busy(pid) or is_busy(site.swarm.process.pid):
+    """Waits for a moment in which the node and the hosts have nothing to do, and returns the node's CPU time."""
+    pid, begin = site.node.process.pid, time.monotonic()
+    while True:
+        before = cpu_s(pid)
+        if not is_busy(pid) and not is_busy(site.swarm.process.pid) and cpu_s(pid) == before:
+            return before
+
         waited = time.monotonic() - begin
         assert waited < DEADLINE_S, "the node does not become idle"
-        before = now
-        time.sleep(min(0.01, 0.002 + waited / 20))
-    return now
+        time.sleep(min(0.01, 0.001 + waited / 20))
 
 
 def settled_cpu_s(site: Installation) -> float:
-    """As idle_cpu_s, for work in batches, between which the node sleeps for some milliseconds."""
+    """As idle_cpu_s, but also waits for work that follows after a short sleep, such as the next batch of runs."""
     now = idle_cpu_s(site)
     while True:
+        begin = time.monotonic()
         time.sleep(PAUSE_MAX_S)
         before, now = now, idle_cpu_s(site)
-        if now - before < BACKGROUND_S:
+        if now - before < BACKGROUND_SHARE * (time.monotonic() - begin):
             return before
 
 
@@ -119,8 +123,7 @@ class Meter:
             client = (self.open_screen if call.is_screen else self.run_command if call.is_command else self.send_request)(filled)
             if call.until:
                 getattr(site, call.until)()
-            end_s = settled_cpu_s(site) if call.aim == EVERYTHING_AIM else idle_cpu_s(site)
-            return Sample((end_s - begin_s) * 1000, max(0, peak_mib(pid) - begin_mib), *client)
+            return Sample((settled_cpu_s(site) - begin_s) * 1000, max(0, peak_mib(pid) - begin_mib), *client)
 
     def send_request(self, call: Call) -> Client:
         method, path = call.line.split()
