@@ -6,7 +6,7 @@ from collections import Counter
 
 from support.world import CtlCase, Fleet, Node, listens
 
-from support.harness import wait_for
+from support.harness import rfc3339, wait_for
 from support.world_cases.problems import ONCE, Case
 
 
@@ -144,6 +144,25 @@ class Messages(Case):
         self.assertCountEqual(re.search("States: (.*)", report["report"])[1].split(", "), [f"{count} {state}" for state, count in listed.items()])
         self.assertEqual((report["open_problems"], report["early_warnings"]), (len(self.problems()), 1))
         self.assertRegex(report["report"], r"(?s)Still open:\n- hangs.*typo cannot start.*\(on 2 machines\).*Skipping runs:\n- overlaps")
+
+    def test_the_count_of_paused_jobs_agrees_with_the_list(self):
+        def assert_paused(*names):
+            self.assertEqual([job["name"] for job in self.api("GET", "/jobs?health=paused")["jobs"]], list(names))
+            self.assertEqual(self.api("GET", "/attention")["counts"]["health"]["paused"], len(names))
+
+        for name in ("twice", "old", "off", "gone", "later", "tagged"):
+            self.job(name, tags={"name": name})
+        self.api("POST", "/pauses", {"jobs": ["twice", "old", "off", "gone"]})
+        self.api("POST", "/pauses", {"jobs": ["twice"]})
+        for chosen in ({"jobs": ["later"]}, {"tags": {"name": "tagged"}}):
+            self.api("POST", "/pauses", {**chosen, "from": rfc3339(self.node.clock.now() + 600)})
+        self.api("PATCH", "/jobs/old", {"name": "renamed"})
+        self.api("POST", "/jobs/off/disable")
+        self.assertEqual(self.node.delete("/api/v1/jobs/gone").status, 204)
+        assert_paused("renamed", "twice")
+
+        self.node.clock.step(601)
+        assert_paused("later", "renamed", "tagged", "twice")
 
     def test_the_alert_for_a_hanging_run_is_announced(self):
         self.job("a", before=f"sleep 1; [ ! -e {self.folder}/hangs ] || sleep 900;", schedule="* * * * *")
