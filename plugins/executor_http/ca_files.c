@@ -158,7 +158,7 @@ static struct ca_file *new_entry(const struct ca_files *files, const char **ret_
     entry->store = parse(files->text, files->size);
     if (entry->store == NULL) {
         free(entry);
-        *ret_reason = "it has no certificate in PEM format";
+        *ret_reason = "it has no certificate in PEM format, or a damaged one";
         return NULL;
     }
     entry->size = files->size;

@@ -108,13 +108,13 @@ static void expect_reason(struct fixture *f, const char *path, const char *expec
 static void test_unusable_files(void **state)
 {
     struct fixture *f = *state;
-    expect_reason(f, f->path, "it has no certificate in PEM format");
+    expect_reason(f, f->path, "it has no certificate in PEM format, or a damaged one");
     expect_reason(f, "/nonexistent/ca.pem", strerror(ENOENT));
     expect_reason(f, "/", strerror(EISDIR));
 
     (void)get_variant(f, 0, 1);
     assert_int_equal(truncate(f->path, 100), 0);
-    expect_reason(f, f->path, "it has no certificate in PEM format");
+    expect_reason(f, f->path, "it has no certificate in PEM format, or a damaged one");
 
     assert_int_equal(truncate(f->path, CA_FILE_BYTES_MAX + 1), 0);
     expect_reason(f, f->path, strerror(EFBIG));
