@@ -573,6 +573,22 @@ static void pack_arguments(struct packer *packer, const struct view *view, const
     }
 }
 
+static int signal_number(const struct chronos_param *param)
+{
+    static const struct {
+        const char *name;
+        int number;
+    } signals[] = {{"TERM", SIGTERM}, {"INT", SIGINT},   {"HUP", SIGHUP},
+                   {"QUIT", SIGQUIT}, {"USR1", SIGUSR1}, {"USR2", SIGUSR2}};
+
+    for (size_t i = 0; param != NULL && i < sizeof(signals) / sizeof(signals[0]); i++) {
+        if (strcmp(param_text(param), signals[i].name) == 0) {
+            return signals[i].number;
+        }
+    }
+    return SIGTERM;
+}
+
 static struct guardian_spec make_head(const struct view *view, const struct chronos_process_start *start)
 {
     struct guardian_spec head = {
@@ -581,8 +597,11 @@ static struct guardian_spec make_head(const struct view *view, const struct chro
     if (start != NULL && view->as.cron_user == NULL) {
         head.umask = head.umask < 0 ? (int32_t)start->umask : head.umask;
         head.open_files = start->open_files;
-        head.ignored_signals = start->ignored_signals;
-        head.blocked_signals = start->blocked_signals;
+
+        /* A shell starts a daemon in the background with SIGINT ignored, and a timeout must still end the run. */
+        const uint64_t kill_bit = UINT64_C(1) << (signal_number(view->kill_signal) - 1);
+        head.ignored_signals = start->ignored_signals & ~kill_bit;
+        head.blocked_signals = start->blocked_signals & ~kill_bit;
     }
     return head;
 }
@@ -629,22 +648,6 @@ static size_t pack_spec(char *out, const struct view *view, const struct shell_n
         memcpy(out, &head, sizeof(head));
     }
     return packer.size;
-}
-
-static int signal_number(const struct chronos_param *param)
-{
-    static const struct {
-        const char *name;
-        int number;
-    } signals[] = {{"TERM", SIGTERM}, {"INT", SIGINT},   {"HUP", SIGHUP},
-                   {"QUIT", SIGQUIT}, {"USR1", SIGUSR1}, {"USR2", SIGUSR2}};
-
-    for (size_t i = 0; param != NULL && i < sizeof(signals) / sizeof(signals[0]); i++) {
-        if (strcmp(param_text(param), signals[i].name) == 0) {
-            return signals[i].number;
-        }
-    }
-    return SIGTERM;
 }
 
 /* Unless the job has an input, the command of a notifier reads the text of its message, which can be too long for a

@@ -448,6 +448,16 @@ class EndTest(TreeCase):
         done = self.node.ended(run["id"])
         self.assertEqual((done["status"], done["output"]), ("cancelled", "ready\ngot INT\n"))
 
+    def test_kill_signal_that_the_node_was_started_without(self):
+        class InBackground(Node):
+            def command(self):
+                return ["env", "--ignore-signal=INT,QUIT", *super().command()]
+
+        with InBackground() as node:
+            node.create(name="polite", schedule="@manually", executor="shell", config={"command": "grep SigIgn /proc/self/status", "kill_signal": "INT"})
+            ignored = int(node.ended(node.trigger("polite")["id"])["output"].split()[1], 16)
+        self.assertEqual(ignored & 1 << signal.SIGINT - 1, 0)
+
     def test_cancel_of_a_run_that_waits_for_its_retry(self):
         self.shell("backing-off", "exit 1",
                    job={"retry_policy": {"max_attempts": 2, "initial_interval": "1h", "max_interval": "1h"}})
