@@ -8,6 +8,7 @@
 #include "lib/base/timer.h"
 #include "node/index/indexes.h"
 #include "node/views/run_member.h"
+#include "state/scheduler/index/stale_jobs.h"
 #include "state/tables.h"
 
 enum {
@@ -32,11 +33,12 @@ struct job_order {
     struct order *by_node; /* by the number of the node - 1 */
     uint16_t node_count;
     bool has_failed; /* out of memory: it is incomplete */
-    /* The pass over all jobs that builds it, and that follows a change of pauses or calendars. */
+    /* The pass over all jobs that builds it, and that follows a wide change of pauses or calendars. */
     uv_timer_t timer;
     bool is_closed;
-    struct order stale; /* serials of the places with is_stale */
-    uint64_t pass_at;   /* serial; 0: no pass is going on */
+    struct order stale;     /* serials of the places with is_stale */
+    uint64_t pass_at;       /* serial; 0: no pass is going on */
+    uint64_t stale_jobs_at; /* its position in the stale jobs */
     /* Only the texts of runs name the nodes from before the start: they are searched on the thread pool. */
     bool are_nodes_ready, is_searching;
     uint32_t generation;
@@ -200,6 +202,7 @@ static void begin_pass(struct job_order *order)
     if (order->is_closed)
         return;
     order->pass_at = 1;
+    order->stale_jobs_at = stale_jobs_end(order->indexes->scheduler);
     timer_start(&order->timer, on_timer, 0, 0);
 }
 
@@ -352,14 +355,18 @@ static void begin_search(struct job_order *order)
 
 /* --- changes --- */
 
-/* The next runs of many jobs change at once. */
-static void follow_resource(struct job_order *order, struct bytes change)
+/* A pause or calendar changes the next runs of its jobs. The scheduler has already followed the change. */
+static void follow_stale_jobs(struct job_order *order)
 {
-    struct reader r = reader_of(change.data, change.size);
-    struct bytes key = take_blob(&r);
-    uint8_t kind = key.size > 0 ? *(const uint8_t *)key.data : RESOURCE_KIND_COUNT;
-    if (kind == RESOURCE_CALENDAR || kind == RESOURCE_PAUSE)
+    const struct scheduler *scheduler = order->indexes->scheduler;
+    if (stale_jobs_take_all(scheduler, &order->stale_jobs_at))
         begin_pass(order);
+
+    for (uint64_t serial = 0; stale_jobs_next(scheduler, &order->stale_jobs_at, &serial);) {
+        struct place *place = place_of(order, serial);
+        if (place != NULL)
+            follow_next_later(order, place);
+    }
 }
 
 static void index_change(struct indexes *indexes, const struct state_change *change, struct turn_slice slice)
@@ -383,7 +390,7 @@ static void index_change(struct indexes *indexes, const struct state_change *cha
             remove_place(order, place);
         break;
     case CHANGE_RESOURCE:
-        follow_resource(order, change->row);
+        follow_stale_jobs(order);
         break;
     default:
         break;

@@ -35,6 +35,10 @@ void alerts_forget(struct scheduler *s, uint64_t notifier)
 {
     struct watched *watched;
     for (uint32_t cursor = 0; (watched = map_next(&s->watched, &cursor)) != NULL;) {
+        const bool may_be_affected =
+            alert_find(watched, notifier) != NULL || watched->warnings != 0 || watched->first != NULL;
+        if (!may_be_affected)
+            continue;
         alert_remove(watched, notifier);
         watched_changed(s, watched);
     }

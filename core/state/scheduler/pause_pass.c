@@ -1,6 +1,10 @@
 /* After a change of pauses, a pass over all open runs moves those that a pause begins or ceases to hold. It goes in
- * slices, the oldest first. Until it ends, each run is compared with the pauses before it gets a node. */
+ * slices, the oldest first. Until it ends, each run is compared with the pauses before it gets a node. If the
+ * change affects only jobs whose runs fit into one slice, those runs are moved at once, and there is no pass. */
+#include <stdlib.h>
+
 #include "state/runs/recall.h"
+#include "state/scheduler/index/stale_jobs.h"
 #include "state/scheduler/scheduler_internal.h"
 
 void pause_pass_add(struct scheduler *s, struct run *run)
@@ -23,6 +27,7 @@ void pause_pass_remove(struct scheduler *s, struct run *run)
 void runs_follow_pauses(struct scheduler *s)
 {
     s->pause_pass.is_stale = true;
+    s->stale_jobs.of_pause_pass = stale_jobs_end(s);
 }
 
 static bool is_going(const struct pause_pass *pass)
@@ -63,11 +68,45 @@ static uint32_t follow(struct scheduler *s, struct run *run)
     return count;
 }
 
+static int compare_ages(const void *a, const void *b)
+{
+    return id_compare(&(*(struct run *const *)a)->execution, &(*(struct run *const *)b)->execution);
+}
+
+/* Follows the runs of the stale jobs, beginning with the job that has the oldest. False: that needs a pass. */
+static bool follow_stale_jobs(struct scheduler *s)
+{
+    if (stale_jobs_take_all(s, &s->stale_jobs.of_pause_pass))
+        return false;
+
+    struct run *oldest[STALE_JOBS_MAX];
+    uint32_t job_count = 0, run_count = 0;
+    for (uint64_t serial = 0; stale_jobs_next(s, &s->stale_jobs.of_pause_pass, &serial);) {
+        const struct job_share *share = job_share_find(s, serial);
+        const struct job *job = scheduler_job(s, serial);
+        if (share == NULL)
+            continue;
+        run_count += share->runs;
+        if (job == NULL || run_count > PAUSE_SLICE_RUNS)
+            return false;
+        if (job->runs != NULL)
+            oldest[job_count++] = job_oldest_run(job);
+    }
+
+    qsort(oldest, job_count, sizeof(struct run *), compare_ages);
+    for (uint32_t i = 0; i < job_count; i++)
+        for (struct run *run = oldest[i]; run != NULL; run = run->job_previous)
+            (void)follow(s, run); /* they are counted above */
+    return true;
+}
+
 /* A pass ends before the next one begins, so that frequent changes do not keep it from the newest runs. */
 void pause_pass_continue(struct scheduler *s)
 {
     struct pause_pass *pass = &s->pause_pass;
     pass->held = 0;
+    if (s->stale_jobs.of_pause_pass != s->stale_jobs.end && !follow_stale_jobs(s))
+        runs_follow_pauses(s);
     if (pass->next == NULL && pass->is_stale) {
         pass->next = pass->oldest;
         pass->is_stale = false;

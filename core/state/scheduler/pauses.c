@@ -1,6 +1,7 @@
 /* Pauses: follows their rows, says when they hold a job, and deletes those that ended long ago. */
 #include <string.h>
 
+#include "state/scheduler/index/stale_jobs.h"
 #include "state/scheduler/pause_table.h"
 #include "state/scheduler/scheduler_internal.h"
 
@@ -12,13 +13,22 @@ enum status pause_put(struct scheduler *s, const char *id, const struct resource
 {
     if (s->pauses == NULL)
         s->pauses = pause_table_new();
-    return s->pauses != NULL ? pause_table_put(s->pauses, id, row) : STATUS_NO_MEMORY;
+    if (s->pauses == NULL)
+        return STATUS_NO_MEMORY;
+
+    stale_jobs_add_pause(s, pause_table_get(s->pauses, id)); /* it may lose jobs */
+    TRY(pause_table_put(s->pauses, id, row));
+    stale_jobs_add_pause(s, pause_table_get(s->pauses, id));
+    return STATUS_OK;
 }
 
 void pause_remove(struct scheduler *s, const char *id)
 {
-    if (s->pauses != NULL)
-        pause_table_remove(s->pauses, id);
+    if (s->pauses == NULL)
+        return;
+
+    stale_jobs_add_pause(s, pause_table_get(s->pauses, id));
+    pause_table_remove(s->pauses, id);
     if (pause_table_list(s->pauses)->count > 0)
         return;
     pause_table_unref(s->pauses);
@@ -108,11 +118,39 @@ void pause_clear_in_flight(struct scheduler *s, const struct id *id)
     s->pauses_ms = INT64_MIN; /* looked at anew */
 }
 
+static void review_all_jobs(struct scheduler *s)
+{
+    s->stale_jobs.of_pauses = stale_jobs_end(s);
+    runs_follow_pauses(s);
+    timers_follow_pauses(s);
+    hours_watch_all(s);
+    watched_all_changed(s);
+}
+
+/* As review_all_jobs. The pause pass reads the stale jobs itself. */
+static void review_stale_jobs(struct scheduler *s)
+{
+    for (uint64_t serial = 0; stale_jobs_next(s, &s->stale_jobs.of_pauses, &serial);) {
+        const struct job *job = scheduler_job(s, serial);
+        for (const struct run *run = job != NULL ? job->runs : NULL; run != NULL; run = run->job_next) {
+            struct ruled_run *ruled = ruled_of(s, run);
+            if (ruled == NULL)
+                continue;
+            warning_watch(s, ruled);
+            hours_watch(s, ruled);
+        }
+        watched_look_at(s, watched_find(s, serial), INT64_MIN);
+    }
+}
+
 void pauses_follow(struct scheduler *s, int64_t now_ms)
 {
     const struct pause_list *all = pause_table_list(s->pauses);
-    if (s->pauses_ms > now_ms)
+    const bool is_due = s->pauses_ms <= now_ms;
+    if (!is_due && !s->stale_jobs.is_new)
         return;
+
+    s->stale_jobs.is_new = false;
     s->pauses_ms = INT64_MAX;
     for (uint32_t i = 0; i < all->count; i++) {
         struct pause *pause = all->items[i];
@@ -122,10 +160,12 @@ void pauses_follow(struct scheduler *s, int64_t now_ms)
         else if (next_ms > now_ms && next_ms < s->pauses_ms)
             s->pauses_ms = next_ms;
     }
-    runs_follow_pauses(s);
-    timers_follow_pauses(s);
-    hours_watch_all(s);
-    watched_all_changed(s);
+
+    s->put_off.is_stale = true; /* the silence of a job also depends on the jobs above it */
+    if (is_due || stale_jobs_take_all(s, &s->stale_jobs.of_pauses))
+        review_all_jobs(s);
+    else
+        review_stale_jobs(s);
 }
 
 /* --- readers --- */

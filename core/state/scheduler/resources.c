@@ -5,6 +5,7 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "state/rounds/zone.h"
+#include "state/scheduler/index/stale_jobs.h"
 #include "state/scheduler/index/named_calendar.h"
 #include "state/scheduler/pause_table.h"
 #include "state/scheduler/scheduler_internal.h"
@@ -335,12 +336,26 @@ static void follow_calendar(struct scheduler *s, const char *name)
 {
     struct job *job;
     for (uint32_t cursor = 0; (job = job_table_next(&s->jobs, &cursor)) != NULL;) {
-        if (job->rules == NULL || !(job_counts_from_end(job) || job_moves_due_times(job)) ||
+        if (job->rules == NULL ||
             (!texts_have(job->rules->given.exclude, name) && !texts_have(job->rules->given.only, name)))
+            continue;
+        stale_jobs_add(s, job->serial);
+        if (!job_counts_from_end(job) && !job_moves_due_times(job))
             continue;
         job_follow_moves(s, job);
         job_aim(s, job);
         scheduler_queue_job(s, job);
+    }
+}
+
+/* A job that is held for the key of this variable may have one again. */
+static void follow_variable(struct scheduler *s, const char *name)
+{
+    struct watched *watched;
+    for (uint32_t cursor = 0; (watched = map_next(&s->watched, &cursor)) != NULL;) {
+        const struct job *job = scheduler_job(s, watched->serial);
+        if (job != NULL && job->rules != NULL && texts_have(job->rules->given.variables, name))
+            watched_look_at(s, watched, INT64_MIN);
     }
 }
 
@@ -356,9 +371,9 @@ enum status resource_changed(struct scheduler *s, struct bytes change)
     if (!resource_key_read(key, &kind, name))
         return STATUS_CORRUPT;
     if (kind == RESOURCE_MUTE)
-        withhold_forget_mutes(s);
+        withhold_follow_mute(s, name, row);
     if (kind == RESOURCE_VARIABLE)
-        watched_all_changed(s); /* it may have a key again */
+        follow_variable(s, name);
     if (kind != RESOURCE_CALENDAR && kind != RESOURCE_LOCK && kind != RESOURCE_PAUSE)
         return STATUS_OK;
     if (row.size == 0)
@@ -367,7 +382,13 @@ enum status resource_changed(struct scheduler *s, struct bytes change)
         status = put_resource(s, kind, name, &resource);
     if (kind == RESOURCE_CALENDAR)
         follow_calendar(s, name);
-    s->pauses_ms = s->events_ms = INT64_MIN; /* looked at anew */
-    s->walk.job = NULL;                      /* it has judged due times by what stood before */
+    s->events_ms = INT64_MIN; /* looked at anew */
+    if (kind == RESOURCE_LOCK)
+        return status; /* each turn compares the runs at the gate with their locks */
+
+    s->stale_jobs.is_new = true;
+    if (!s->leading)
+        s->pauses_ms = INT64_MIN; /* its first turn as leader reviews all jobs */
+    s->walk.job = NULL;           /* it has judged due times by what stood before */
     return status;
 }

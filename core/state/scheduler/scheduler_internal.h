@@ -451,6 +451,15 @@ struct holds {
     bool is_scanning;
 };
 
+/* index/stale_jobs.h. A load keeps it, because readers keep their positions. */
+enum { STALE_JOBS_MAX = 1024 };
+struct stale_jobs {
+    uint64_t serials[STALE_JOBS_MAX];
+    uint64_t end;
+    uint64_t of_pauses, of_pause_pass; /* the positions of pauses.c and pause_pass.c */
+    bool is_new;                       /* a pause or calendar has changed since the last turn */
+};
+
 struct scheduler {
     struct scheduler_config config;
     struct zone_table *zones;
@@ -514,6 +523,7 @@ struct scheduler {
     struct map calendars, locks; /* by name */
     uint64_t calendars_version;
     struct pause_table *pauses; /* NULL: there is none */
+    struct stale_jobs stale_jobs;
     struct put_off {
         bool has_any, is_stale; /* a pause has postponed a silence alert; pauses have changed since */
         uint64_t pass_at;       /* serial at which the pass over the jobs continues; 0: there is none */
@@ -846,7 +856,7 @@ void rollout_follow_pause(struct scheduler *s, const struct run *run); /* any ru
 void timers_of_job_changed(struct scheduler *s, const struct job *job);
 void delays_follow_clock(struct scheduler *s);
 void timers_follow_clock(struct scheduler *s, int64_t back_ms); /* the wall clock was set back by so much */
-void timers_follow_pauses(struct scheduler *s);
+void timers_follow_pauses(struct scheduler *s);                 /* of all runs */
 void warning_watch(struct scheduler *s, struct ruled_run *ruled);
 must_use enum status tally_changed(struct scheduler *s, uint64_t serial, struct bytes row);
 void notes_propose(struct scheduler *s, int64_t now_ms);

@@ -115,7 +115,6 @@ void timers_follow_pauses(struct scheduler *s)
     struct ruled_run *ruled;
     while ((ruled = map_next(&s->ruled, &cursor)) != NULL)
         warning_watch(s, ruled);
-    s->put_off.is_stale = true;
 }
 
 /* Silences that were put off may be due earlier after a change of pauses or calendars. One slice of the pass over all

@@ -3,6 +3,9 @@
 #include <string.h>
 
 #include "../state/fixture.h"
+#include "state/health/mutes.h"
+#include "state/jobs/selection.h"
+#include "state/scheduler/index/stale_jobs.h"
 #include "state/scheduler/scheduler.h"
 
 #define DAY INT64_C(86400000)
@@ -10,6 +13,7 @@
 struct world {
     struct fixture *f;
     struct scheduler *scheduler;
+    bool lacks_key;
 };
 
 static int setup(void **state)
@@ -216,6 +220,220 @@ static void a_pause_recalls_only_the_runs_that_wait_for_a_connection(void **stat
     scheduler_lead(world->scheduler, false);
 }
 
+/* --- a change reviews only the jobs that it affects, and these must wake up --- */
+
+static bool begin_view(void *world, struct state_view *ret)
+{
+    return state_view_begin(((struct world *)world)->f->state, ret, &failure) == STATUS_OK;
+}
+
+static void read_label(void *world, uint64_t serial, struct job_label *ret)
+{
+    struct state_view view;
+    assert_true(begin_view(world, &view));
+    state_get_label(&view, serial, ret);
+    state_view_end(&view);
+}
+
+static bool lacks_key(void *world, const char *keys, struct bytes variables, char why[ERROR_TEXT_SIZE])
+{
+    (void)keys;
+    (void)variables;
+    if (((struct world *)world)->lacks_key)
+        (void)snprintf(why, ERROR_TEXT_SIZE, "no key");
+    return ((struct world *)world)->lacks_key;
+}
+
+/* A leader that reads the state, as that of a node does. */
+static int setup_leader(void **state)
+{
+    static struct world world;
+    const struct scheduler_config config = {.node_id = "n1",
+                                            .retention_ms = 400 * DAY,
+                                            .seed = 1,
+                                            .begin_view = begin_view,
+                                            .read_label = read_label,
+                                            .lacks_key = lacks_key,
+                                            .arg = &world,
+                                            .key_arg = &world};
+    world = (struct world){.f = fixture_open(fixture_backend, 0)};
+    OK(scheduler_new(&config, &world.scheduler, &failure));
+    scheduler_follow_clock(world.scheduler, &(struct scheduler_clock){.feature_level = FEATURE_LEVEL});
+    scheduler_lead(world.scheduler, true);
+    *state = &world;
+    return 0;
+}
+
+static int teardown_leader(void **state)
+{
+    scheduler_lead(((struct world *)*state)->scheduler, false);
+    return teardown(state);
+}
+
+/* An empty document deletes the resource. The scheduler does not follow yet. */
+static void store_resource(struct world *world, enum resource_kind kind, const char *name, const char *document)
+{
+    struct buffer command = command_buffer();
+    struct resource_put put = {.kind = kind, .document = {document, strlen(document)}};
+    (void)snprintf(put.name, sizeof put.name, "%s", name);
+    resource_put_encode(&put, &command);
+    assert_int_equal(fixture_apply(world->f, &command).status, STATUS_OK);
+}
+
+static void put_resource(struct world *world, enum resource_kind kind, const char *name, const char *document)
+{
+    store_resource(world, kind, name, document);
+    follow(world);
+}
+
+static void add_node(struct world *world)
+{
+    (void)node_up(world->f, "n1", 1);
+    follow(world);
+}
+
+static uint64_t add_job(struct world *world, struct job_spec *job, struct id *ret_id)
+{
+    job->concurrency = CONCURRENCY_ALLOW;
+    job->schedules[0] = "@yearly";
+    const uint64_t serial = create_job(world->f, job, ret_id);
+    follow(world);
+    return serial;
+}
+
+static struct id add_waiting_run(struct world *world, uint64_t serial)
+{
+    struct id run;
+    world->f->now_ms += 1000;
+    assert_int_equal(fire(world->f, serial, TRIGGER_SCHEDULE, NULL, &run).status, STATUS_OK);
+    follow(world);
+    return run;
+}
+
+static bool has_node(struct world *world, const struct id *run)
+{
+    (void)lead(world, COMMAND_ASSIGN);
+    return need_open_run(world->f, run).phase == PHASE_ASSIGNED;
+}
+
+static void a_pause_holds_and_releases_the_jobs_that_it_names(void **state)
+{
+    struct world *world = *state;
+    static const char *const names[] = {"a", "b", "c"};
+    struct id id, runs[3];
+    for (int i = 0; i < 3; i++) {
+        struct job_spec job = spec_named(names[i]);
+        runs[i] = add_waiting_run(world, add_job(world, &job, &id));
+    }
+    assert_false(has_node(world, &runs[0]));
+
+    uint64_t position = stale_jobs_end(world->scheduler);
+    put_resource(world, RESOURCE_PAUSE, "p", "{\"jobs\":[\"a\",\"b\"]}");
+    add_node(world);
+    assert_true(has_node(world, &runs[2]));
+    assert_false(has_node(world, &runs[0]) || has_node(world, &runs[1]));
+
+    put_resource(world, RESOURCE_PAUSE, "p", "{\"jobs\":[\"b\"]}");
+    assert_true(has_node(world, &runs[0]));
+    assert_false(has_node(world, &runs[1]));
+
+    put_resource(world, RESOURCE_PAUSE, "p", "");
+    assert_true(has_node(world, &runs[1]));
+    assert_false(stale_jobs_take_all(world->scheduler, &position));
+}
+
+/* The state is ahead of the scheduler, and has given the paused name to another job. */
+static void a_job_that_was_renamed_since_its_pause_ended_wakes_up(void **state)
+{
+    struct world *world = *state;
+    struct job_spec first = spec_named("a"), second = spec_named("b");
+    struct id first_id, second_id;
+    const struct id run = add_waiting_run(world, add_job(world, &first, &first_id));
+    (void)add_job(world, &second, &second_id);
+    put_resource(world, RESOURCE_PAUSE, "p", "{\"jobs\":[\"a\"]}");
+    add_node(world);
+    assert_false(has_node(world, &run));
+
+    store_resource(world, RESOURCE_PAUSE, "p", "");
+    struct state_changes late = world->f->changes;
+    state_changes_init(&world->f->changes);
+    (void)snprintf(first.name, sizeof first.name, "c");
+    (void)snprintf(second.name, sizeof second.name, "a");
+    assert_int_equal(put_job(world->f, &first, &first_id, 1, false, NULL).status, STATUS_OK);
+    assert_int_equal(put_job(world->f, &second, &second_id, 1, false, NULL).status, STATUS_OK);
+    for (uint32_t i = 0; i < late.count; i++)
+        scheduler_change(world->scheduler, &late.items[i]);
+    state_changes_deinit(&late);
+    assert_true(has_node(world, &run));
+}
+
+static void a_larger_lock_starts_a_waiting_run(void **state)
+{
+    struct world *world = *state;
+    struct job_spec job = spec_named("a");
+    struct id id;
+    job.rules.locks = texts_one("db");
+    const uint64_t serial = add_job(world, &job, &id);
+    const struct id first = add_waiting_run(world, serial), second = add_waiting_run(world, serial);
+    add_node(world);
+    assert_true(has_node(world, &first));
+    assert_false(has_node(world, &second));
+
+    put_resource(world, RESOURCE_LOCK, "db", "{\"capacity\":2}");
+    assert_true(scheduler_next_ms(world->scheduler) <= world->f->now_ms);
+    assert_true(has_node(world, &second));
+}
+
+static void a_new_value_ends_the_hold_for_a_key(void **state)
+{
+    struct world *world = *state;
+    struct job_spec job = spec_named("a");
+    struct id id;
+    put_resource(world, RESOURCE_VARIABLE, "TOKEN", "{}");
+    add_node(world);
+    world->lacks_key = true;
+    job.rules.variables = texts_one("TOKEN");
+    (void)add_job(world, &job, &id);
+    assert_int_equal(lead(world, COMMAND_HOLD), 1);
+
+    world->lacks_key = false;
+    put_resource(world, RESOURCE_VARIABLE, "OTHER", "{}");
+    assert_int_equal(lead(world, COMMAND_HOLD), 0);
+    put_resource(world, RESOURCE_VARIABLE, "TOKEN", "{}");
+    assert_int_equal(lead(world, COMMAND_HOLD), 1);
+}
+
+static void the_deletion_of_a_mute_sends_the_withheld_alert(void **state)
+{
+    struct world *world = *state;
+    struct fixture *f = world->f;
+    struct job_spec notifier = spec_named(NOTIFIER_PREFIX "ops"), job = spec_named("a");
+    struct id id, run;
+    notifier.rules.tells = 1 << EVENT_FAILED;
+    (void)create_job(f, &notifier, &id);
+    follow(world);
+    job.retry.max_attempts = 1;
+    (void)add_job(world, &job, &id);
+
+    char name[ID_TEXT_SIZE], job_id[ID_TEXT_SIZE], until[TIME_TEXT_SIZE], mute[300];
+    id_format(MUTE_ID_PREFIX, &(struct id){{1}}, name);
+    id_format(JOB_ID_PREFIX, &id, job_id);
+    time_format(f->now_ms + DAY, until);
+    (void)snprintf(mute, sizeof mute, "{\"id\":\"%s\",\"job_id\":\"%s\",\"until\":\"%s\"}", name, job_id, until);
+    put_resource(world, RESOURCE_MUTE, name, mute);
+
+    const struct placement_node node = node_up(f, "n1", 1);
+    follow(world);
+    assert_int_equal(trigger(f, &id, false, &node, &run).status, STATUS_OK);
+    follow(world);
+    assert_int_equal(finish(f, &run, RUN_FAILED).status, STATUS_OK);
+    follow(world);
+    assert_int_equal(lead(world, COMMAND_TRIGGER), 0);
+
+    put_resource(world, RESOURCE_MUTE, name, "");
+    assert_int_equal(lead(world, COMMAND_TRIGGER), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +441,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(silences_follow_a_pause_in_slices, setup, teardown),
         cmocka_unit_test_setup_teardown(a_failure_is_told_once, setup, teardown),
         cmocka_unit_test_setup_teardown(a_pause_recalls_only_the_runs_that_wait_for_a_connection, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_pause_holds_and_releases_the_jobs_that_it_names, setup_leader,
+                                        teardown_leader),
+        cmocka_unit_test_setup_teardown(a_job_that_was_renamed_since_its_pause_ended_wakes_up, setup_leader,
+                                        teardown_leader),
+        cmocka_unit_test_setup_teardown(a_larger_lock_starts_a_waiting_run, setup_leader, teardown_leader),
+        cmocka_unit_test_setup_teardown(a_new_value_ends_the_hold_for_a_key, setup_leader, teardown_leader),
+        cmocka_unit_test_setup_teardown(the_deletion_of_a_mute_sends_the_withheld_alert, setup_leader, teardown_leader),
     };
     return RUN_ON_BACKENDS("pauses", tests);
 }

@@ -1,5 +1,7 @@
 #include "state/scheduler/messages/withhold.h"
 
+#include <string.h>
+
 #include "lib/base/cleanup.h"
 #include "state/health/delivery.h"
 #include "state/hosts/rollout.h"
@@ -22,16 +24,71 @@ static bool begin_view(const struct scheduler *s, struct state_view *ret)
 
 /* --- mutes --- */
 
-void withhold_forget_mutes(struct scheduler *s)
+static void load_mutes(struct scheduler *s, struct state_view *view)
+{
+    struct error ignored; /* the next use tries again */
+    mutes_deinit(&s->mutes);
+    s->are_mutes_stale = mutes_load(view, 0, &s->mutes, &ignored) != STATUS_OK;
+}
+
+/* Removes a mute from those in memory. Returns its job; zero: any, or not known. */
+static struct id remove_mute(struct scheduler *s, const char *id)
+{
+    struct mutes *mutes = &s->mutes;
+    for (uint32_t i = 0; i < mutes->count; i++) {
+        if (strcmp(mutes->items[i].id, id) != 0)
+            continue;
+        const struct id job = mutes->items[i].job;
+        memmove(&mutes->items[i], &mutes->items[i + 1], (--mutes->count - i) * sizeof *mutes->items);
+        return job;
+    }
+    return (struct id){{0}};
+}
+
+/* Returns the job of the mute in this row; zero: any, or not known. An edit may have replaced the job. */
+static struct id job_of_new_mute(struct bytes row)
+{
+    struct resource_row resource;
+    struct mute mute;
+    struct error ignored; /* whoever needs the row reports its damage */
+    if (row_decode(&resources_table, row, &resource, &ignored) != STATUS_OK || resource.version != 1)
+        return (struct id){{0}};
+    return mute_read(resource.document, &mute) ? mute.job : (struct id){{0}};
+}
+
+/* Has this job looked at. It also loads the mutes, so that their jobs are known when they are deleted. False: the job
+ * was not found. */
+static bool review_muted_job(struct scheduler *s, const struct id *job)
+{
+    struct state_view view;
+    if (id_is_zero(job) || s->is_loading || !begin_view(s, &view))
+        return false;
+    if (s->are_mutes_stale)
+        load_mutes(s, &view);
+
+    struct job_row row;
+    struct error ignored; /* whoever needs the row reports its damage */
+    const bool is_found = state_get_job(&view, job, &row, &ignored) == STATUS_OK;
+    if (is_found)
+        watched_look_at(s, watched_find(s, row.serial), INT64_MIN);
+    state_view_end(&view);
+    return is_found;
+}
+
+void withhold_follow_mute(struct scheduler *s, const char *id, struct bytes row)
 {
     struct pending_event *event;
     for (uint32_t cursor = 0; (event = map_next(&s->events, &cursor)) != NULL;)
         event->muting = MUTING_UNKNOWN;
-
-    mutes_deinit(&s->mutes);
-    s->are_mutes_stale = true;
     s->events_ms = INT64_MIN;
-    watched_all_changed(s);
+
+    const struct id job = row.size > 0 ? job_of_new_mute(row) : remove_mute(s, id);
+    if (row.size > 0 || id_is_zero(&job)) {
+        mutes_deinit(&s->mutes);
+        s->are_mutes_stale = true;
+    }
+    if (!review_muted_job(s, &job))
+        watched_all_changed(s);
 }
 
 static bool may_have_mutes(const struct scheduler *s)
@@ -42,11 +99,8 @@ static bool may_have_mutes(const struct scheduler *s)
 void withhold_select_mutes(struct scheduler *s, struct state_view *view, uint64_t serial, int64_t at_ms,
                            struct job_mutes *ret)
 {
-    if (s->are_mutes_stale) {
-        struct error ignored; /* the next call tries again */
-        mutes_deinit(&s->mutes);
-        s->are_mutes_stale = mutes_load(view, 0, &s->mutes, &ignored) != STATUS_OK;
-    }
+    if (s->are_mutes_stale)
+        load_mutes(s, view);
     mutes_select(&s->mutes, view, serial, at_ms, ret);
 }
 

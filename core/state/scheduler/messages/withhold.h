@@ -6,8 +6,8 @@
 
 #include "state/scheduler/scheduler_internal.h"
 
-void withhold_forget_mutes(struct scheduler *s); /* after a mute has changed */
-void withhold_mark_events(struct scheduler *s);  /* sets `muting` and `printed`; call it before choosing events */
+void withhold_follow_mute(struct scheduler *s, const char *id, struct bytes row); /* an empty row: it is deleted */
+void withhold_mark_events(struct scheduler *s); /* sets `muting` and `printed`; call it before choosing events */
 /* Finds the mutes that apply to the job at this time. */
 void withhold_select_mutes(struct scheduler *s, struct state_view *view, uint64_t serial, int64_t at_ms,
                            struct job_mutes *ret);
