@@ -10,7 +10,7 @@
 #include "lib/base/messages/released.h"
 #include "state/homes/failover.h"
 #include "state/problems/problems.h"
-#include "state/scheduler/scheduler_internal.h"
+#include "state/scheduler/hosts_internal.h"
 #include "state/scheduler/nodes/connection_waits.h"
 
 enum { JOBS_PER_TURN = 4096 };
@@ -286,12 +286,37 @@ static struct holds survey_nodes(struct scheduler *s, int64_t now_ms)
     return holds;
 }
 
+/* Whether a change of a host can hold or release the job, or change which of its messages are muted. */
+static bool depends_on_hosts(const struct job *job)
+{
+    if (job->awaits_handover)
+        return true;
+    return job->rules != NULL && (job->rules->given.hosts.size > 0 || job->rules->given.watched);
+}
+
+/* Looks again at the problems that belong to no job, such as that of lost hosts. */
+static void review_problems_without_job(struct scheduler *s)
+{
+    struct watched *watched;
+    for (uint32_t cursor = 0; (watched = map_next(&s->watched, &cursor)) != NULL;)
+        if (!problem_serial_is_job(watched->serial))
+            watched_look_at(s, watched, INT64_MIN);
+}
+
 static void scan_jobs(struct scheduler *s)
 {
     struct job *job = NULL;
-    const int most = s->teams.count > 0 ? TEAM_LOOKUPS_PER_TURN : JOBS_PER_TURN;
-    for (int i = 0; i < most && holds_have_budget(s) && (job = job_table_next(&s->jobs, &s->holds.cursor)) != NULL; i++)
+    int left = s->teams.count > 0 ? TEAM_LOOKUPS_PER_TURN : JOBS_PER_TURN;
+    for (int i = 0; i < JOBS_PER_TURN && left > 0 && holds_have_budget(s); i++) {
+        job = job_table_next(&s->jobs, &s->holds.cursor);
+        if (job == NULL)
+            break;
+        if (s->fleet->owns_scan && !depends_on_hosts(job))
+            continue;
+
         hold_watch(s, job);
+        left--;
+    }
     s->holds.is_scanning = job != NULL;
     s->again |= s->holds.is_scanning;
 }
@@ -301,10 +326,17 @@ void holds_follow_nodes(struct scheduler *s, int64_t now_ms)
     const struct holds before = s->holds;
     s->holds = survey_nodes(s, now_ms);
     bool is_new = s->holds.nodes_version != before.nodes_version || s->holds.long_lost != before.long_lost;
-    s->holds.cursor = is_new ? 0 : before.cursor;
+    const bool begins_scan = is_new || s->fleet->needs_scan;
+    s->holds.cursor = begins_scan ? 0 : before.cursor;
+    if (begins_scan)
+        s->fleet->owns_scan = !is_new; /* The hosts wait for the end of any scan; see compare_at. */
+    if (s->fleet->needs_scan)
+        review_problems_without_job(s);
+    s->fleet->needs_scan = false;
+
     if (is_new || (s->holds.answering & ~before.answering) != 0)
         watched_all_changed(s);
-    if (is_new || before.is_scanning)
+    if (begins_scan || before.is_scanning)
         scan_jobs(s);
     s->holds.work = 0; /* so that a long scan does not starve the looks at single jobs */
 }

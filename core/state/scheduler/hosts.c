@@ -404,8 +404,7 @@ static void follow_hosts(struct scheduler *s, int64_t now_ms)
         fleet->handover_late_ms = now_ms + HANDOVER_QUIET_MS;
     fleet->holds_ms = INT64_MAX;
     rollouts_follow_hosts(fleet);
-    if (fleet->has_jobs)
-        s->holds.nodes_version = 0; /* as if the nodes had changed */
+    fleet->needs_scan = fleet->has_jobs;
 }
 
 /* --- hosts of a node that is gone --- */

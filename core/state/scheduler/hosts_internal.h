@@ -21,6 +21,8 @@ struct fleet {
     int64_t holds_ms;               /* when a further host is lost for long; INT64_MAX: none is */
     int64_t sessions_ms;            /* when the hosts of an ended session are lost; INT64_MAX: none are */
     bool has_jobs;                  /* the leader has looked at a job with hosts */
+    bool needs_scan;                /* holds.c has yet to compare such jobs with the changed hosts */
+    bool owns_scan;                 /* the present scan of holds.c is of these jobs only */
     bool is_losing;                 /* a command about lost hosts is in flight */
     int64_t handover_late_ms;       /* from then on, jobs that wait for a handover are held */
     int64_t restored_ms;            /* wall clock of the newest restore; 0: none */
