@@ -168,6 +168,7 @@ struct closing {
     const struct host_row *host_before, *host_after;
     const uint32_t *removed; /* serials of hosts, in place of these two */
     size_t removed_count;
+    uint64_t job_without_hosts; /* the last such serial, whose further problems need no read */
 };
 
 static bool is_at_limit(const struct closing *c)
@@ -324,9 +325,14 @@ static enum status name_if_left(struct closing *c, const struct row_key *key)
     if (!problem_serial_is_job(serial) || key_number(key, 2) > PROBLEM_TIMES)
         return STATUS_OK;
 
-    TRY(state_get_spec(c->d->view, serial, &c->before, c->d->err));
-    if (!job_tracks_hosts(&c->before.rules))
+    if (serial == c->job_without_hosts)
         return STATUS_OK;
+
+    TRY(state_get_spec(c->d->view, serial, &c->before, c->d->err));
+    if (!job_tracks_hosts(&c->before.rules)) {
+        c->job_without_hosts = serial;
+        return STATUS_OK;
+    }
 
     struct problem problem;
     struct host_names hosts = {.count = 0};

@@ -118,8 +118,13 @@ enum status times_follow_hosts(struct apply *a, uint64_t serial, uint32_t host)
     struct problem_time time;
     uint64_t loaded = 0;
     enum status status = STATUS_OK;
-    while (!status && c.budget-- > 0 && rows_next(&rows, &time)) {
+    while (!status && c.budget-- > 0 && rows_next_key(&rows)) {
         const uint64_t job = key_number(&rows.key, 0), values = key_number(&rows.key, 1);
+        if (job == loaded && !c.spec.rules.on_all_hosts)
+            continue;
+        if (!rows_decode(&rows, &time))
+            break;
+
         struct job_problems p;
         bool has_left = false;
         if (job != loaded)
