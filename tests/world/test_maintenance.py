@@ -119,6 +119,21 @@ class SystemProblems(Case):
         (problem,) = self.problems()
         return problem
 
+    def test_a_list_can_leave_out_the_problems_of_jobs(self):
+        self.node.create(name="broken", command="false", schedule="@manually")
+        self.node.trigger("broken")
+        wait_for(self.problems, "the problem of the job")
+        self.ctl("node", "drain", "node-1")
+        self.skip_time(HOUR)
+        of_cluster = [one for one in self.problems() if one["job_name"] != "broken"]
+        self.assertEqual([one["kind"] for one in of_cluster], ["node_drained"])
+
+        self.assertEqual(self.node.get("/api/v1/problems?without_jobs=true").json["problems"], of_cluster)
+        self.assertEqual(self.node.get("/api/v1/problems?without_jobs=false").json["total"], 2)
+        self.assertEqual(self.node.get("/api/v1/problems?without_jobs=true&job=broken").status, 400)
+        token = self.node.post("/api/v1/tokens", {"name": "a", "role": "viewer", "tags": {"team": "a"}}).json["token"]
+        self.assertEqual(self.node.get("/api/v1/problems?without_jobs=true", headers={"Authorization": f"Bearer {token}"}).json["total"], 0)
+
     def test_who_hears_of_it(self):
         self.notifier("failures", on=["failed"])
         self.notifier("holds", on=["held", "recovered"])

@@ -1431,6 +1431,7 @@ routes:
     takes: limit cursor
     query:
       job: text - only the problems of this job, including the problem of an earlier job that blocks it
+      without_jobs: boolean - true lists only the problems of the cluster, of hosts and of notifiers
     "200": ProblemList
     refuses: 404
   GET /api/v1/problems/{problem}:

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/messages/cause.h"
 #include "node/api/problems/problems.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/pagination.h"
@@ -106,6 +107,14 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     return status == STATUS_OK ? write_page(&listing->scan, &listing->page, view, out, err) : status;
 }
 
+static enum status read_without_jobs(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct listing *listing = data;
+    struct attention_scan *scan = &listing->scan;
+    TRY(problem_list_add_others(&scan->problems, &scan->reader.health, view, err));
+    return write_page(scan, &listing->page, view, out, err);
+}
+
 static enum status read_one(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct listing *listing = data;
@@ -120,10 +129,11 @@ static enum status read_one(void *data, struct state_view *view, struct buffer *
 /* --- the requests --- */
 
 /* Without an operand, the index names the jobs to look at. */
-static enum status begin(struct api *api, struct bytes operand, struct listing *listing, struct error *err)
+static enum status begin(struct api *api, struct bytes operand, bool needs_jobs, struct listing *listing,
+                         struct error *err)
 {
     struct attention_scan *scan = &listing->scan;
-    if (operand.size == 0)
+    if (operand.size == 0 && needs_jobs)
         return attention_scan_begin(scan, &api->indexes, &api->caller, false) ? STATUS_OK : error_no_memory(err);
     memcpy(listing->operand, operand.data, operand.size < JOB_NAME_TEXT_SIZE ? operand.size : JOB_NAME_TEXT_SIZE);
     scan->caller = api->caller;
@@ -141,7 +151,7 @@ static void start(struct api *api, const struct http_request *request, const cha
     if (status == STATUS_OK)
         status = pagination_parse(request, CURSOR_KIND, &listing->page, &err);
     if (status == STATUS_OK)
-        status = begin(api, operand, listing, &err);
+        status = begin(api, operand, read != read_without_jobs, listing, &err);
     if (status == STATUS_OK) {
         scan_start(api, request, read, listing, discard);
         return;
@@ -153,12 +163,20 @@ static void start(struct api *api, const struct http_request *request, const cha
 
 static void handle_list(void *arg, const struct http_request *request, const struct route_match *match)
 {
-    static const char *const known[] = {"job", "limit", "cursor", NULL};
+    static const char *const known[] = {"job", "without_jobs", "limit", "cursor", NULL};
     char job[JOB_NAME_TEXT_SIZE];
     struct error err;
     (void)match;
-    if (query_text(request, "job", job, sizeof job, &err) == STATUS_OK)
-        start(arg, request, known, (struct bytes){job, strlen(job)}, read_list);
+    bool is_without_jobs = false;
+    enum status status = query_text(request, "job", job, sizeof job, &err);
+    if (status == STATUS_OK)
+        (void)query_bool(request, "without_jobs", &is_without_jobs, &status, &err);
+    if (status == STATUS_OK && is_without_jobs && job[0] != '\0')
+        status = error_set_cause(&err, STATUS_MALFORMED, "invalid_query", SUBJECT("parameter", "without_jobs"),
+                                 "query parameters job and without_jobs exclude each other");
+
+    if (status == STATUS_OK)
+        start(arg, request, known, (struct bytes){job, strlen(job)}, is_without_jobs ? read_without_jobs : read_list);
     else
         answer_error(arg, request->token, request->request_id, &err);
 }

@@ -203,7 +203,7 @@ function BoundJobs({nodes}) {
 }
 
 function Problems({now}) {
-  const problems = useApi("problems?limit=1000", {topics: ["cluster"]}).data?.problems.filter((one) => CLUSTER_KINDS.includes(one.kind)) || [];
+  const problems = useApi("problems?without_jobs=true&limit=1000", {topics: ["cluster"]}).data?.problems.filter((one) => CLUSTER_KINDS.includes(one.kind)) || [];
   return problems.length > 0 && h("section", null,
     h("h2", null, "Problems"),
     h("ul", {className: "troubles"}, problems.map((problem) => h(ProblemRow, {key: problem.id, problem, isMain: false, leftOut: ["cluster"], now}))),
