@@ -75,8 +75,10 @@ class Addresses(Case):
             move(node, address)
             set_peers(node, addresses)
             node.begin()
-        leader = cluster.settle()
-        wait_for(lambda: sorted(p["address"] for p in leader.status()["peers"]) == sorted(addresses), "the new addresses")
+        wanted = {node.name: address for node, address in zip(cluster.nodes, addresses)}
+        for node in cluster.nodes:  # Each change of an address closes links, and a request on such a link fails.
+            wait_for(lambda: {peer["id"]: peer["address"] for peer in node.status()["peers"]} == wanted, f"{node.name} to know the new addresses")
+        cluster.settle()
 
     def test_all_change_and_then_swap(self):
         with QuickCluster().with_elections() as cluster:
