@@ -195,7 +195,10 @@ static void test_budget_of_the_node(void **state)
     cJSON *json = run_json(&f->node, &run);
     assert_json_int(json, "output_bytes", 5200);
     cJSON_Delete(json);
-    node_wait(&f->node, f->node.runner->attempts.count == 0 && atomic_load(&f->node.runner->budget.kept_bytes) == 0);
+    node_wait(&f->node, f->node.runner->attempts.count == 0);
+
+    local_writer_stop(f->node.runner->writer); /* short output keeps its memory until the next commit */
+    node_wait(&f->node, atomic_load(&f->node.runner->budget.kept_bytes) == 0);
 }
 
 int main(void)
