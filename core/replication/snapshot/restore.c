@@ -3,7 +3,8 @@
  * The existing data is moved aside, never deleted. The state is loaded without its runs in progress; then one
  * record of the log makes it the state of a new cluster. A file records that a restore has begun: after a
  * crash, the node refuses to start without the flag, and begins again with it. The cluster gets a new id, so that
- * nodes of the old one do not join it.
+ * nodes of the old one do not join it. That file also has the tokens of the replaced data (revocations.h), because a
+ * second try no longer finds that data.
  *
  * The flag may stay in a service file for years. So data that cannot be opened is never replaced: the cause may be
  * temporary (an unmounted disk, a limit of the system), and the data may be years newer than the snapshot. */
@@ -15,6 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/logging.h"
@@ -22,6 +24,7 @@
 #include "replication/applier/state_mark.h"
 #include "replication/snapshot/loading.h"
 #include "replication/snapshot/rebuild.h"
+#include "replication/snapshot/revocations.h"
 #include "state/snapshot/snapshot.h"
 
 /* --- existing data --- */
@@ -90,8 +93,22 @@ static enum status open_log(const struct restore_config *config, const struct no
     return log_open(&log, ret, err);
 }
 
+/* Damage in these rows must not prevent the restore, which may be its remedy. */
+static void record_tokens(const struct log *log, const struct state *state, struct restored_snapshot snapshot,
+                          struct buffer *out)
+{
+    struct error err;
+    if (revocations_record(state, &log_hard(log)->cluster_id, snapshot, out, &err) == STATUS_OK)
+        return;
+
+    LOG_WARN("the existing tokens cannot be read; revoke again those that you revoked after the snapshot",
+             LOG_ERROR_FIELD(&err));
+    buffer_clear(out);
+}
+
+/* `tokens` gets the record for revocations_apply. */
 static enum status look(const struct restore_config *config, const struct node_dirs *dirs,
-                        const uint8_t digest[SNAPSHOT_DIGEST_SIZE], enum found *ret, struct error *err)
+                        struct restored_snapshot snapshot, enum found *ret, struct buffer *tokens, struct error *err)
 {
     const struct rebuild_config rebuild = {.data_dir = &dirs->data, .node_id = config->node_id, .store = config->store};
     struct applier *applier = NULL;
@@ -102,13 +119,15 @@ static enum status look(const struct restore_config *config, const struct node_d
         return status;
     if (access(mark, F_OK) == 0) { /* an unfinished restore: its result was never used */
         *ret = FOUND_OTHER;
-        return STATUS_OK;
+        return file_read(mark, tokens, err);
     }
     status = open_log(config, dirs, &log, err);
     if (status == STATUS_OK)
         status = rebuild_open(&rebuild, log, &applier, err);
     if (status == STATUS_OK)
-        *ret = judge(log, applier_state(applier), digest);
+        *ret = judge(log, applier_state(applier), snapshot.digest);
+    if (status == STATUS_OK && *ret == FOUND_OTHER)
+        record_tokens(log, applier_state(applier), snapshot, tokens);
     applier_close(applier);
     log_close(log);
     return status == STATUS_OK
@@ -200,8 +219,6 @@ static enum status forget_the_past(const struct restore_config *config, struct s
             .index = info->last.index + 1, .term = info->last.term, .command = buffer_bytes(&command)};
         status = state_apply(state, &entry, 1, &result, &changes, err);
     }
-    if (status == STATUS_OK)
-        status = state_sync(state, err);
     buffer_deinit(&command);
     state_changes_deinit(&changes);
     return status;
@@ -234,7 +251,7 @@ static enum status keep_rows(const struct restore_config *config, const struct d
 }
 
 static enum status load_into(const struct restore_config *config, const struct data_dir *dir, struct store *store,
-                             struct log *log, struct error *err)
+                             struct log *log, struct bytes tokens, struct error *err)
 {
     const struct loading_config loading = {
         .what = "restoring", .clock = config->store.clock, .told = config->told, .told_arg = config->told_arg};
@@ -247,6 +264,11 @@ static enum status load_into(const struct restore_config *config, const struct d
     if (status == STATUS_OK)
         status = forget_the_past(config, state, &info, &summary, err);
     if (status == STATUS_OK)
+        status = revocations_apply(state, tokens, (struct restored_snapshot){&info, summary.digest},
+                                   clock_read_wall_ms(config->store.clock), err);
+    if (status == STATUS_OK)
+        status = state_sync(state, err);
+    if (status == STATUS_OK)
         status = found_on(config, log, state_applied(state), &info, err);
     if (status == STATUS_OK && store_is_volatile(store))
         status = keep_rows(config, dir, log, state, err);
@@ -258,7 +280,7 @@ static enum status load_into(const struct restore_config *config, const struct d
 }
 
 static enum status load(const struct restore_config *config, const struct node_dirs *dirs, struct log *log,
-                        struct error *err)
+                        struct bytes tokens, struct error *err)
 {
     char path[DATA_DIR_PATH_SIZE];
     struct store *store = NULL;
@@ -270,7 +292,7 @@ static enum status load(const struct restore_config *config, const struct node_d
     if (status == STATUS_OK)
         status = state_store_open(&config->store, path, &store, err);
     if (status == STATUS_OK)
-        status = load_into(config, &dirs->data, store, log, err);
+        status = load_into(config, &dirs->data, store, log, tokens, err);
     store_close(store);
     return status;
 }
@@ -287,12 +309,13 @@ enum status restore_move_aside(struct node_dirs *dirs, const char *reason, int64
                                : status;
 }
 
-static enum status begin_anew(const struct restore_config *config, struct node_dirs *dirs, struct error *err)
+static enum status begin_anew(const struct restore_config *config, struct node_dirs *dirs, struct bytes tokens,
+                              struct error *err)
 {
     struct log *log = NULL;
     enum status status = open_log(config, dirs, &log, err);
     if (status == STATUS_OK)
-        status = load(config, dirs, log, err);
+        status = load(config, dirs, log, tokens, err);
     log_close(log);
     return status;
 }
@@ -306,7 +329,8 @@ enum status restore_run(const struct restore_config *config, struct node_dirs *d
         return error_wrap(err, "restore %s", config->file);
     enum found found = FOUND_OTHER;
     char mark[DATA_DIR_PATH_SIZE];
-    status = look(config, dirs, summary.digest, &found, err);
+    auto_buffer struct buffer tokens = {.limit = REVOCATIONS_BYTES_MAX};
+    status = look(config, dirs, (struct restored_snapshot){&info, summary.digest}, &found, &tokens, err);
     if (status != STATUS_OK)
         return error_wrap(err, "restore %s", config->file);
     if (found == FOUND_THIS) {
@@ -315,10 +339,10 @@ enum status restore_run(const struct restore_config *config, struct node_dirs *d
     }
     status = path_of_mark(dirs, mark, err);
     if (status == STATUS_OK)
-        status = file_write_atomic(mark, "", 0, 0600, err);
+        status = file_write_atomic(mark, tokens.data, tokens.size, 0600, err);
     if (status == STATUS_OK && found == FOUND_OTHER)
         status = restore_move_aside(dirs, config->reason, clock_read_wall_ms(config->store.clock), err);
     if (status == STATUS_OK)
-        status = begin_anew(config, dirs, err);
+        status = begin_anew(config, dirs, buffer_bytes(&tokens), err);
     return status == STATUS_OK ? status : error_wrap(err, "restore %s", config->file);
 }
