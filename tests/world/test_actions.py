@@ -63,10 +63,23 @@ class Removals(CtlCase):
         self.node.create(name="job", schedule="@daily", executor="shell", argv=["true"], env={"TOKEN": "secret"})
         self.assertEqual(self.removed("job", {"command": "false"}), ['config: removed "argv"'])
         self.assertEqual(list(self.job("job")["config"]["env"]), ["TOKEN"])
-        self.assertEqual(self.removed("job", {"command": {"command": "true"}}), ['config: removed "env"'])
+        for patch in {"command": {"command": "true"}}, {"command": {"env": {"A": "1"}}}, {"command": "false", "env": {"B": "2"}}:
+            self.assertEqual(self.removed("job", patch), [])
+        self.assertEqual(sorted(self.job("job")["config"]["env"]), ["A", "B", "TOKEN"])
+        self.assertEqual(self.removed("job", {"command": {"argv": ["true"], "env": {"A": None}}}), ['config: removed "command"'])
+        self.assertEqual(sorted(self.job("job")["config"]["env"]), ["B", "TOKEN"])
+        self.removed("job", {"command": "true", "config": None})
+        self.assertEqual(self.job("job")["config"], {"command": "true", "strict": True})
+        for patch in ({"command": "a", "config": {"command": "b"}}, {"command": {"cwd": "/"}, "cwd": "/"}, {"command": ["a"]}, {"command": "a", "ping": {}},
+                      {"command": "a", "executor": "http"}, {"command": "a", "webhook": "http://127.0.0.1:9/"}):
+            self.assertEqual(self.node.patch("/api/v1/jobs/job", patch).status, 422, patch)
+
         self.node.create(name="hook", schedule="@daily", webhook="http://127.0.0.1:9/a", headers={"Authorization": "secret"})
-        self.assertEqual(self.removed("hook", {"webhook": "http://127.0.0.1:9/b"}), [])
-        self.assertEqual(self.removed("hook", {"webhook": "http://127.0.0.1:90/b"}), ['config: removed "headers"'])
+        for webhook in "http://127.0.0.1:9/b", {"url": "http://127.0.0.1:9/c"}, {"method": "PUT"}:
+            self.assertEqual(self.removed("hook", {"webhook": webhook}), [])
+        self.assertEqual(self.removed("hook", {"webhook": "http://127.0.0.1:90/b"}), ['config: removed "headers", "method"'])
+        self.node.patch("/api/v1/jobs/hook", {"headers": {"Authorization": "secret"}})
+        self.assertEqual(self.removed("hook", {"webhook": {"url": "http://127.0.0.1:9/b"}}), ['config: removed "headers"'])
 
 
 class Deadlines(TestCase):

@@ -21,45 +21,43 @@ static size_t server_size(const char *url)
     return slashes != NULL ? (size_t)(slashes + 3 - url) + strcspn(slashes + 3, "/?#") : strlen(url);
 }
 
-/* A text changes one option. An object is a whole config, and the options for one server must not reach another. */
-static bool changes_one_option(const char *option, const cJSON *stored_config, const cJSON *given)
+/* Whether the value of a shorthand points the job at another server, which the options for the old one must not
+ * reach. */
+static bool changes_server(const char *main_option, const cJSON *stored_config, const cJSON *given)
 {
-    if (option == NULL || strcmp(option, "url") != 0)
-        return option != NULL && !cJSON_IsObject(given);
-    const char *old = json_get_text(stored_config, option), *new = cJSON_GetStringValue(given);
-    return new != NULL &&server_size(old) == server_size(new) && memcmp(old, new, server_size(old)) == 0;
+    const char *new = cJSON_IsObject(given) ? json_get_string(given, "url") : cJSON_GetStringValue(given);
+    if (strcmp(main_option, "url") != 0 || new == NULL)
+        return false;
+
+    const char *old = json_get_text(stored_config, "url");
+    return server_size(old) != server_size(new) || memcmp(old, new, server_size(old)) != 0;
 }
 
-/* Even a whole config keeps the options of the same executor that version 0.1.0 did not have, above all `user`: a new
- * command must not run as another user. Options at the patch's top level replace or remove the old ones. */
-static void drop_replaced_options(const struct plugin_component *component, const cJSON *stored, cJSON *base,
-                                  const cJSON *patch)
+/* For a shorthand that replaces the whole config. The same executor keeps the options that version 0.1.0 did not have.
+ * Options at the patch's top level replace or remove the old ones. */
+static void drop_replaced_options(const struct plugin_component *component, cJSON *base, const cJSON *patch)
 {
-    const char *own = plugin_schema_first_job_option(component->schema);
     const cJSON *given = json_get(patch, component->shorthand); /* it may be an object of options */
     const bool is_same = json_has_string(base, "executor", component->id);
-    const bool keeps_rest = changes_one_option(own, json_get(stored, "config"), given);
     cJSON *config = json_get(base, "config"), *next;
     for (cJSON *option = config != NULL ? config->child : NULL; option != NULL; option = next) {
         const char *name = option->string;
-        const bool stays = keeps_rest ? strcmp(name, own) != 0 && strcmp(name, "argv") != 0
-                                      : plugin_schema_needs_level_2(component->schema, name);
+        const bool stays = is_same && plugin_schema_needs_level_2(component->schema, name);
         next = option->next;
-        if (!is_same || !stays || json_get(patch, name) != NULL || json_get(given, name) != NULL)
+        if (!stays || json_get(patch, name) != NULL || json_get(given, name) != NULL)
             cJSON_Delete(cJSON_DetachItemViaPointer(config, option));
     }
 }
 
-/* A shorthand in a patch names the executor. */
-static void drop_replaced_executor(const struct plugin_registry *registry, const cJSON *stored, cJSON *base,
-                                   const cJSON *patch)
+/* A shorthand that lift_options has left in the patch names the executor. */
+static void drop_replaced_executor(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
 {
     const cJSON *member;
     cJSON_ArrayForEach(member, patch) {
         const struct plugin_component *component = plugin_find_shorthand(registry, member->string);
         if (cJSON_IsNull(member) || component == NULL)
             continue;
-        drop_replaced_options(component, stored, base, patch);
+        drop_replaced_options(component, base, patch);
         cJSON_DeleteItemFromObjectCaseSensitive(base, "executor");
     }
 }
@@ -246,24 +244,109 @@ static void drop_default_concurrency(cJSON *base, const cJSON *patch)
         cJSON_DeleteItemFromObjectCaseSensitive(base, "concurrency");
 }
 
-/* Options at the patch's top level belong to the executor that the patch names, or else to the job's. */
-static bool lift_options(const struct plugin_registry *registry, const char *executor, cJSON *patch)
+/* Whether the patch has the shorthand of an executor other than `present`, which may be NULL. An option of `present` is
+ * no shorthand, so `command` changes the remote command of a job with `ssh`. */
+static bool has_other_shorthand(const struct plugin_registry *registry, const struct plugin_component *present,
+                                const cJSON *patch)
 {
-    const cJSON *named = json_get(patch, "executor");
-    const struct plugin_component *component =
-        plugin_find(registry, CHRONOS_KIND_EXECUTOR, cJSON_IsString(named) ? named->valuestring : executor);
     const cJSON *member;
-    cJSON_ArrayForEach(member, patch)
-        if (!cJSON_IsNull(member) && plugin_find_shorthand(registry, member->string) != NULL)
-            return true; /* the whole patched job is then read in its short form */
-    return component == NULL || job_document_lift(patch, component);
+    cJSON_ArrayForEach(member, patch) {
+        const struct plugin_component *named = plugin_find_shorthand(registry, member->string);
+        if (cJSON_IsNull(member) || named == NULL || named == present)
+            continue;
+        if (present == NULL || !plugin_schema_has_job_key(present->schema, member->string))
+            return true;
+    }
+    return false;
+}
+
+/* An option that the config has already stays in `parent`, where the parser refuses it. False: out of memory. */
+static bool move_option(cJSON *parent, cJSON *member, cJSON *config, const char *name)
+{
+    if (json_get(config, name) != NULL)
+        return true;
+
+    cJSON_DetachItemViaPointer(parent, member);
+    if (cJSON_AddItemToObject(config, name, member))
+        return true;
+    cJSON_Delete(member);
+    return false;
+}
+
+/* Moves the shorthand of the job's executor into the patch's config, so that it changes only the options that it names.
+ * It stays in the patch if it replaces the whole config, or is not valid. False: out of memory. */
+static bool fold_shorthand(const struct plugin_component *component, const cJSON *stored_config, cJSON *patch)
+{
+    const char *main_option = plugin_schema_first_job_option(component->schema);
+    cJSON *given = json_get(patch, component->shorthand), *config = json_get(patch, "config");
+    if (!scalar_make_text(given))
+        return false;
+
+    const bool is_valid = main_option != NULL && (cJSON_IsString(given) || cJSON_IsObject(given));
+    const bool resets_config = config != NULL && !cJSON_IsObject(config);
+    if (!is_valid || resets_config || changes_server(main_option, stored_config, given))
+        return true;
+
+    if (config == NULL)
+        config = cJSON_AddObjectToObject(patch, "config");
+    if (config == NULL)
+        return false;
+
+    cJSON_DeleteItemFromObjectCaseSensitive(patch, "executor"); /* It is the job's executor, or null. */
+    if (cJSON_IsString(given))
+        return move_option(patch, given, config, main_option);
+
+    for (cJSON *member = given->child, *next; member != NULL; member = next) {
+        next = member->next;
+        if (!move_option(given, member, config, member->string))
+            return false;
+    }
+    if (given->child == NULL)
+        cJSON_DeleteItemFromObjectCaseSensitive(patch, component->shorthand);
+    return true;
+}
+
+/* Moves options into the patch's config. They belong to the executor that the patch names, or else to the job's. If a
+ * shorthand remains, the whole patched job is read in its short form. False: out of memory. */
+static bool lift_options(const struct plugin_registry *registry, const struct patched_job *job, cJSON *patch)
+{
+    const char *named = json_get_string(patch, "executor");
+    const struct plugin_component *component =
+        plugin_find(registry, CHRONOS_KIND_EXECUTOR, named != NULL ? named : job->executor);
+    if (component == NULL)
+        return true;
+
+    const bool keeps_executor = strcmp(component->id, job->executor) == 0;
+    if (has_other_shorthand(registry, keeps_executor ? component : NULL, patch))
+        return true;
+
+    if (component->shorthand != NULL && json_get_given(patch, component->shorthand) != NULL) {
+        if (!fold_shorthand(component, json_get(job->document, "config"), patch))
+            return false;
+        if (json_get(patch, component->shorthand) != NULL)
+            return true;
+    }
+    return job_document_lift(patch, component);
+}
+
+/* A job of the shell executor has either `command` or `argv`, and the newer one wins. */
+static void drop_other_command(const char *executor, cJSON *base, const cJSON *patch)
+{
+    const cJSON *given = json_get(patch, "config");
+    if (strcmp(executor, "shell") != 0)
+        return;
+
+    if (json_get_given(given, "command") != NULL)
+        cJSON_DeleteItemFromObjectCaseSensitive(json_get(base, "config"), "argv");
+    if (json_get_given(given, "argv") != NULL)
+        cJSON_DeleteItemFromObjectCaseSensitive(json_get(base, "config"), "command");
 }
 
 /* Applies the patch to the masked job and restores the masked secrets as for a PUT, so that the same rule decides which
  * secrets may stay. */
 cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patched_job *job, cJSON *patch)
 {
-    if (!lift_options(registry, job->executor, patch))
+    if (!lift_options(registry, job, patch))
         return NULL;
     cJSON *base = cJSON_Duplicate(job->document, true);
     if (base == NULL || !defaults_spell_out(base, DEFAULTS_EARLIER, NULL) ||
@@ -273,7 +356,8 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
         return NULL;
     }
     drop_defaults_of_work(registry, job->executor, base, patch);
-    drop_replaced_executor(registry, job->document, base, patch);
+    drop_replaced_executor(registry, base, patch);
+    drop_other_command(job->executor, base, patch);
     drop_other_kind(registry, base, patch);
     drop_host_fields(base, patch);
     drop_other_placement(base, patch);

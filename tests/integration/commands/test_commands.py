@@ -125,7 +125,7 @@ class ValueTest(CommandCase):
         job = self.node.patch(f"{JOBS}/patched", {"env": {"A": None}, "cwd": None}).json
         self.assertEqual(job["config"], {"command": "true", "env": {"B": "2"}, "umask": "027", "strict": True})
         job = self.node.patch(f"{JOBS}/patched", {"command": "false", "env": {"C": 3}}).json
-        self.assertEqual(job["config"], {"command": "false", "env": {"C": "3"}, "umask": "027", "strict": True})
+        self.assertEqual(job["config"], {"command": "false", "env": {"B": "2", "C": "3"}, "umask": "027", "strict": True})
 
     def test_a_new_command_in_a_patch_keeps_the_user(self):
         me = str(os.getuid())
@@ -134,7 +134,7 @@ class ValueTest(CommandCase):
         self.assertEqual(job["config"], {"command": "false", "env": {"A": "1"}, "user": me, "nice": 6, "limits": {"open_files": 100},
                                          "strict": True})
         job = self.node.patch(f"{JOBS}/mine", {"command": {"command": "true", "nice": 7}, "limits": None}).json
-        self.assertEqual(job["config"], {"command": "true", "user": me, "nice": 7, "strict": True})
+        self.assertEqual(job["config"], {"command": "true", "env": {"A": "1"}, "user": me, "nice": 7, "strict": True})
 
     def test_what_does_not_fit_is_named_where_it_stands(self):
         job = {"name": "x", "schedule": "@manually", "command": "true"}

@@ -274,6 +274,14 @@ class Jobs(SshCase):
         self.assertEqual(self.ctl("job", "update", name, "--executor", "shell", "--config", '{"command": "true"}')[0], 0)
         self.assertEqual(self.node.get(f"/api/v1/jobs/{name}").json["executor"], "shell")
 
+    def test_a_patch_of_command_changes_the_remote_command(self):
+        path = f"/api/v1/jobs/{self.create(self.targets[0].job())}"
+        before = self.node.get(path).json["config"]
+        for patch, command in ({"command": "echo top"}, "echo top"), ({"ssh": {"command": "echo below"}}, "echo below"):
+            after = self.node.patch(path, patch).json
+            self.assertEqual((after["executor"], after["config"]), ("ssh", before | {"command": command}))
+        self.assertEqual(self.node.patch(path, {"executor": "shell", "command": "true"}).json["executor"], "shell")
+
     def test_an_export_applies_without_a_change(self):
         self.create(self.targets[0].job(host_key=self.all_keys().splitlines()))
         exported = self.ctl("job", "export")[1]
