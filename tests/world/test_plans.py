@@ -71,6 +71,20 @@ class WholeSet(PlanCase):
         self.node.create(**job("unrelated"))
         self.assertEqual([self.apply(stamps=stamps, **body)["summary"]["done"] for _ in range(2)], [5, 0])
 
+    def test_a_saved_plan_of_a_viewer_overwrites_no_secret_of_an_unchanged_document(self):
+        def documents(secret):
+            return {"jobs": [hook("a", secret)], "notifiers": [{"name": "chat", "webhook": hook("", secret)["webhook"]}]}
+        self.apply(**documents("stored"))
+        viewer = self.token("eye", "viewer")
+        self.assertEqual(actions(self.apply(stamps=self.plan(viewer, **documents("stored"))["stamps"], **documents("stored"))), {})
+
+        other = documents("other")
+        refused = self.apply(status=412, stamps=self.plan(viewer, **other)["stamps"], **other)
+        self.assertEqual(actions(refused), {"a": "refuse", "chat": "refuse"})
+        for name in "a", "chat":
+            self.assertIn("has another secret", entry(refused, name)["problem"]["detail"])
+        self.assertEqual(self.apply(stamps=self.plan(**other)["stamps"], **other)["summary"]["done"], 2)
+
     def test_a_rename_keeps_the_history(self):
         self.apply(jobs=[job("old"), job("child", depends_on=["old"])], source="git")
         identifier, run = self.job("old")["id"], self.node.ended(self.node.trigger("old")["id"])
@@ -395,6 +409,7 @@ class Slips(PlanCase):
         documents = {"teams": [{"name": "web", "max_jobs": 2}], "variables": [{"name": "PASS", "value": "one", "secret": False}], "jobs": [hook("call", "one")]}
         self.apply(**documents, source="git")
         documents["teams"][0]["max_jobs"] = 3
+        documents["jobs"][0]["description"] = "edited"
         out, err = self.diff(self.file("a.json", json.dumps(documents)), "-o", "markdown", "--save", str(self.node.work / "plan.json"), code=DIFFERENT)
         self.assertRegex(out, r"(?s)team \*\*web.*Only an administrator may apply.*may overwrite those of: job call\.")
         self.assertIn('job "call": the saved plan may overwrite its secret', err)

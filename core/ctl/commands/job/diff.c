@@ -75,7 +75,7 @@ static int save(struct plan *plan, const char *path)
     char label[MANIFEST_LABEL_SIZE];
     repeats_begin();
     for (const struct plan_entry *entry = plan->entries; entry < plan->entries + plan->count; entry++)
-        if (json_has_true(entry->json, "secrets_not_compared"))
+        if (plan_entry_is_change(entry) && json_has_true(entry->json, "secrets_not_compared"))
             complain(plan_entry_label(entry, label), "the saved plan may overwrite its secret, which was not compared");
     repeats_end();
     const int code = plan_pin(plan);

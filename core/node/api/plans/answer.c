@@ -110,7 +110,7 @@ static void write_list(struct json_writer *w, const struct plan *plan, const cha
     json_array_end(w);
 }
 
-/* A secret that was not compared may turn out as a change. */
+/* A document that looks unchanged gets no stamp, so the saved plan cannot overwrite a secret that was not compared. */
 static void write_stamps(struct json_writer *w, const struct plan *plan)
 {
     json_key(w, "stamps");
@@ -118,7 +118,7 @@ static void write_stamps(struct json_writer *w, const struct plan *plan)
     for (uint32_t i = 0; i < plan->count; i++) {
         uint8_t bytes[8];
         char text[2 * sizeof bytes + 1];
-        if (!plan_item_is_change(plan->items[i]) && !plan->items[i]->has_uncompared_secret)
+        if (!plan_item_is_change(plan->items[i]))
             continue;
         store_le64(bytes, plan_stamp(plan->items[i]));
         hex_format(bytes, sizeof bytes, text);

@@ -171,7 +171,10 @@ static void refuse_unplanned(struct plan *plan)
             (plan->stamp_count > 0 &&
              bsearch(&stamp, plan->stamps, plan->stamp_count, sizeof stamp, compare_stamps) != NULL))
             continue;
-        (void)error_set(&err, STATUS_CONFLICT, "has changed since the plan was made");
+        (void)error_set(&err, STATUS_CONFLICT, "has changed since the plan was made%s",
+                        plan->items[i]->has_other_secret
+                            ? ", or has another secret; only the plan of an editor's token compares secrets"
+                            : "");
         plan_refuse(plan, plan->items[i], &err);
         count++;
     }
