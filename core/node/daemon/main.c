@@ -169,13 +169,20 @@ static bool find_directory(struct options *options)
     return true;
 }
 
-static bool use_directory(const struct options *options, const struct config *config)
+/* Returns the exit code. */
+static int use_directory(const struct options *options, const struct config *config)
 {
-    return options->action == ACTION_STORE_CONVERT ? store_convert_directory(config, options->to, print_problem)
-           : options->action == ACTION_STORE_REPAIR
-               ? store_repair_directory(config, options->to, options->as_restore, print_problem)
-           : options->action == ACTION_STORE_DUMP ? store_dump(config, print_problem)
-                                                  : store_check_directory(config, print_problem);
+    if (options->action == ACTION_STORE_REPAIR)
+        return store_repair_directory(config, options->to, options->as_restore, print_problem);
+
+    bool is_done;
+    if (options->action == ACTION_STORE_CONVERT)
+        is_done = store_convert_directory(config, options->to, print_problem);
+    else if (options->action == ACTION_STORE_DUMP)
+        is_done = store_dump(config, print_problem);
+    else
+        is_done = store_check_directory(config, print_problem);
+    return is_done ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 /* A snapshot needs no configuration. A directory is read with the backend that wrote it and the options in the
@@ -204,7 +211,7 @@ static int use_store(struct options *options)
     struct config *config = load(options);
     if (config == NULL)
         return EXIT_CONFIG;
-    int code = use_directory(options, config) ? EXIT_SUCCESS : EXIT_FAILURE;
+    int code = use_directory(options, config);
     config_free(config);
     return code;
 }

@@ -57,9 +57,9 @@ const char options_help[] =
     "server.http.address.\n"
     "\n"
     "Exit codes: 0 stopped as asked, 1 could not start or store check found damage, 2 wrong usage,\n"
-    "65 data is damaged or of a newer version, 74 the disk failed, 78 the configuration is not valid,\n"
-    "79 the node founded a cluster, but belongs to another one, 80 the node has a committed entry that\n"
-    "the leader lacks.\n";
+    "3 store repair could not save everything, 65 data is damaged or of a newer version,\n"
+    "74 the disk failed, 78 the configuration is not valid, 79 the node founded a cluster, but belongs\n"
+    "to another one, 80 the node has a committed entry that the leader lacks.\n";
 
 static const struct {
     const char *name, *key;

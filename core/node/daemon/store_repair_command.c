@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
@@ -101,14 +102,14 @@ static enum status repair(const struct config *config, const struct plugins *plu
     return status == STATUS_OK ? store_repair(&repairing, print_damage, NULL, ret, err) : status;
 }
 
-bool store_repair_directory(const struct config *config, const char *to, bool as_restore, config_report report)
+int store_repair_directory(const struct config *config, const char *to, bool as_restore, config_report report)
 {
     struct plugins plugins;
     struct store_repaired repaired;
     struct error err;
     int told = 0;
     if (!plugins_load_for_command(config, report, &plugins))
-        return false;
+        return EXIT_FAILURE;
     enum status status = repair(config, &plugins, to, as_restore, &repaired, &err);
     if (status == STATUS_OK) {
         print_saved(&repaired);
@@ -118,5 +119,9 @@ bool store_repair_directory(const struct config *config, const char *to, bool as
         report(&told, err.message);
     }
     plugins_unload(&plugins);
-    return status == STATUS_OK;
+    if (status != STATUS_OK)
+        return EXIT_FAILURE;
+
+    const bool has_loss = repaired.lost_until > repaired.index || !repaired.is_end_known;
+    return has_loss && !as_restore ? EXIT_REPAIRED_WITH_LOSS : EXIT_SUCCESS;
 }

@@ -4,7 +4,10 @@
 
 #include "node/config/config.h"
 
-/* False: there is no new data directory; `report` has got the reason. */
-bool store_repair_directory(const struct config *config, const char *to, bool as_restore, config_report report);
+enum { EXIT_REPAIRED_WITH_LOSS = 3 };
+
+/* Returns the exit code. EXIT_FAILURE: there is no new data directory; `report` has got the reason. `as_restore` gives
+ * up the newest changes anyway, so a loss is then a success. */
+int store_repair_directory(const struct config *config, const char *to, bool as_restore, config_report report);
 
 #endif

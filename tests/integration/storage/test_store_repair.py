@@ -18,6 +18,7 @@ from support.members import QUIET, Cluster, write
 JOBS = "/api/v1/jobs"
 STORE_FILE = "data.mdb" if BACKEND == "lmdb" else "store.db"
 ENTRY, HARD = 4, 3
+WITH_LOSS = 3  # the exit code
 SEED = int(os.environ.get("CHRONOS_TEST_SEED", "0"))
 SEEDS = int(os.environ.get("CHRONOS_TEST_SEEDS", "20"))
 
@@ -101,7 +102,7 @@ class RepairCase(TestCase):
         answer = store(self.node, "repair", "--to", self.new)
         self.assertEqual(answer.returncode, code, answer)
         self.assertEqual(tree(*old), before)
-        return answer.stdout if code == 0 else answer.stderr
+        return answer.stdout if code in (0, WITH_LOSS) else answer.stderr
 
     def go_back(self):
         """The steps of docs/operation/troubleshooting.md, "Damaged data"."""
@@ -124,7 +125,7 @@ class RepairCase(TestCase):
         return said
 
     def loses_from(self, number):
-        said = self.repair()
+        said = self.repair(WITH_LOSS)
         self.assertRegex(said, rf"lost +entries {self.entries[f'job-{number}'][0]} to {self.last}, after 20\S+, at least until 20")
         self.assertIn("begins a new cluster", said)
         self.assertEqual(self.go_back(), first(number))
@@ -227,7 +228,7 @@ class LossTest(RepairCase):
         (self.work / "older").rename(self.data / "state-1")
         self.damage_entry("job-3")
         flip(self.segment, self.segment.read_bytes().index(b'"lost"'))
-        self.assertRegex(self.repair(), r"lost +entries \d+ to \d+")
+        self.assertRegex(self.repair(WITH_LOSS), r"lost +entries \d+ to \d+")
         self.assertEqual(self.go_back(), first(20))
 
     def test_a_state_after_a_power_cut_is_not_used(self):
@@ -239,7 +240,7 @@ class LossTest(RepairCase):
     def test_a_missing_log_after_a_kill(self):
         self.fill(down=Node.kill9)
         shutil.rmtree(self.data / "log")
-        self.assertIn(f"lost      any entries after {self.last}:", self.repair())
+        self.assertIn(f"lost      any entries after {self.last}:", self.repair(WITH_LOSS))
         self.assertEqual(self.go_back(), first(20))
 
     def test_no_due_time_runs_twice(self):
@@ -256,7 +257,7 @@ class LossTest(RepairCase):
         self.cut_power()
         segment = self.data / "log" / "segment-0000000000000001"
         flip(segment, segment.read_bytes().index(b'"marker"'))
-        self.assertIn("due times, triggers and starts of runs", self.repair())
+        self.assertIn("due times, triggers and starts of runs", self.repair(WITH_LOSS))
         count = len(times())
         self.assertEqual(self.go_back(), {"tick"})
         wait_for(lambda: len(times()) >= count + 2, "more runs")
@@ -357,7 +358,8 @@ class RandomDamageTest(RepairCase):
                 before = tree(self.data)
                 answer = store(self.node, "repair", "--to", self.new)
                 self.assertEqual(tree(self.data), before)
-                if answer.returncode == 0:
+                if answer.returncode in (0, WITH_LOSS):
+                    self.assertEqual(answer.returncode == 0, "lost      nothing" in answer.stdout, answer)
                     outcomes.add(self.check_claim(answer.stdout, whole))
                 else:
                     self.assertEqual(answer.returncode, 1, answer)
