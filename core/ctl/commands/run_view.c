@@ -161,6 +161,8 @@ static cJSON *read_zone_names(struct invocation *invocation, struct row_list *ru
         response = rest_peek(invocation, "jobs", only_job.data, NULL);
     else
         response = rest_peek(invocation, "jobs", NULL, "?limit=1000&fields=id," JOB_ZONE_FIELDS);
+    if (response == NULL && !is_one) /* Version 0.9.0 refuses `fields` with round_timezone. */
+        response = rest_peek(invocation, "jobs", NULL, "?limit=1000&fields=id,timezone");
 
     cJSON *names = cJSON_CreateObject();
     const cJSON *job = is_one ? response : cJSON_GetArrayItem(json_get(response, "jobs"), 0);

@@ -87,6 +87,13 @@ class People(CtlCase):
             for words in ["list"], ["get", run["id"]]:
                 self.assertRegex(self.seen("-s", server.url, "run", *words), r"日本語\\x1b\[2J.*one\\ntwo\\x1b")
 
+    def test_runs_of_several_jobs_have_their_zone_on_a_node_of_0_9_0(self):
+        runs = [{"id": f"exec_{number:026}", "job_id": name, "job_name": name, "status": "success", "scheduled_time": "2020-01-01T00:00:00.000Z"}
+                for number, name in enumerate("ab")]
+        body = json.dumps({"executions": runs, "jobs": [{"id": name, "timezone": "Asia/Tokyo"} for name in "ab"]}).encode()
+        with Receiver(lambda path, nth: (400, {}, b"{}") if "round_timezone" in path else (200, {}, body)) as server:
+            self.assertRegex(self.seen("-s", server.url, "run", "list"), r"(?s)Asia/Tokyo.*09:00")
+
     def test_no_remark_about_a_run_is_lost(self):
         waiting = {"status": "pending", "reason": "node_absent", "awaited_node": "db", "waiting_for": "for db until 04:05 REMARK"}
         ended = [{"status": "failed", "error": "long " * 60, field: "REMARK"} for field in ("warning", "unusual", "placement_note", "late_result")]
