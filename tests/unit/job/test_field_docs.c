@@ -89,7 +89,9 @@ static bool format_stored(const cJSON *job, const struct job_field *field, char 
 static void format_default(const cJSON *job, const struct job_field *field, char out[VALUE_SIZE])
 {
     char value[VALUE_SIZE / 2];
-    if (strchr(field->standard, '.') == NULL || !format_stored(job, field, value))
+    if (strcmp(field->standard, "scheduler.timezone") == 0) /* the setting has no fixed default */
+        (void)snprintf(out, VALUE_SIZE, "`%s`, or else the zone of the cluster's first node", field->standard);
+    else if (strchr(field->standard, '.') == NULL || !format_stored(job, field, value))
         (void)snprintf(out, VALUE_SIZE, "`%s`", field->standard);
     else if (field->parent != NULL) /* the row of the parent names the key */
         (void)snprintf(out, VALUE_SIZE, "`%s`", value);
