@@ -80,6 +80,26 @@ class Cleanups(Pipelines, CtlCase):
         self.assertEqual(answer["warnings"], [])
         self.assertIn("back has already run", answer["plan"][-1])
 
+    def test_a_later_cleanup_does_not_hide_one_that_had_other_outputs(self):
+        def failing():
+            return [one["job_name"] for one in self.node.get("/api/v1/problems").json["problems"] if one["job_id"]]
+
+        broken = self.node.work / "broken"
+        self.job_of("rent", None, f'echo "id=vm-$(wc -l <{self.node.work}/journal)" >>"$CHRONOS_OUTPUTS"', outputs=["id"])
+        self.job_of("back", on("always", "rent"), f"test ! -e {broken}", env={"ID": "${output:rent.id:-}"})
+        self.job_of("sweep", on("always", "rent"), f"test ! -e {broken}")
+        broken.touch()
+        self.run_round("rent")
+        self.assertCountEqual(failing(), ["back", "sweep"])
+
+        broken.unlink()
+        self.node.clock.step(60)
+        self.assertEqual(self.run_round("rent")[0], "success")
+        self.assertEqual((failing(), {"back:vm-1", "back:vm-4"} - set(self.started())), (["back"], set()))
+        self.ctl("retry", "back")
+        self.node.clock.step(5)
+        self.assertEqual((failing(), [name for name in self.started() if name != "sweep"]), ([], ["back:vm-1"]))
+
     def test_a_cleanup_waits_for_a_branch_above_a_skipped_join(self):
         self.job_of("top")
         self.job_of("fails", ["top"], "false")

@@ -3,8 +3,10 @@
 #include <string.h>
 
 #include "state/jobs/selection.h"
+#include "state/level.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/read.h"
+#include "state/rows/members.h"
 #include "state/sets/items.h"
 #include "state/tables.h"
 
@@ -114,6 +116,28 @@ enum status step_follows_new_items(struct state_view *view, const struct id *rou
         *ret = !status && list.is_filtered && list.counts[RUN_SUCCESS] > 0;
     }
     return link_walk_end(&above, status);
+}
+
+static bool reads_outputs(const struct job_rules *rules)
+{
+    for (const char *use = NULL; (use = texts_next(rules->value_uses, use)) != NULL;)
+        if (strchr(use, '.') != NULL)
+            return true;
+    return false;
+}
+
+enum status step_has_own_work(struct state_view *view, const struct id *round, const struct job_spec *spec, bool *ret,
+                              struct error *err)
+{
+    if (!spec->rules.is_cleanup)
+        return step_follows_new_items(view, round, spec->serial, ret, err);
+
+    *ret = false;
+    uint32_t level = 0;
+    TRY(state_get_feature_level(view, &level, err));
+    if (level < LEVEL_OWED_WORK || !reads_outputs(&spec->rules))
+        return STATUS_OK;
+    return rows_exist(view, KEY(&round_outputs_table, round), ret, err);
 }
 
 enum status run_is_of_backfill(struct state_view *view, const struct open_run *run, bool *ret, struct error *err)

@@ -25,6 +25,11 @@ must_use enum status job_has_deadline_below(struct state_view *view, uint64_t se
 must_use enum status step_follows_new_items(struct state_view *view, const struct id *round, uint64_t serial, bool *ret,
                                             struct error *err);
 
+/* Whether no run of the step in another round does its work: the step follows new items, or, from level 10 on, it is a
+ * cleanup that learns from this round's outputs what to clean up. Apply uses it. */
+must_use enum status step_has_own_work(struct state_view *view, const struct id *round, const struct job_spec *spec,
+                                       bool *ret, struct error *err);
+
 /* Whether a backfill has started the run, or the round of this step. */
 must_use enum status run_is_of_backfill(struct state_view *view, const struct open_run *run, bool *ret,
                                         struct error *err);

@@ -373,7 +373,7 @@ static enum status check_dismissed_items(struct survey *s, const struct resume_p
 /* --- the action --- */
 
 /* A due time of a backfill, or of a job with `every_run_counts`, has a result of its own, and overwrites no other. The
- * same holds for a step that gathers new items. */
+ * same holds for a step that gathers new items, and for a cleanup that reads outputs. */
 static enum status judge_overwrites(struct survey *s, const struct resume_request *request, struct resume_plan *plan)
 {
     struct resume_step *const end = plan->steps + plan->count;
@@ -390,7 +390,7 @@ static enum status judge_overwrites(struct survey *s, const struct resume_reques
 
         bool has_own_result = spec.rules.every_run_counts != 0;
         if (!has_own_result && step->action != RESUME_ITEMS)
-            TRY(step_follows_new_items(s->r->view, &s->r->round.id, step->serial, &has_own_result, s->r->err));
+            TRY(step_has_own_work(s->r->view, &s->r->round.id, &spec, &has_own_result, s->r->err));
         step->is_overtaken = trigger == TRIGGER_CALL || (trigger != TRIGGER_BACKFILL && !has_own_result);
         const bool may_overwrite = step->is_overtaken && step->has_newer_result && is_old;
         if (may_overwrite)

@@ -92,7 +92,7 @@ enum status work_of(struct apply *a, uint64_t serial, const struct id *execution
     ret->has_hosts = job_tracks_hosts(&spec.rules) && ret->overrides == 0;
     if (ret->counts_each_time || id_is_zero(&ret->round))
         return STATUS_OK;
-    return step_follows_new_items(&a->view, &ret->round, serial, &ret->counts_each_time, a->err);
+    return step_has_own_work(&a->view, &ret->round, &spec, &ret->counts_each_time, a->err);
 }
 
 /* --- earlier runs --- */
