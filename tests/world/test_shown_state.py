@@ -44,6 +44,34 @@ class Lists(CtlCase):
         self.node.clock.step(5)
         self.assertEqual(self.shown("a"), "ok")
 
+    def test_the_steps_below_a_disabled_job_are_not_ok(self):
+        for name in "a", "b":
+            self.node.create(name=name, schedule="@manually", command="true")
+        steps = {"step": {"depends_on": ["a"]}, "below": {"depends_on": ["step"], "tags": {"team": "x"}}, "join": {"depends_on": ["b", "step"]},
+                 "any": {"depends_on": ["a", "b"], "depends_match": "any"}, "own": {"depends_on": ["a"], "schedule": "@yearly", "start_when": "either"}}
+        for name, fields in steps.items():
+            self.node.create(name=name, command="true", **fields)
+        self.trigger("a")
+        self.trigger("b")
+
+        def idle():
+            states = {name: self.shown(name) for name in steps}
+            self.assertLessEqual(set(states.values()), {"ok", "parent_disabled"})
+            return [name for name in steps if states[name] != "ok"]
+
+        self.ctl("job", "disable", "a")
+        self.assertEqual(idle(), ["step", "below", "join"])
+        self.assertRegex(self.out("job", "get", "below"), r"parent disabled\s+Reason +a is disabled")
+        self.ctl("job", "disable", "b")
+        self.assertEqual(idle(), ["step", "below", "join", "any"])
+        self.ctl("job", "enable", "a")
+        self.assertEqual(idle(), ["join"])
+
+        self.ctl("job", "disable", "a")
+        token = self.node.post("/api/v1/tokens", {"name": "x", "role": "viewer", "tags": {"team": "x"}}).json["token"]
+        seen = self.node.get("/api/v1/jobs/below", headers={"Authorization": f"Bearer {token}"}).json
+        self.assertEqual(seen["health"]["shown"]["reason"], "a job above it is disabled")
+
     def test_a_run_that_only_waits_is_not_running(self):
         self.enterContext(Fleet(self.node)).add("web-1", "web-2")
         self.node.create(name="holder", schedule="@manually", command="sleep 600", locks=["db"])

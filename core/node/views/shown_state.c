@@ -7,12 +7,15 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
+#include "model/scope.h"
 #include "node/views/private_params.h"
 #include "node/views/problems.h"
 #include "node/views/run_json.h"
+#include "state/deadlines/outlook.h"
 #include "state/preflight/preflight.h"
 #include "state/problems/system.h"
 #include "state/retention/history.h"
+#include "state/rounds/zone.h"
 #include "state/runs/ended.h"
 #include "state/unusual/unusual.h"
 #include "state/warnings/warnings.h"
@@ -22,6 +25,7 @@
 enum {
     OPEN_RUNS_READ_MAX = 256,
     HISTORY_READ_MAX = 100,
+    PARENTS_READ_MAX = 32,
     OVERRUNS_MIN = 3,       /* so many runs in a row have each caused a skip */
     INTERVAL_MIN_MS = 1000, /* of any schedule */
 };
@@ -30,12 +34,19 @@ static const struct {
     const char *name, *tone;
     bool needs_attention;
 } states[] = {
-    [SHOWN_CANNOT_START] = {"cannot_start", "bad", true}, [SHOWN_LATE] = {"late", "warning", true},
-    [SHOWN_ALWAYS_SLOW] = {"slow", "warning", true},      [SHOWN_SKIPPING] = {"skipping", "warning", false},
-    [SHOWN_RUNNING] = {"running", "busy", false},         [SHOWN_WAITING] = {"waiting", "busy", false},
-    [SHOWN_UNUSUAL] = {"unusual", "warning", false},      [SHOWN_CANCELLED] = {"cancelled", "neutral", false},
-    [SHOWN_NO_RUNS] = {"no_runs", "neutral", false},      [SHOWN_WARNING] = {"warning", "warning", false},
-    [SHOWN_ENDED] = {"ended", "warning", true},           [SHOWN_AT_RISK] = {"at_risk", "warning", true},
+    [SHOWN_CANNOT_START] = {"cannot_start", "bad", true},
+    [SHOWN_LATE] = {"late", "warning", true},
+    [SHOWN_ALWAYS_SLOW] = {"slow", "warning", true},
+    [SHOWN_SKIPPING] = {"skipping", "warning", false},
+    [SHOWN_RUNNING] = {"running", "busy", false},
+    [SHOWN_WAITING] = {"waiting", "busy", false},
+    [SHOWN_UNUSUAL] = {"unusual", "warning", false},
+    [SHOWN_CANCELLED] = {"cancelled", "neutral", false},
+    [SHOWN_NO_RUNS] = {"no_runs", "neutral", false},
+    [SHOWN_WARNING] = {"warning", "warning", false},
+    [SHOWN_ENDED] = {"ended", "warning", true},
+    [SHOWN_AT_RISK] = {"at_risk", "warning", true},
+    [SHOWN_PARENT_DISABLED] = {"parent_disabled", "neutral", false},
 };
 
 const char *shown_name(enum shown_state state)
@@ -290,6 +301,67 @@ static enum status judge_unusual(struct verdict *v, const struct job_marks *mark
     return STATUS_OK;
 }
 
+/* --- the jobs above a step --- */
+
+/* A job that has reached its end has started its steps for all its due times. */
+static enum status read_is_stopped(const struct verdict *v, const struct job_spec *job, bool *ret)
+{
+    *ret = false;
+    if (job->enabled)
+        return STATUS_OK;
+
+    struct job_row row;
+    TRY(state_get_job(v->view, &job->id, &row, v->err));
+    *ret = row.disabled_reason != DISABLED_ENDED && row.disabled_reason != DISABLED_MAX_RUNS;
+    return STATUS_OK;
+}
+
+/* Finds a disabled job, this one or one above it, that keeps this job from running. *ret 0: there is none, or
+ * `budget`, the number of links that it may still read, is used up. A cleanup also runs after a skipped parent. */
+static enum status find_disabled(const struct verdict *v, uint64_t serial, int *budget, uint64_t *ret)
+{
+    *ret = 0;
+    struct job_spec job;
+    bool is_stopped = false;
+    TRY(state_get_spec(v->view, serial, &job, v->err));
+    TRY(read_is_stopped(v, &job, &is_stopped));
+    if (is_stopped)
+        *ret = serial;
+    if (is_stopped || !spec_is_step(&job) || job.rules.is_cleanup)
+        return STATUS_OK;
+
+    /* One disabled parent stops a join, and one working parent starts a job with `any`. */
+    for (uint64_t parent = 0; *budget > 0;) {
+        --*budget;
+        const enum status status = outlook_next_link(v->view, &parents_table, serial, &parent, v->err);
+        if (status != STATUS_OK)
+            return or_absent(status);
+
+        TRY(find_disabled(v, parent, budget, ret));
+        const bool is_decided = job.rules.depends_any ? *ret == 0 : *ret != 0;
+        if (is_decided)
+            return STATUS_OK;
+    }
+    *ret = 0;
+    return STATUS_OK;
+}
+
+static enum status judge_parents(struct verdict *v)
+{
+    int budget = PARENTS_READ_MAX;
+    uint64_t disabled = 0;
+    TRY(find_disabled(v, v->serial, &budget, &disabled));
+    if (disabled == 0)
+        return STATUS_OK;
+
+    struct job_spec job;
+    TRY(state_get_spec(v->view, disabled, &job, v->err));
+    const bool is_visible = scope_has_job(v->view, disabled, v->reader->scope);
+    if (offer(v, SHOWN_PARENT_DISABLED))
+        (void)snprintf(v->reason, sizeof v->reason, "%s is disabled", is_visible ? job.name : "a job above it");
+    return STATUS_OK;
+}
+
 /* --- the whole --- */
 
 static enum status judge(struct verdict *v, enum health_state health)
@@ -308,6 +380,10 @@ static enum status judge(struct verdict *v, enum health_state health)
         (void)offer(v, SHOWN_RUNNING);
     if (v->is_waiting && offer(v, SHOWN_WAITING))
         return describe_wait(v);
+
+    const bool may_be_step = (marks.flags & MARKS_HAS_MORE) != 0;
+    if (may_be_step && v->state == SHOWN_AS_HEALTH)
+        TRY(or_absent(judge_parents(v)));
 
     if (marks.last_status == RUN_SUCCESS)
         return or_absent(judge_unusual(v, &marks));

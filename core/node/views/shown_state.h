@@ -20,6 +20,7 @@ enum shown_state {
     SHOWN_UNUSUAL,
     SHOWN_CANCELLED,
     SHOWN_NO_RUNS,
+    SHOWN_PARENT_DISABLED,
     SHOWN_COUNT
 };
 const char *shown_name(enum shown_state state); /* not of SHOWN_AS_HEALTH */

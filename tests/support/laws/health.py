@@ -149,7 +149,7 @@ def counts_in_metrics(stage):
 
 def in_ctl_list(stage, states):
     """The list has the shown state, which may say more about a job whose health is ok."""
-    refined = {"late", "at_risk", "slow", "warning", "skipping", "running", "waiting", "unusual", "cancelled", "no_runs"}
+    refined = {"late", "at_risk", "slow", "warning", "skipping", "running", "waiting", "unusual", "cancelled", "no_runs", "parent_disabled"}
     head, *rows = stage.ctl("job", "list").stdout.splitlines()
     shown = {row.split()[0]: row[head.index("HEALTH"):].split()[0] for row in rows if row.strip() and "HEALTH" in head}
     return {name: "ok" if state in refined and states.get(name) == "ok" else state for name, state in shown.items()}
