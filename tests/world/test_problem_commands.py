@@ -55,6 +55,21 @@ class Deadlines(Case):
         self.close_each("stopped")
         self.assertEqual(self.problems(), [])
 
+    def test_after_the_loss_of_items(self):
+        self.job("first", **SOON, deadline="2m")
+        self.job("items", "sleep 20;", depends_on=["first"], **SETS, concurrency="allow")
+        self.node.clock.step(65)
+        self.node.kill9()
+        self.node.start()
+        self.minutes(3)
+        problem, = (one for one in self.problems() if one["kind"] == "deadline")
+        self.assertRegex(problem["command"], r"round retry \w+ --include-lost$")
+        self.assertEqual(self.api("POST", f"/rounds/{problem['command'].split()[3]}/resume", {}, 409)["needs"], "include_lost")
+        self.assertRegex(self.out("round", "get", "first"), r"chronosctl retry \w+ --include-lost")
+        self.type(problem)
+        self.minutes(1)
+        self.assertEqual(self.problems(), [])
+
     def paused_jobs(self):
         self.enterContext(Fleet(self.node)).add("web-1", "web-2")
         self.job("own", **SOON, deadline="4m")

@@ -210,6 +210,28 @@ class OnNodes(RetryCase):
         self.node.clock.step(60)
         self.assertEqual((self.did(), self.problems()), (["third"], []))
 
+    def test_a_round_retry_repeats_a_lost_step_only_if_asked(self):
+        self.node.create(name="first", schedule="@manually", command="true")
+        self.node.create(name="pay", depends_on=["first"], command=f"{self.command('pay')}; sleep 30")
+        self.node.create(name="mail", depends_on=["first"], command=self.command("mail"))
+        self.fail_for("mail")
+        self.node.trigger("first")
+        self.node.clock.step(5)
+        self.node.kill9()
+        self.node.start()
+        self.node.clock.step(5)
+        self.assertEqual(self.did(), ["mail", "pay"])
+
+        self.fail_for()
+        self.assertRegex(self.say("round", "retry", "first"), "pay is left out.*--include-lost")
+        self.node.clock.step(5)
+        self.assertEqual((self.did(), [one["job_name"] for one in self.problems()]), (["mail"], ["pay"]))
+        self.assertIn("--include-lost", self.say("round", "retry", "first", code=1))
+        self.assertRegex(self.say("round", "retry", "first", "--from", "pay", "--dry-run"), "pay +runs now")
+        self.assertIn("may be done twice", self.say("round", "retry", "first", "--include-lost"))
+        self.node.clock.step(60)
+        self.assertEqual((self.did(), self.problems()), (["pay"], []))
+
     def test_a_covered_step_runs_again_only_for_its_outputs(self):
         self.node.create(name="s1", schedule="@manually", command="true")
         self.node.create(name="s2", depends_on=["s1"], command=self.command("s2"))

@@ -48,6 +48,7 @@ START_WHEN, = take("say what it means")
 ACCEPT, = take("certain sign of failure")
 ENABLE_COMMAND, = take("leaves a job disabled")
 BACKFILL_FLAG, = take("A backfill")
+LOST_FLAG, LOST_FIELD = take("a lost step")
 RESTORE_FLAG, RETRY_COMMAND = take("After a restore")
 PAUSE_COMMAND, = take("A pause of all jobs")
 PLAIN, PLAIN_COMMAND = take("named like a secret")
@@ -333,6 +334,23 @@ class Work(Case):
         wait_for(lambda: self.read("jobs/remind/calls?status=failed")["calls"], "the call to wait for a retry")
         self.ctl(RETRY_COMMAND.replace("JOB", "remind"))
         await_success()
+
+    def test_the_retry_of_a_lost_round(self) -> None:
+        """A restore loses the runs that wait for approval."""
+        snapshot = self.node.work / "snapshot"
+        self.apply(**{name: {"schedule": "@manually", "command": "true", "approval": True} for name in ("pay", "bill")})
+        by_flag, by_field = (self.node.trigger(name)["id"] for name in ("pay", "bill"))
+        self.ctl(f"cluster snapshot -f {snapshot}")
+
+        self.node = Node()
+        self.node.arguments = ["--restore-snapshot", str(snapshot)]
+        self.enterContext(self.node)
+        await_feature_level(self.node)
+        wait_for(lambda: all(self.read(f"rounds/{run}")["completed_at"] for run in (by_flag, by_field)), "the end of the rounds")
+        self.assertIn(LOST_FLAG, self.ctl(f"round retry {by_flag}", code=1))
+        self.ctl(f"round retry {by_flag} {LOST_FLAG}")
+        self.assertEqual(self.node.post(f"/api/v1/rounds/{by_field}/resume", with_step({}, LOST_FIELD)).status, 202)
+        wait_for(lambda: len(self.read("approvals")["approvals"]) == 2, "the new runs")
 
     def test_a_maintenance_window(self) -> None:
         def is_skipped(job: str) -> bool:

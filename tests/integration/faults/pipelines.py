@@ -120,7 +120,9 @@ class Rounds(Client):
         named = [self.rng.choice(list(PARENTS))] if shown["status"] == "success" else []
         (self.folder / self.open["value"]).touch()
         self.open["passes"].append({"from": named, "began": time.time()})
-        self.ask("POST", f"{ROUNDS}/{self.open['id']}/resume", {"from": named} if named else {}, 202)
+        has_lost = any(step["status"] == "lost" or step["reason"] == "restored" for step in shown["steps"])
+        body = {"from": named} if named else {"include_lost": True} if has_lost else {}
+        self.ask("POST", f"{ROUNDS}/{self.open['id']}/resume", body, 202)
         self.counts["resumes"] += 1
 
     def finish(self, patience_s):

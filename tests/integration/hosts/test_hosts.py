@@ -231,7 +231,7 @@ class LifeTest(TestCase):
                 self.assertEqual(fleet.run("after")["status"], "success")
                 lost = fleet.node.ended(asked)
                 self.assertEqual((lost["status"], lost["reason"], lost["approval"]["state"]), ("lost", "restored", "withdrawn"))
-                self.assertEqual(fleet.node.post(f"/api/v1/rounds/{asked}/resume", {}).status, 202)
+                self.assertEqual(fleet.node.post(f"/api/v1/rounds/{asked}/resume", {"include_lost": True}).status, 202)
                 (again,) = wait_for(lambda: fleet.node.get("/api/v1/approvals").json["approvals"], "the run to ask again")
                 fleet.node.post(f"/api/v1/executions/{again['id']}/approve")
                 self.assertEqual(fleet.node.ended(again["id"])["status"], "success")

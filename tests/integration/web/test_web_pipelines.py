@@ -1,5 +1,6 @@
 # ctest: tier=ci once release timeout=600
 """Pipelines in the web page: the graph, resume, parameters, approval, calls, and their fields in the editor."""
+import shutil
 import unittest
 
 from support.harness import wait_for
@@ -33,6 +34,26 @@ class Pipelines(PageCase):
     def choose(self, label):
         self.box(label)
         self.browser.script("[...document.querySelectorAll('.box')].find((box) => box.title.startsWith(arguments[0])).click()", label)
+
+    def test_the_retry_of_a_lost_step_needs_a_tick(self):
+        """A restore loses a run that waits for approval."""
+        with Guarded() as old:
+            old.headers = self.node.headers
+            old.create(name="pay", schedule="@manually", command="true", approval=True)
+            run = old.trigger("pay")["id"]
+            snapshot = shutil.copy(old.post("/api/v1/cluster/snapshots").json["file"], self.node.work)
+        restored = Guarded()
+        restored.arguments = ["--restore-snapshot", snapshot]
+        self.node = self.enterContext(restored)
+        restored.headers = old.headers
+
+        page = self.visit(f"rounds/{run}")
+        page.press("Retry")
+        page.sees("It cannot be retried.*may have been done")
+        page.press("Also retry lost work, which may have been done")
+        page.sees(r"Runs again\s+pay")
+        page.press("Retry it", "button:enabled")
+        wait_for(lambda: restored.get("/api/v1/approvals").json["approvals"], "the new run")
 
     def test_round(self):
         """A trigger with parameters, a failure, a resume, and an approval by another person, all without loading the page again."""

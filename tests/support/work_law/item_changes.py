@@ -27,7 +27,8 @@ echo "$job $LIST $who $code ${GOT:-null}" >>journal
 exit "$code"
 """
 EXTRA = ("check", "archive")
-EVERYTHING = {"force": True, "include_lost": True}
+WITH_LOST = {"include_lost": True}
+EVERYTHING = {"force": True, **WITH_LOST}
 
 
 @dataclass
@@ -98,7 +99,7 @@ class Story(items.Story):
         return answer
 
     def resume(self):
-        return self.asks(f"/rounds/{self.draw_target()}/resume")
+        return self.asks(f"/rounds/{self.draw_target()}/resume", WITH_LOST)
 
     def retry(self):
         return self.asks(f"/rounds/{self.draw_target()}/retry", EVERYTHING)
@@ -245,7 +246,7 @@ def repair_all(story):
     """Without faults, one resume of the newest round does all that it lacks."""
     story.plan(0)
     newest = list(story.started.values())[-1]
-    story.diary.append(f"the last resume: {story.asks(f'/rounds/{newest}/resume')}")
+    story.diary.append(f"the last resume: {story.asks(f'/rounds/{newest}/resume', WITH_LOST)}")
     check(story)
     if story.has_retention and newest in story.cancelled and not story.api("GET", f"/executions/{newest}", may_refuse=True):
         return  # a cancelled round has no problem that would keep its runs from retention

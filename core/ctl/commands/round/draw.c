@@ -420,7 +420,10 @@ static void advise_on_retry(struct canvas *c, const cJSON *round)
 {
     const char *id = shown_id(c, text_of(round, "id"));
     const int64_t lost_steps = json_get_int(json_get(round, "counts"), "lost", 0);
-    const int64_t lost_items = json_get_int(json_get(json_get(round, "items"), "counts"), "lost", 0);
+    int64_t lost_items = 0; /* Only the steps count them, because the item of a lost step has failed. */
+    for (uint32_t i = 0; i < c->steps.count; i++)
+        lost_items += json_get_int(json_get(json_get(c->steps.items[i].json, "items"), "counts"), "lost", 0);
+
     const char *command = json_get_string(round, "resume_command");
     if (command != NULL)
         buffer_appendf(&c->text, "to go on: %s", command);

@@ -105,6 +105,8 @@ static int write_body(struct invocation *invocation, struct buffer *body)
         arguments_has(&invocation->arguments, "from") && !arguments_has(&invocation->arguments, "param");
     if (is_for_list && arguments_switch(&invocation->arguments, "all", false))
         json_member_bool(&w, "all_items", true);
+    if (arguments_switch(&invocation->arguments, "include-lost", false))
+        json_member_bool(&w, "include_lost", true);
     if (arguments_has(&invocation->arguments, "with-output"))
         write_outputs(&invocation->arguments, NULL, &w);
     if (arguments_has(&invocation->arguments, "comment"))
@@ -283,7 +285,7 @@ static int resume_operand(struct invocation *invocation, const char *operand)
 
 static int check_skip(const struct arguments *arguments)
 {
-    static const char *const others[] = {"from", "mark-done", "with-output", "dry-run"};
+    static const char *const others[] = {"from", "include-lost", "mark-done", "with-output", "dry-run"};
     if (!arguments_switch(arguments, "skip", false))
         return EXIT_CODE_OK;
 
@@ -318,6 +320,8 @@ static const struct flag resume_flags[] = {
     {"from", 0, FLAG_LIST, "JOB", "repeat this step, even if it succeeded, instead of the failed ones; repeatable"},
     {"all", 0, FLAG_SWITCH, NULL,
      "all rounds that the name stands for, or all items of --param; with --from, also the items that have succeeded"},
+    {"include-lost", 0, FLAG_SWITCH, NULL,
+     "also repeat steps whose result is unknown, although they may have done their work"},
     {"param", 'p', FLAG_LIST, "NAME=VALUE", "only the item of the round's list that has this value; repeatable"},
     {"skip", 0, FLAG_SWITCH, NULL, "leave the item out instead, so that the round goes on without it; needs --comment"},
     {"mark-done", 0, FLAG_LIST, "JOB", "count this step as a success, without a run; repeatable"},

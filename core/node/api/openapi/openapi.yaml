@@ -2408,6 +2408,7 @@ types:
   Resume:
     from?: list of text - jobs to repeat; default all failed and cancelled steps
     all_items?: boolean - true repeats the per-item jobs of `from` in all items; default only in those without a success
+    include_lost?: boolean - true also repeats steps whose result is unknown, which may have been done; `from` needs no such field
     mark_done?: list of StepMark
     outputs?: map of any - missing outputs of steps that are not repeated, by JOB.NAME
     comment?: text - for the audit log
@@ -3418,7 +3419,7 @@ types:
     at_risk?: integer - jobs whose shown state has `at_risk`
     running?: integer - in the list of jobs, those whose activity is running
   ShownState:
-    state: text - a HealthState, or ended, cannot_start, late, warning, skipping, running, waiting, unusual, cancelled or no_runs, or untested for a notifier; later versions may add states
+    state: text - a HealthState, or ended, cannot_start, late, warning, skipping, running, waiting, unusual, cancelled, no_runs or parent_disabled, or untested for a notifier; later versions may add states
     reason: text - text for people to read; it can be empty
     tone: good|busy|neutral|warning|bad - chooses the colour
     at_risk?: boolean - true if the state is `late`, but no deadline is missed yet

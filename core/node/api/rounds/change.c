@@ -113,11 +113,15 @@ static enum status check_outputs(const struct round_change *change, struct round
     return status;
 }
 
-/* A person who names the round asks for its lost work too. */
+/* Lost work may have been done, so it is repeated only if the caller asks for it or names its step. */
 static void read_request(struct round_change *change, struct round_reader *r)
 {
+    struct resume_request *request = &change->body.request;
     resume_body_read(&change->body, change->json, r, &change->errors);
-    change->body.request.repeat = REPEAT_MISSING_AND_LOST;
+
+    const struct fields fields = {.object = change->json, .prefix = "", .errors = &change->errors};
+    const bool includes_lost = field_bool(&fields, "include_lost", false);
+    request->repeat = includes_lost || request->from_count > 0 ? REPEAT_MISSING_AND_LOST : REPEAT_MISSING;
 }
 
 static enum status prepare_resume(struct round_change *change, struct round_reader *r, struct graph *graph)
@@ -372,7 +376,7 @@ static const struct change_type resume = {
     ROUND_CHANGE,
     .action = "round.resume",
     .query = CHANGE_NAMES("dry_run"),
-    .fields = CHANGE_NAMES("from", "all_items", "mark_done", "outputs", "comment"),
+    .fields = CHANGE_NAMES("from", "all_items", "include_lost", "mark_done", "outputs", "comment"),
     .http_status = 202,
     .variant = RESUMES,
 };

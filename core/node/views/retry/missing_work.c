@@ -7,6 +7,7 @@
 #include "node/views/retry/advice.h"
 #include "state/deadlines/outlook.h"
 #include "state/rounds/read.h"
+#include "state/rounds/resume.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
 #include "state/sets/items.h"
@@ -115,6 +116,16 @@ static enum status advise_retry(const struct advising *a, uint64_t serial)
     return STATUS_OK;
 }
 
+/* Stops at the first problem that has the time of the deadline, whatever its item is. */
+static bool find_work_of_any_item(void *arg, const struct problem *problem)
+{
+    struct work_search *search = arg;
+    search->is_found = problem->key.kind <= PROBLEM_TIMES && problem->last_ms >= search->deadline->last_ms;
+    if (search->is_found)
+        search->found = *problem;
+    return !search->is_found;
+}
+
 /* Several steps or items have problems of their own, and one command must repeat them all. */
 static enum status advise_round_retry(const struct advising *a, uint64_t culprit)
 {
@@ -128,9 +139,16 @@ static enum status advise_round_retry(const struct advising *a, uint64_t culprit
     if (!has_several || !scope_has_job(a->view, (uint64_t)round.first, a->reader->scope))
         return STATUS_NOT_FOUND;
 
+    /* Without its flag, the command is refused if only lost work is left. */
+    struct work_search search = {.deadline = a->problem};
+    TRY(state_walk_problems(a->view, culprit, find_work_of_any_item, &search, a->err));
+    const struct problem_part *failed = &search.found.failed;
+    const bool has_lost = search.is_found && work_may_be_done(failed->status, failed->reason);
+
     char text[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, id, text);
-    (void)snprintf(a->command, PROBLEM_REMEDY_SIZE, "chronosctl round retry %s", text);
+    (void)snprintf(a->command, PROBLEM_REMEDY_SIZE, "chronosctl round retry %s%s", text,
+                   has_lost ? " --include-lost" : "");
     return STATUS_OK;
 }
 

@@ -21,7 +21,7 @@ function usePreview(path, body) {
   const [preview, setPreview] = useState(null);
   useEffect(() => {
     const stop = new AbortController();
-    call("POST", `${path}?dry_run=true`, JSON.parse(asked), {signal: stop.signal}).then(({steps, warnings, is_truncated: isCut}) => setPreview({steps, warnings, isCut}), (error) => stop.signal.aborted || setPreview({error}));
+    call("POST", `${path}?dry_run=true`, JSON.parse(asked), {signal: stop.signal}).then(({steps, warnings, warning_details: details, is_truncated: isCut}) => setPreview({steps, warnings, details, isCut}), (error) => stop.signal.aborted || setPreview({error}));
     return () => stop.abort();
   }, [path, asked]);
   return preview;
@@ -45,6 +45,9 @@ function Preview({steps, warnings = [], isCut}) {
   );
 }
 
+/** Whether the preview leaves out work whose result is unknown. */
+const lacksLost = ({error, details}) => Boolean(error?.errors?.some((one) => one.field === "/include_lost") || details?.some((one) => one.code === "needs_include_lost"));
+
 /** Why the node would refuse. `done`: the step to mark. */
 function Refusal({error, done}) {
   if (error.cause !== "output_needed") return h("p", {className: "problem"}, `It cannot be retried: ${explain(error)}`);
@@ -59,9 +62,10 @@ export function Resume({round, from = null, done = null, onClose}) {
   const [outputs, setOutputs] = useState({});
   const [comment, setComment] = useState("");
   const [isForAll, setForAll] = useState(false);
+  const [withLost, setWithLost] = useState(null); // null: the person has not chosen
   const declared = useApi(done && !done.per_item ? `jobs/${done.job_id}` : null, {topics: []}).data?.outputs || [];
   const given = Object.fromEntries(Object.entries(outputs).filter(([, text]) => text !== ""));
-  const body = {...(from && {from: [from.job_id]}), ...(isForAll && {all_items: true}), ...(done && {mark_done: [{job: done.job_id, outputs: given}]})};
+  const body = {...(from && {from: [from.job_id]}), ...(isForAll && {all_items: true}), ...(withLost && {include_lost: true}), ...(done && {mark_done: [{job: done.job_id, outputs: given}]})};
   const path = `rounds/${round.id}/resume`;
   const preview = usePreview(path, body);
   const whose = customerOf(round) && ` for ${customerOf(round)}`;
@@ -79,6 +83,7 @@ export function Resume({round, from = null, done = null, onClose}) {
     ),
     from?.items && h(Check, {text: "Also repeat the items that have succeeded", checked: isForAll, onChange: setForAll}),
     h("div", {className: "plan", role: "status"}, preview?.error ? h(Refusal, {error: preview.error, done}) : preview && h(Preview, preview)),
+    (withLost !== null || (preview && lacksLost(preview))) && h(Check, {text: "Also retry lost work, which may have been done", checked: Boolean(withLost), onChange: setWithLost}),
     h(Field, {label: "Comment for the audit log, if you like", value: comment, onChange: (event) => setComment(event.target.value)}),
   );
 }
