@@ -118,28 +118,45 @@ void pause_clear_in_flight(struct scheduler *s, const struct id *id)
     s->pauses_ms = INT64_MIN; /* looked at anew */
 }
 
+/* These two functions have all steps that follow a change of pauses or calendars, apart from the pause pass. Both
+ * accept NULL. */
+static void review_run(struct scheduler *s, struct ruled_run *ruled)
+{
+    if (ruled == NULL)
+        return;
+
+    warning_watch(s, ruled);
+    hours_watch(s, ruled);
+}
+
+static void review_watched(struct scheduler *s, struct watched *watched)
+{
+    watched_look_at(s, watched, INT64_MIN);
+}
+
+/* This includes the runs of deleted jobs, and the problems that belong to no job. */
 static void review_all_jobs(struct scheduler *s)
 {
     s->stale_jobs.of_pauses = stale_jobs_end(s);
     runs_follow_pauses(s);
-    timers_follow_pauses(s);
-    hours_watch_all(s);
-    watched_all_changed(s);
+
+    struct ruled_run *ruled;
+    for (uint32_t cursor = 0; (ruled = map_next(&s->ruled, &cursor)) != NULL;)
+        review_run(s, ruled);
+
+    struct watched *watched;
+    for (uint32_t cursor = 0; (watched = map_next(&s->watched, &cursor)) != NULL;)
+        review_watched(s, watched);
 }
 
-/* As review_all_jobs. The pause pass reads the stale jobs itself. */
+/* The pause pass reads the stale jobs itself. */
 static void review_stale_jobs(struct scheduler *s)
 {
     for (uint64_t serial = 0; stale_jobs_next(s, &s->stale_jobs.of_pauses, &serial);) {
         const struct job *job = scheduler_job(s, serial);
-        for (const struct run *run = job != NULL ? job->runs : NULL; run != NULL; run = run->job_next) {
-            struct ruled_run *ruled = ruled_of(s, run);
-            if (ruled == NULL)
-                continue;
-            warning_watch(s, ruled);
-            hours_watch(s, ruled);
-        }
-        watched_look_at(s, watched_find(s, serial), INT64_MIN);
+        for (const struct run *run = job != NULL ? job->runs : NULL; run != NULL; run = run->job_next)
+            review_run(s, ruled_of(s, run));
+        review_watched(s, watched_find(s, serial));
     }
 }
 

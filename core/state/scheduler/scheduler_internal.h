@@ -856,7 +856,6 @@ void rollout_follow_pause(struct scheduler *s, const struct run *run); /* any ru
 void timers_of_job_changed(struct scheduler *s, const struct job *job);
 void delays_follow_clock(struct scheduler *s);
 void timers_follow_clock(struct scheduler *s, int64_t back_ms); /* the wall clock was set back by so much */
-void timers_follow_pauses(struct scheduler *s);                 /* of all runs */
 void warning_watch(struct scheduler *s, struct ruled_run *ruled);
 must_use enum status tally_changed(struct scheduler *s, uint64_t serial, struct bytes row);
 void notes_propose(struct scheduler *s, int64_t now_ms);

@@ -109,14 +109,6 @@ void timers_follow_clock(struct scheduler *s, int64_t back_ms)
     s->events_ms = s->pauses_ms = INT64_MIN;
 }
 
-void timers_follow_pauses(struct scheduler *s)
-{
-    uint32_t cursor = 0;
-    struct ruled_run *ruled;
-    while ((ruled = map_next(&s->ruled, &cursor)) != NULL)
-        warning_watch(s, ruled);
-}
-
 /* Silences that were put off may be due earlier after a change of pauses or calendars. One slice of the pass over all
  * jobs. */
 static void silences_follow_pauses(struct scheduler *s)
