@@ -7,6 +7,7 @@
 #include "node/views/private_params.h"
 #include "state/hosts/match.h"
 #include "state/hosts/missing.h"
+#include "state/hosts/tracking_jobs.h"
 #include "state/policy/policy.h"
 #include "state/problems/problems.h"
 #include "state/rounds/conditions.h"
@@ -343,11 +344,13 @@ static enum status name_if_left(struct closing *c, const struct row_key *key)
     return STATUS_OK;
 }
 
-static enum status name_left_problems(struct closing *c, const struct row_key *prefix)
+/* `job` 0: of all jobs. */
+static enum status name_left_problems(struct closing *c, uint64_t job)
 {
+    const struct row_key *prefix = job != 0 ? KEY(&problems_table, job) : KEY(&problems_table);
     struct rows rows = rows_of(c->d->view, prefix, c->d->err);
     enum status status = STATUS_OK;
-    for (; !status && rows_next_key(&rows) && !is_at_limit(c); c->reads += 2)
+    for (; !status && rows_next_of_tracking_jobs(&rows, &job) && !is_at_limit(c); c->reads += 2)
         status = or_absent(name_if_left(c, &rows.key));
     return rows_end(&rows, status);
 }
@@ -404,8 +407,7 @@ enum status dropped_with_host(const struct dropping *d, uint32_t serial, const s
 
     struct host_row before;
     TRY(state_get_host(d->view, serial, &before, d->err));
-    return name_left_problems(&(struct closing){.d = d, .host_before = &before, .host_after = after},
-                              KEY(&problems_table));
+    return name_left_problems(&(struct closing){.d = d, .host_before = &before, .host_after = after}, 0);
 }
 
 enum status dropped_with_hosts(const struct dropping *d, const uint32_t *serials, size_t count)
@@ -413,11 +415,10 @@ enum status dropped_with_hosts(const struct dropping *d, const uint32_t *serials
     if (count == 0)
         return STATUS_OK;
     TRY(name_commands(d, serials, count));
-    return name_left_problems(&(struct closing){.d = d, .removed = serials, .removed_count = count},
-                              KEY(&problems_table));
+    return name_left_problems(&(struct closing){.d = d, .removed = serials, .removed_count = count}, 0);
 }
 
 enum status dropped_with_placement(const struct dropping *d, uint64_t serial, const struct job_spec *after)
 {
-    return name_left_problems(&(struct closing){.d = d, .job_after = after}, KEY(&problems_table, serial));
+    return name_left_problems(&(struct closing){.d = d, .job_after = after}, serial);
 }

@@ -1,6 +1,7 @@
 /* The rows of a job that most commands need: its spec, its marks and its open runs. */
 #include "lib/base/array.h"
 #include "state/health/apply/health_internal.h"
+#include "state/hosts/apply/tracking_jobs.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/values.h"
 #include "state/sets/apply/sets_internal.h"
@@ -42,6 +43,7 @@ enum status need_open(struct apply *a, const struct id *execution, struct open_r
 enum status save_spec(struct apply *a, const struct job_spec *spec)
 {
     TRY(subscription_follow(a, spec));
+    TRY(tracking_jobs_follow_spec(a, spec));
     return apply_put(a, KEY(&sched_table, spec->serial), spec);
 }
 

@@ -2,6 +2,7 @@
 
 #include "state/homes/apply/homes_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/apply/tracking_jobs.h"
 #include "state/jobs/apply/notifier_defaults.h"
 #include "state/level.h"
 #include "state/nodes/settings.h"
@@ -29,6 +30,8 @@ enum status raise_feature_level(struct apply *a, uint32_t level)
     const bool brings_warnings = level >= LEVEL_DEFAULT_WARNINGS && a->level < LEVEL_DEFAULT_WARNINGS;
     if (!status && brings_warnings)
         status = notifiers_upgrade_events(a);
+    if (!status)
+        status = tracking_jobs_upgrade(a, level);
     if (status)
         return status;
     return apply_put(a, META_KEY(META_FEATURE_LEVEL), &(struct bytes){row, sizeof row});

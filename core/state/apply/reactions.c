@@ -9,6 +9,7 @@
 #include "state/health/apply/health_internal.h"
 #include "state/homes/apply/homes_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/hosts/apply/tracking_jobs.h"
 #include "state/inventory/apply_internal.h"
 #include "state/jobs/apply/jobs_internal.h"
 #include "state/new_items/apply_internal.h"
@@ -100,6 +101,7 @@ static const struct job_deletion_reaction {
     {.by_serial = overlaps_delete_job},
     {.by_serial = round_holds_delete_job},
     {.by_serial = new_items_delete_job},
+    {.by_serial = tracking_jobs_delete_job},
 };
 
 enum status react_to_job_deletion(struct apply *a, const struct job *job)

@@ -21,6 +21,7 @@ struct fleet_job {
     int64_t rest_until_ms;                 /* level 4, a stamp: by `wait_between`, no host starts earlier */
     struct id stopped;                     /* the newest round that was stopped, until a later one gets through */
     struct id newest[ROLLOUT_ROUNDS_KEPT]; /* ended rounds that are not packed, the newest first */
+    int64_t tracks_hosts;                  /* level 10: 1 or 0; see state/hosts/tracking_jobs.h */
 };
 
 /* What a job with `all` last did on a host. Times are due times; 0: none. */

@@ -91,9 +91,9 @@ static const struct member_field rollout_fields[] = {
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {
-    INT(1, fleet_job, places),         INT(2, fleet_job, open_runs), ID(3, fleet_job, stopped),
-    ID(4, fleet_job, newest[0]),       ID(5, fleet_job, newest[1]),  ID(6, fleet_job, newest[2]),
-    INT(10, fleet_job, rest_until_ms),
+    INT(1, fleet_job, places),         INT(2, fleet_job, open_runs),     ID(3, fleet_job, stopped),
+    ID(4, fleet_job, newest[0]),       ID(5, fleet_job, newest[1]),      ID(6, fleet_job, newest[2]),
+    INT(10, fleet_job, rest_until_ms), INT(11, fleet_job, tracks_hosts),
 };
 static const struct member_field group_fields[] = {
     INT(1, output_group, status),        INT(2, output_group, exit_code),    INT(3, output_group, status_code),
@@ -391,7 +391,7 @@ const struct row_table fleet_jobs_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(7), KEY_U64},
     ROW_FIELDS(fleet_job, job_fields),
-    .limit = {LIMIT_OWNER, "the last rollout of its job", &rollouts_table},
+    .limit = {LIMIT_OWNER, "the last rollout of its job, or the job itself if it tracks hosts", &rollouts_table},
 };
 
 /* Key: host, job, run: the host run has not ended. Row: enum lane_entry. */

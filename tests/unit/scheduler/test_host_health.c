@@ -1,8 +1,11 @@
 /* A job on hosts is healthy only if its work was done; messages about it and about lost hosts. */
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "../state/faults.h"
 #include "host_cases.h"
 #include "state/health/rows.h"
+#include "state/hosts/tracking_jobs.h"
 
 static uint64_t create_notifier(struct world *w)
 {
@@ -174,6 +177,70 @@ static void a_job_fails_until_its_failed_hosts_succeed_or_leave(void **state)
     assert_int_equal(troubles_after_success(w, job), 0);
 }
 
+static void add_failing_jobs(struct world *w, int count, bool is_on_all_hosts)
+{
+    for (int i = 0; i < count; i++) {
+        char name[JOB_NAME_TEXT_SIZE];
+        (void)snprintf(name, sizeof name, "job-%u", w->entries);
+        const uint64_t job = world_create(w, host_job(name, "web-1", is_on_all_hosts));
+        (void)world_trigger(w, job, NULL);
+        world_finish_all(w, RUN_FAILED);
+        assert_int_equal(troubles_of(w, job), TROUBLE_FAILED);
+    }
+}
+
+static uint32_t count_moves_of_host_edit(struct world *w)
+{
+    const struct host_edit tags = {.host = 6, .changes = HOST_SETS_TAGS};
+    assert_int_equal(world_edit_host(w, tags), STATUS_OK);
+    return faults_committed_moves;
+}
+
+static void a_change_of_a_host_skips_the_problems_of_other_jobs(void **state)
+{
+    struct world *w = *state;
+    add_failing_jobs(w, 1, false);
+    add_failing_jobs(w, 1, true);
+    add_failing_jobs(w, 1, false);
+    const uint32_t moves = count_moves_of_host_edit(w);
+    assert_true(moves > 0);
+
+    add_failing_jobs(w, 10, false);
+    assert_int_equal(count_moves_of_host_edit(w), moves);
+}
+
+static void only_a_job_that_tracks_hosts_is_marked(void **state)
+{
+    struct world *w = *state;
+    const uint32_t rows = count_rows(w->f, STATE_FLEET);
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    assert_int_equal(count_rows(w->f, STATE_FLEET), rows + 1);
+
+    edit(w, job, 1, host_job("a", "*", false));
+    assert_int_equal(count_rows(w->f, STATE_FLEET), rows);
+    edit(w, job, 2, host_job("a", "*", true));
+    assert_int_equal(count_rows(w->f, STATE_FLEET), rows + 1);
+
+    assert_int_equal(delete_job(w->f, &w->jobs[job].id, false, NULL).status, STATUS_OK);
+    assert_int_equal(count_rows(w->f, STATE_FLEET), rows);
+}
+
+static void an_upgrade_marks_the_jobs_that_track_hosts(void **state)
+{
+    struct fixture *f = fixture_open_unraised("lmdb", 0);
+    struct id id;
+    (void)state;
+    fixture_raise(f, LEVEL_TRACKING_JOBS - 1);
+    const struct job_spec on_one = host_job("one", "*", false), on_all = host_job("all", "*", true);
+    (void)create_job(f, &on_one, &id);
+    (void)create_job(f, &on_all, &id);
+    assert_int_equal(count_rows(f, STATE_FLEET), 0);
+
+    fixture_raise(f, LEVEL_TRACKING_JOBS);
+    assert_int_equal(count_rows(f, STATE_FLEET), 1);
+    fixture_close(f);
+}
+
 static void an_overlapped_round_brings_the_recovery(void **state)
 {
     struct world *w = *state;
@@ -315,6 +382,9 @@ int main(void)
         CASE(a_name_that_is_no_host_misses_the_run),
         CASE(a_newer_round_hides_only_failures_that_it_has_repeated),
         CASE(a_job_fails_until_its_failed_hosts_succeed_or_leave),
+        CASE(a_change_of_a_host_skips_the_problems_of_other_jobs),
+        CASE(only_a_job_that_tracks_hosts_is_marked),
+        cmocka_unit_test(an_upgrade_marks_the_jobs_that_track_hosts),
         CASE(an_overlapped_round_brings_the_recovery),
         CASE(a_drain_does_not_make_up_for_a_missed_run),
         CASE(a_hung_host_makes_the_job_silent),

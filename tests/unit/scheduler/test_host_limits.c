@@ -30,7 +30,7 @@ static void old_rounds_shrink_and_expire(void **state)
     print_message("%u entries; %llu bytes of rows\n", (unsigned)w->entries, (unsigned long long)w->row_bytes);
     world_pass(w, INT64_C(74) * HOUR);
     assert_int_equal(count_rows(w->f, STATE_HOST_RUNS) + count_rows(w->f, STATE_ROLLOUTS), 0);
-    assert_int_equal(count_rows(w->f, STATE_FLEET), 3 * hosts + 1);
+    assert_int_equal(count_rows(w->f, STATE_FLEET), 3 * hosts + 2); /* with the census and the job */
     world_free(w);
 }
 

@@ -48,7 +48,7 @@ static struct {
     bool lacks_memory; /* until the next operation of the store, because buffers survive one failed allocation */
     bool is_complete;  /* it has reached the commit */
     uint64_t writes;   /* a hash */
-    uint32_t write_count;
+    uint32_t write_count, move_count;
     void *damaged;     /* has the exact size, so that ASan sees a read behind it */
     void *callers[10]; /* of the operation with the fault */
     int caller_count;
@@ -173,7 +173,7 @@ WRAP(struct state_change *, state_changes_add, struct state_changes *changes, en
 }
 
 uint64_t faults_map_seed = 1;
-uint32_t faults_committed_writes;
+uint32_t faults_committed_writes, faults_committed_moves;
 
 WRAP(void, map_init, struct map *map)
 {
@@ -246,6 +246,7 @@ WRAP(enum status, store_cursor_move, struct store_cursor *cursor, int32_t op, st
     HERE(cursor->table);
     if (store_fault(err))
         return STATUS_IO;
+    trial.move_count += trial.name != NULL;
     const enum status status = __real_store_cursor_move(cursor, op, seek, ret_key, ret_value, err);
     if (status)
         return status;
@@ -283,6 +284,7 @@ WRAP(enum status, store_commit, struct store_txn *txn, struct error *err)
     if (trial.name == NULL || trial.fault == FAULT_NONE) {
         trial.name = NULL;
         faults_committed_writes = trial.write_count;
+        faults_committed_moves = trial.move_count;
         return __real_store_commit(txn, err);
     }
     trial.is_complete = true;

@@ -25,5 +25,7 @@ extern uint64_t faults_map_seed;
 
 /* How many rows the newest call has written or deleted. */
 extern uint32_t faults_committed_writes;
+/* How often it has moved a cursor. */
+extern uint32_t faults_committed_moves;
 
 #endif

@@ -70,6 +70,8 @@ must_use enum status rollout_flush(struct rollout *r); /* writes what has change
 must_use enum status rollout_close(struct rollout *r); /* also updates, ends or corrects the ordinary run */
 /* False: rollout_close may end or correct its run, so it must come before the next change of a host run. */
 bool rollout_may_stay_open(const struct rollout *r);
+/* Writes the row of fleet_jobs_table, or deletes it if it has only zeros. */
+must_use enum status save_fleet_job(struct apply *a, uint64_t serial, const struct fleet_job *job);
 /* Writes a head that is not open; `row` NULL: deletes it. */
 must_use enum status write_head(struct apply *a, const struct id *execution, const struct rollout_row *stored,
                                 const struct rollout_row *row);

@@ -254,15 +254,20 @@ static enum status wake_first(struct rollout *r, const struct row_table *index)
     return write_head(r->a, &id, &stored, &row);
 }
 
-static enum status write_job(struct rollout *r)
+enum status save_fleet_job(struct apply *a, uint64_t serial, const struct fleet_job *job)
 {
     static const struct fleet_job none;
-    const struct row_key *key = KEY(&fleet_jobs_table, (uint64_t)r->row.serial);
+    if (memcmp(job, &none, sizeof none) == 0)
+        return apply_drop(a, KEY(&fleet_jobs_table, serial));
+    return apply_put(a, KEY(&fleet_jobs_table, serial), job);
+}
+
+static enum status write_job(struct rollout *r)
+{
     struct host_census census;
     if (memcmp(&r->job, &r->stored_job, sizeof r->job) == 0)
         return STATUS_OK;
-    enum status status =
-        memcmp(&r->job, &none, sizeof none) != 0 ? apply_put(r->a, key, &r->job) : apply_drop(r->a, key);
+    enum status status = save_fleet_job(r->a, (uint64_t)r->row.serial, &r->job);
     if (status || r->job.open_runs == r->stored_job.open_runs)
         return status;
     status = load_census(r->a, &census);

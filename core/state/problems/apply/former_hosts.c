@@ -2,6 +2,7 @@
  * runs of each time know which hosts lack it. */
 #include "state/hosts/apply/owing_hosts.h"
 #include "state/hosts/missing.h"
+#include "state/hosts/tracking_jobs.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/problems/classes.h"
 
@@ -118,7 +119,7 @@ enum status times_follow_hosts(struct apply *a, uint64_t serial, uint32_t host)
     struct problem_time time;
     uint64_t loaded = 0;
     enum status status = STATUS_OK;
-    while (!status && c.budget-- > 0 && rows_next_key(&rows)) {
+    while (!status && c.budget-- > 0 && rows_next_of_tracking_jobs(&rows, &serial)) {
         const uint64_t job = key_number(&rows.key, 0), values = key_number(&rows.key, 1);
         if (job == loaded && !c.spec.rules.on_all_hosts)
             continue;

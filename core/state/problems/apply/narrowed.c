@@ -2,6 +2,7 @@
  * hosts lacked the work, and the rows of the job's hosts say whether they have succeeded since. */
 #include "state/hosts/apply/owing_hosts.h"
 #include "state/hosts/read.h"
+#include "state/hosts/tracking_jobs.h"
 #include "state/problems/apply/problems_internal.h"
 
 enum { READS_MAX = 100000 }; /* in one entry; further problems stay until the next result of their job */
@@ -78,7 +79,7 @@ enum status narrowed_follow_hosts(struct apply *a, uint64_t serial)
     struct rows rows = apply_rows(a, &prefix);
     uint64_t reviewed[2] = {0, 0}; /* job and values */
     enum status status = STATUS_OK;
-    for (uint32_t i = 0; i < READS_MAX && !status && rows_next_key(&rows); i++) {
+    for (uint32_t i = 0; i < READS_MAX && !status && rows_next_of_tracking_jobs(&rows, &serial); i++) {
         const uint64_t job = key_number(&rows.key, 0), values = key_number(&rows.key, 1);
         struct job_problems p;
         if (key_number(&rows.key, 2) != PROBLEM_WORK || key_number(&rows.key, 3) == 0 ||
