@@ -3,6 +3,7 @@
 #ifndef CHRONOS_NODE_API_CRON_CRON_INTERNAL_H
 #define CHRONOS_NODE_API_CRON_CRON_INTERNAL_H
 
+#include "lib/base/map.h"
 #include "lib/crontab/inventory.h"
 #include "node/api/request/change.h"
 #include "node/api/request/pagination.h"
@@ -93,7 +94,10 @@ struct cron_request {
     struct state_view *view;
     struct error *err;
     struct zone_table *zones;
-    struct buffer hosts, host_names; /* struct cron_host, by serial; texts */
+    struct map hosts;         /* struct cron_host by serial: those that it has needed so far */
+    struct buffer host_names; /* texts */
+    bool has_all_hosts;
+    bool selects_other_hosts;        /* those that no pattern matches */
     struct buffer lines, line_texts; /* struct line of the present entry or job; texts */
     struct buffer entry_bytes;
     struct cron_entry entry; /* the present one */
@@ -164,7 +168,10 @@ must_use enum status cron_work_read(void *request, struct state_view *view, stru
 
 /* --- lines.c --- */
 
-must_use enum status cron_load_hosts(struct cron_request *r);     /* NOT_FOUND: a pattern of a body matches no host */
+must_use enum status cron_select_hosts(struct cron_request *r); /* NOT_FOUND: a pattern of a body matches no host */
+/* Returns the element of r->hosts for this row, and adds it if it is missing. It lives until cron_free_hosts. */
+must_use enum status cron_keep_host(struct cron_request *r, const struct host_row *row, struct cron_host **ret);
+void cron_free_hosts(struct cron_request *r);
 must_use enum status cron_lines_of_entry(struct cron_request *r); /* also sets the two jobs */
 /* *ret_is_all: the job has no further copies. */
 must_use enum status cron_lines_of_job(struct cron_request *r, const struct id *job, char ret_name[JOB_NAME_TEXT_SIZE],

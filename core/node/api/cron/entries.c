@@ -1,6 +1,7 @@
 /* Finds and writes one entry; GET /cron/entries/:entry and /cron/notes. */
 #include "node/api/cron/cron_internal.h"
 #include "state/jobs/selection.h"
+#include "state/tables.h"
 
 #include <string.h>
 
@@ -270,20 +271,31 @@ static enum status add_notes(struct cron_request *r, struct note_page *page, uin
     return or_none(status);
 }
 
+static enum status add_notes_of_hosts(struct cron_request *r, struct note_page *page)
+{
+    const uint32_t first = (uint32_t)(page->from >> 32);
+    struct rows rows = rows_from(r->view, KEY(&hosts_table), KEY(&hosts_table, first), r->err);
+    enum status status = STATUS_OK;
+    for (struct host_row row; status == STATUS_OK && page->next == 0 && rows_next_borrowed(&rows, &row);) {
+        struct cron_host *host;
+        status = cron_keep_host(r, &row, &host);
+        if (status != STATUS_OK || !host->is_selected)
+            continue;
+
+        page->at = (uint64_t)host->serial << 32;
+        page->host = cron_text_at(&r->host_names, host->name);
+        status = add_notes(r, page, host->serial);
+    }
+    return rows_end(&rows, status);
+}
+
 static enum status read_notes(struct cron_request *r)
 {
     uint8_t key[8];
     struct note_page page = {.from = r->page.cursor_size == sizeof key ? load_be64(r->page.cursor) : 0};
-    enum status status = STATUS_OK;
     json_key(&r->w, "notes");
     json_array_begin(&r->w);
-    for (size_t i = 0; i < ITEM_COUNT(r->hosts, struct cron_host) && page.next == 0 && status == STATUS_OK; i++) {
-        const struct cron_host *host = &ITEMS(r->hosts, struct cron_host)[i];
-        page.at = (uint64_t)host->serial << 32;
-        page.host = cron_text_at(&r->host_names, host->name);
-        if (host->is_selected && host->serial >= page.from >> 32)
-            status = add_notes(r, &page, host->serial);
-    }
+    const enum status status = add_notes_of_hosts(r, &page);
     json_array_end(&r->w);
     store_be64(key, page.next);
     pagination_write_next(&r->w, r->route->cursor, (struct bytes){key, page.next != 0 ? sizeof key : 0});

@@ -14,43 +14,87 @@ static const char *const status_words[] = {"adoptable", "failed",    "stood_down
 
 /* --- hosts --- */
 
-static void add_host(struct cron_request *r, const struct host_row *row)
+enum status cron_keep_host(struct cron_request *r, const struct host_row *row, struct cron_host **ret)
 {
-    const struct cron_host host = {.serial = row->serial,
-                                   .name = cron_keep_text(&r->host_names, row->name),
-                                   .copies = -1,
-                                   .is_away = !row->is_up || row->is_away,
-                                   .awaits_replacement = row->awaits_replacement != 0};
-    buffer_append(&r->hosts, &host, sizeof host);
+    *ret = map_get(&r->hosts, &row->serial, sizeof row->serial);
+    if (*ret != NULL)
+        return STATUS_OK;
+
+    struct cron_host *host = malloc(sizeof *host);
+    if (host == NULL)
+        return error_no_memory(r->err);
+    *host = (struct cron_host){.serial = row->serial,
+                               .name = cron_keep_text(&r->host_names, row->name),
+                               .copies = -1,
+                               .is_selected = r->selects_other_hosts,
+                               .is_away = !row->is_up || row->is_away,
+                               .awaits_replacement = row->awaits_replacement != 0};
+    if (map_put(&r->hosts, &host->serial, sizeof host->serial, host, NULL) != STATUS_OK) {
+        free(host);
+        return error_no_memory(r->err);
+    }
+    *ret = host;
+    return STATUS_OK;
 }
 
-static int by_serial(const void *key, const void *host)
+/* Returns the host, and reads it at its first use. *ret NULL: it is removed. */
+static enum status find_host(struct cron_request *r, uint32_t serial, struct cron_host **ret)
 {
-    const uint32_t a = *(const uint32_t *)key, b = ((const struct cron_host *)host)->serial;
-    return (a > b) - (a < b);
+    *ret = map_get(&r->hosts, &serial, sizeof serial);
+    if (*ret != NULL)
+        return STATUS_OK;
+
+    struct host_row row;
+    const enum status status = state_get_host(r->view, serial, &row, r->err);
+    if (status != STATUS_OK)
+        return or_none(status);
+    return cron_keep_host(r, &row, ret);
 }
 
-static struct cron_host *host_of(const struct cron_request *r, uint32_t serial)
+static enum status keep_all_hosts(struct cron_request *r)
 {
-    const size_t count = ITEM_COUNT(r->hosts, struct cron_host);
-    return count > 0 ? bsearch(&serial, r->hosts.data, count, sizeof(struct cron_host), by_serial) : NULL;
+    if (r->has_all_hosts)
+        return STATUS_OK;
+    r->has_all_hosts = true;
+
+    struct rows rows = rows_of(r->view, KEY(&hosts_table), r->err);
+    struct cron_host *host;
+    enum status status = STATUS_OK;
+    for (struct host_row row; status == STATUS_OK && rows_next_borrowed(&rows, &row);)
+        status = cron_keep_host(r, &row, &host);
+    return rows_end(&rows, status);
+}
+
+/* NOT_FOUND: there is no such host. */
+static enum status select_named_host(struct cron_request *r, const char *name)
+{
+    struct host_row row;
+    struct cron_host *host;
+    TRY(state_find_host(r->view, name, &row, r->err));
+    TRY(cron_keep_host(r, &row, &host));
+    host->is_selected = true;
+    return STATUS_OK;
+}
+
+/* NOT_FOUND: no host matches. */
+static enum status select_matching_hosts(struct cron_request *r, const char *pattern)
+{
+    TRY(keep_all_hosts(r));
+
+    enum status status = STATUS_NOT_FOUND;
+    struct cron_host *host;
+    for (uint32_t cursor = 0; (host = map_next(&r->hosts, &cursor)) != NULL;) {
+        if (!host_pattern_matches(pattern, cron_text_at(&r->host_names, host->name)))
+            continue;
+        host->is_selected = !host_pattern_excludes(pattern);
+        status = STATUS_OK;
+    }
+    return status;
 }
 
 static enum status select_hosts(struct cron_request *r, const char *pattern)
 {
-    struct cron_host *hosts = ITEMS(r->hosts, struct cron_host), *end = hosts + ITEM_COUNT(r->hosts, struct cron_host);
-    struct host_row row;
-    enum status status = STATUS_NOT_FOUND;
-    if (host_name_is_valid(pattern)) {
-        status = state_find_host(r->view, pattern, &row, r->err);
-        hosts = status == STATUS_OK ? host_of(r, row.serial) : NULL;
-        end = hosts != NULL ? hosts + 1 : NULL;
-    }
-    for (struct cron_host *host = hosts; host != end; host++)
-        if (host_pattern_matches(pattern, cron_text_at(&r->host_names, host->name))) {
-            host->is_selected = !host_pattern_excludes(pattern);
-            status = STATUS_OK;
-        }
+    const enum status status = (host_name_is_valid(pattern) ? select_named_host : select_matching_hosts)(r, pattern);
     if (status == STATUS_NOT_FOUND && r->route->list != NULL && !r->has_ordered)
         return error_set_cause(r->err, status, "no_host_matches", SUBJECT("host", pattern), "no host matches \"%s\"",
                                pattern);
@@ -58,33 +102,30 @@ static enum status select_hosts(struct cron_request *r, const char *pattern)
 }
 
 /* As host_patterns_match, for a list that may name each host. */
-static enum status select_by_patterns(struct cron_request *r)
+enum status cron_select_hosts(struct cron_request *r)
 {
     const struct bytes patterns = texts_of(&r->patterns);
-    enum status status = STATUS_OK;
-    bool has_included = false;
-    for (const char *at = NULL; status == STATUS_OK && (at = texts_next(patterns, at)) != NULL;) {
-        has_included |= !host_pattern_excludes(at);
-        status = host_pattern_excludes(at) ? STATUS_OK : select_hosts(r, at);
+    r->selects_other_hosts = true;
+    for (const char *at = NULL; (at = texts_next(patterns, at)) != NULL;) {
+        if (host_pattern_excludes(at))
+            continue;
+        r->selects_other_hosts = false;
+        TRY(select_hosts(r, at));
     }
-    for (size_t i = 0; !has_included && i < ITEM_COUNT(r->hosts, struct cron_host); i++)
-        ITEMS(r->hosts, struct cron_host)[i].is_selected = true;
-    for (const char *at = NULL; status == STATUS_OK && (at = texts_next(patterns, at)) != NULL;)
-        status = host_pattern_excludes(at) ? select_hosts(r, at) : STATUS_OK;
-    return status;
+
+    for (const char *at = NULL; (at = texts_next(patterns, at)) != NULL;)
+        if (host_pattern_excludes(at))
+            TRY(select_hosts(r, at));
+    return STATUS_OK;
 }
 
-enum status cron_load_hosts(struct cron_request *r)
+void cron_free_hosts(struct cron_request *r)
 {
-    buffer_clear(&r->hosts);
-    buffer_clear(&r->host_names);
-    if (buffer_reserve(&r->hosts, sizeof(struct cron_host)) == NULL) /* so that the array is never NULL */
-        return STATUS_NO_MEMORY;
-    struct rows rows = rows_of(r->view, KEY(&hosts_table), r->err);
-    for (struct host_row host; rows_next(&rows, &host);)
-        add_host(r, &host);
-    const enum status status = rows_end(&rows, STATUS_OK);
-    return status ? status : select_by_patterns(r);
+    struct cron_host *host;
+    for (uint32_t cursor = 0; (host = map_next(&r->hosts, &cursor)) != NULL;)
+        free(host);
+    map_deinit(&r->hosts);
+    r->has_all_hosts = false;
 }
 
 /* --- the status of a line --- */
@@ -306,7 +347,8 @@ enum status cron_lines_of_entry(struct cron_request *r)
         status = cron_load_watched_job(r);
     while (status == STATUS_OK &&
            (status = state_next_host_of_entry(r->view, &r->entry_id, &serial, r->err)) == STATUS_OK) {
-        struct cron_host *host = host_of(r, serial);
+        struct cron_host *host;
+        TRY(find_host(r, serial, &host));
         if (host != NULL && host->is_selected)
             status = add_line(r, host);
     }
@@ -321,7 +363,8 @@ enum status cron_lines_of_job(struct cron_request *r, const struct id *job, char
     clear_lines(r);
     *ret_is_all = true;
     while ((status = state_next_copy_of_job(r->view, job, copy.host, &copy, r->err)) == STATUS_OK) {
-        struct line line = {.host = host_of(r, copy.host), .number = (uint32_t)copy.source.line, .request = r};
+        struct line line = {.number = (uint32_t)copy.source.line, .request = r};
+        TRY(find_host(r, copy.host, &line.host));
         if (line.host == NULL || copy.stage == COPY_DROPPED)
             continue;
         *ret_is_all = *ret_is_all && (line.host->is_selected || copy.stage == COPY_DROPPING);

@@ -5,9 +5,9 @@
 #include "node/api/request/answer.h"
 
 #define AT(member) offsetof(struct cron_request, member)
-static const uint16_t buffers[] = {AT(patterns),    AT(names),        AT(hosts),  AT(host_names), AT(lines),
-                                   AT(line_texts),  AT(entry_bytes),  AT(listed), AT(orders),     AT(order_lines),
-                                   AT(order_texts), AT(refused_jobs), AT(out)};
+static const uint16_t buffers[] = {AT(patterns),    AT(names),       AT(host_names),   AT(lines),
+                                   AT(line_texts),  AT(entry_bytes), AT(listed),       AT(orders),
+                                   AT(order_lines), AT(order_texts), AT(refused_jobs), AT(out)};
 enum { BUFFER_COUNT = sizeof buffers / sizeof *buffers };
 
 static struct buffer *buffer_at(struct cron_request *r, size_t index)
@@ -39,13 +39,16 @@ enum status cron_work_read(void *data, struct state_view *view, struct buffer *u
     r->err = err;
     buffer_clear(&r->out);
     buffer_clear(&r->listed);
+    buffer_clear(&r->host_names);
+    map_init(&r->hosts);
     r->w = json_writer_on(&r->out);
     json_object_begin(&r->w);
     enum status status = zone_table_new(r->loader, &r->zones, err);
     if (status == STATUS_OK)
-        status = cron_load_hosts(r);
+        status = cron_select_hosts(r);
     if (status == STATUS_OK)
         status = r->route->read(r);
+    cron_free_hosts(r);
     zone_table_free(r->zones);
     r->zones = NULL;
     for (size_t i = 0; i < BUFFER_COUNT; i++)
