@@ -194,7 +194,7 @@ const NO_JOBS = {obstacles: []};
 
 /** A majority is not enough for a job that only one node can run. */
 function BoundJobs({nodes}) {
-  const {obstacles} = useApi(nodes.length > 1 ? "cluster/failover" : null, {topics: ["cluster"]}).data ?? NO_JOBS;
+  const {obstacles} = useApi("cluster/failover", {topics: ["cluster"]}).data ?? NO_JOBS;
   return nodes.map(({node_id: id, reachable, drained_at: drained}) => {
     const isStopped = ({reason}) => !reachable || (drained && reason !== "local_agent");
     const jobs = obstacles.filter((one) => one.waits && one.node_id === id && isStopped(one)).map(({name}) => name);
@@ -269,7 +269,7 @@ export function Cluster({now}) {
       `As ${status.node_id} sees it. ${status.leader_id ? `Term ${status.term}, ${count(status.commit_index, "change")} in the log.` : `No contact with a leader for ${about(status.leader_contact_ms)}.`}`,
     ),
     warningsWithout(status, "pause_in_force").map((warning) => h("p", {key: warning, className: "notice"}, told(warning))),
-    may("viewer", true) && h(Fragment, null, h(BoundJobs, {nodes}), h(NotifierDoubts)),
+    may("viewer", true) && nodes.length > 1 && h(Fragment, null, h(BoundJobs, {nodes}), h(NotifierDoubts)),
     h(PauseNotices, {pauses, now}),
     h(Problems, {now}),
     may("administrator", true) && h(NodeTokens, {now}),
