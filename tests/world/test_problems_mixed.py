@@ -34,6 +34,23 @@ class Mixed(TestCase):
     def due_runs(self, job):
         return [run["status"] for run in reversed(self.node.executions(job)) if run["trigger"] == "schedule"]
 
+    def test_a_dismissal_counts_the_problems_that_the_list_has(self):
+        sets = {"each": [{"n": str(n)} for n in range(40)], "params": {"n": {"default": "none"}}, "concurrency": "allow", "max_concurrent": 40}
+        self.node.create(name="job", schedule=EACH_MINUTE, command="false", retry_policy={"max_attempts": 1}, every_run_counts=True, **sets)
+        self.until(65)
+
+        def dismiss_one():
+            path = "/api/v1/problems?job=job&limit=1"
+            problem, = self.node.get(path).json["problems"]
+            remaining = self.node.post(f"/api/v1/problems/{problem['id']}/dismiss", {"comment": "known"}).json["remaining"]
+            self.assertEqual(remaining, self.node.get(path).json["total"])
+            return remaining
+
+        self.assertEqual([dismiss_one(), dismiss_one()], [39, 38])
+        self.node.post("/api/v1/pauses", {"jobs": ["job"]})
+        self.until(125)  # the two sets get problems that wait for the end of the pause
+        self.assertEqual(dismiss_one(), 37)
+
     def test_a_problem_from_a_pause_is_told_although_the_alert_is_open(self):
         self.node.create(name="job", schedule="@manually", command="false", params=REGION)
         self.node.trigger("job")

@@ -113,6 +113,19 @@ enum status problem_list_add_job(struct problem_list *list, const struct health_
     return status == STATUS_OK || status == STATUS_NOT_FOUND ? adding.status : status;
 }
 
+enum status problem_list_count(const struct health_reader *reader, struct state_view *view, struct problem_owner *owner,
+                               uint32_t *ret, struct error *err)
+{
+    struct problem_list list = {.count = 0};
+    struct adding adding = {
+        .list = &list, .reader = reader, .view = view, .owner = owner, .has_effects = true, .err = err};
+    uint32_t counted = 0;
+    const enum status status = problems_walk_or_count(reader, view, owner, add_problem, &adding, &counted, err);
+    *ret = counted + list.count;
+    problem_list_deinit(&list);
+    return status == STATUS_OK ? adding.status : status;
+}
+
 enum status problem_list_add_judged(struct problem_list *list, const struct health_reader *reader,
                                     struct state_view *view, uint64_t serial, struct job_health *ret, struct error *err)
 {

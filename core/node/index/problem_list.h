@@ -32,7 +32,10 @@ void problem_list_deinit(struct problem_list *list);
 must_use enum status problem_list_add_job(struct problem_list *list, const struct health_reader *reader,
                                           struct state_view *view, uint64_t serial, bool has_effects,
                                           struct error *err);
-/* The same without effects, and job_health_read. NOT_FOUND: the job is deleted. */
+/* Counts the problems that problem_list_add_job would add for this owner with `has_effects`. */
+must_use enum status problem_list_count(const struct health_reader *reader, struct state_view *view,
+                                        struct problem_owner *owner, uint32_t *ret, struct error *err);
+/* As problem_list_add_job without effects, and job_health_read. NOT_FOUND: the job is deleted. */
 must_use enum status problem_list_add_judged(struct problem_list *list, const struct health_reader *reader,
                                              struct state_view *view, uint64_t serial, struct job_health *ret,
                                              struct error *err);

@@ -10,6 +10,7 @@
 #include "node/views/last_error.h"
 #include "state/calls/calls.h"
 #include "state/jobs/selection.h"
+#include "state/problems/tally.h"
 #include "state/rounds/rows.h"
 #include "state/rounds/values.h"
 #include "state/runs/typical.h"
@@ -272,6 +273,31 @@ enum status problems_walk(const struct health_reader *reader, struct state_view 
 {
     struct walk w = {.reader = reader, .view = view, .owner = owner, .visit = visit, .arg = arg, .err = err};
     return walk_problems(&w, NULL);
+}
+
+/* Whether visit_row would hide none of the problems that the tally counts. It may hide blocked steps, and work that a
+ * pause has dropped. */
+static bool shows_all_tallied(const struct problem_owner *owner, const struct problem_tally *tally)
+{
+    const bool has_blocked = tally->troubles[TALLIED_TROUBLES - 1] > 0;
+    const bool are_plain = tally->all > 0 && tally->plain == tally->all;
+    return are_plain && !has_blocked && owner->switched.state != HEALTH_PAUSED;
+}
+
+enum status problems_walk_or_count(const struct health_reader *reader, struct state_view *view,
+                                   struct problem_owner *owner, problem_visit visit, void *arg, uint32_t *ret_counted,
+                                   struct error *err)
+{
+    struct problem_tally tally;
+    TRY(row_get_or_zeros(view, KEY(&problem_tallies_table, owner->serial), &tally, err));
+    *ret_counted = 0;
+    if (!shows_all_tallied(owner, &tally))
+        return problems_walk(reader, view, owner, visit, arg, err);
+
+    *ret_counted = (uint32_t)tally.all;
+    const struct id without_values = problem_make_id(&(struct problem_key){.serial = owner->serial}, 0, 0);
+    struct walk w = {.reader = reader, .view = view, .owner = owner, .visit = visit, .arg = arg, .err = err};
+    return walk_problems(&w, &without_values);
 }
 
 struct search {

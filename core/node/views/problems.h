@@ -26,6 +26,10 @@ must_use enum status problem_owner_of_job(const struct health_reader *reader, st
  * disabled or paused has only unfinished work and deadlines. */
 must_use enum status problems_walk(const struct health_reader *reader, struct state_view *view,
                                    struct problem_owner *owner, problem_visit visit, void *arg, struct error *err);
+/* As problems_walk, but if the job has many problems with values, it may only count those, in *ret_counted. */
+must_use enum status problems_walk_or_count(const struct health_reader *reader, struct state_view *view,
+                                            struct problem_owner *owner, problem_visit visit, void *arg,
+                                            uint32_t *ret_counted, struct error *err);
 /* One of these. NOT_FOUND with a message, also outside of the reader's scope. */
 must_use enum status problem_find(const struct health_reader *reader, struct state_view *view, const struct id *id,
                                   struct problem_owner *ret_owner, struct problem *ret, struct error *err);

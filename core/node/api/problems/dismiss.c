@@ -118,23 +118,22 @@ static enum status build_dismissal(struct change *change, struct state_view *vie
 static enum status answer_dismissal(struct change *change, struct state_view *view, struct error *err)
 {
     const uint64_t serial = problem_id_serial(&change->result.id);
-    struct problem_list left = {.count = 0};
+    uint32_t remaining = 0;
     struct problem_owner owner = {.serial = 0};
     struct health_reader reader;
     char id[ID_TEXT_SIZE];
     enum status status = begin_reading(change, &reader, err);
     if (status == STATUS_OK)
-        status = problem_list_add_job(&left, &reader, view, serial, true, err);
-    if (status == STATUS_OK)
         status = problem_owner_read(&reader, view, serial, &owner, err);
+    if (status == STATUS_OK)
+        status = problem_list_count(&reader, view, &owner, &remaining, err);
     id_format(PROBLEM_ID_PREFIX, &change->result.id, id);
     struct json_writer w = json_writer_on(change->out);
     json_object_begin(&w);
     json_member_string(&w, "problem", id);
     json_member_string(&w, "job_name", owner.name[0] != '\0' && !owner.is_notifier ? owner.name : NULL);
-    json_member_int(&w, "remaining", left.count);
+    json_member_int(&w, "remaining", remaining);
     json_object_end(&w);
-    problem_list_deinit(&left);
     health_reader_deinit(&reader);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the job is deleted */
 }
