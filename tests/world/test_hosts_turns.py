@@ -192,6 +192,9 @@ class Turns(Case):
             run = self.fleet.run(name)
             self.assertEqual((run["status"], run["error"], sorted(self.fleet.started(name))), ("success", None, ["web-1", "web-3"]))
         self.assertEqual([host["name"] for host in self.node.get("/api/v1/hosts?name=!*-1,!*-3").json["hosts"]], ["web-2"])
+        for name, filters in (("web-2", ""), ("web-2", "&status=lost"), ("web-2", "&tag.rack=none"), ("web-9", "")):
+            looked_up, searched = (self.node.get(f"/api/v1/hosts?name={name}{star}{filters}").json for star in ("", "*"))
+            self.assertEqual(looked_up, searched)
         self.post("host-tokens", {"names": "!db-*"}, 422)
 
 

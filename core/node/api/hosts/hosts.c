@@ -149,6 +149,25 @@ static void look_at_host(struct listing *listing, const struct host_row *host)
     }
 }
 
+/* Offers each host that the query may select. For a single name, that is only one. */
+static enum status look_at_hosts(struct listing *listing, struct state_view *view, struct error *err)
+{
+    const struct bytes patterns = texts_of(&listing->query->patterns);
+    const char *first = texts_next(patterns, NULL);
+    struct host_row host;
+    if (texts_count(patterns) == 1 && host_name_is_valid(first)) {
+        const enum status status = state_find_host(view, first, &host, err);
+        if (status == STATUS_OK)
+            look_at_host(listing, &host);
+        return or_absent(status);
+    }
+
+    struct rows rows = rows_of(view, KEY(&hosts_table), err);
+    while (rows_next_borrowed(&rows, &host))
+        look_at_host(listing, &host);
+    return rows_end(&rows, STATUS_OK);
+}
+
 static int by_name(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
@@ -195,10 +214,7 @@ static enum status read_list(struct host_query *query, struct state_view *view, 
     struct listing listing = {.query = query};
     host_name_copy((struct bytes){query->page.cursor, query->page.cursor_size}, listing.from);
     buffer_init(&listing.names, API_ANSWER_MAX);
-    struct rows rows = rows_of(view, KEY(&hosts_table), err);
-    for (struct host_row host; rows_next(&rows, &host);)
-        look_at_host(&listing, &host);
-    enum status status = rows_end(&rows, STATUS_OK);
+    enum status status = look_at_hosts(&listing, view, err);
     if (status == STATUS_OK)
         status = write_page(query, view, &listing, w, err);
     buffer_deinit(&listing.names);
