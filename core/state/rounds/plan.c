@@ -601,7 +601,10 @@ static enum status plan_list(struct planner *p, const struct resume_request *req
     TRY(state_list_item_jobs(p->view, fan_out, &plans.jobs, p->err));
     uint32_t hidden = 0;
     for (uint32_t i = 0; i < plans.jobs.count; i++) {
-        plans.has_added_job |= !find(p, plans.jobs.serials[i])->has_items;
+        const struct node *summary = find(p, plans.jobs.serials[i]);
+        plans.has_added_job |= !summary->has_items;
+        if (!summary->has_items || summary->status != RUN_SUCCESS)
+            plans.unfinished |= UINT32_C(1) << i;
         hidden += is_hidden(p, plans.jobs.serials[i]);
     }
     if (hidden > 0 && hidden == plans.jobs.count)

@@ -24,6 +24,9 @@ struct resume_request {
     /* Level 4, without `from`. REPEAT_MISSING also leaves out the steps that were lost. */
     enum repeat repeat;
     bool all_items; /* level 9: `from` also repeats the items that have succeeded */
+    /* Without `from` and `marks`: only the verdict and the action of each step are wanted. The plan may then lack
+     * items, so it is not for a command or a preview. */
+    bool only_checks;
     /* NULL: the caller sees all jobs. Otherwise the plan leaves the failures of other jobs alone, and is FORBIDDEN if
      * it would change their steps or name them in a refusal. */
     bool (*sees_job)(struct state_view *view, uint64_t serial, const struct scope *scope);

@@ -7,12 +7,14 @@
 #include "state/rows/record_internal.h"
 
 enum { LATER_SEARCHES_MAX = 10 }; /* Each reads the runs of all items, and all items have one due time. */
+static_assert(ITEM_JOBS_MAX <= 32, "a uint32_t has a bit for each job");
 
 struct planning {
     struct item_plans *plans;
     struct state_view *view;
     struct error *err;
     uint32_t planned;            /* items so far */
+    uint32_t followed;           /* a bit for each job that one of them repeats with all steps below it */
     bool may_abridge;            /* the feature level lets a plan stand for the next ones */
     size_t steps_at, steps_size; /* in `out`: the steps of the newest plan that has them */
 
@@ -148,12 +150,16 @@ static enum status make_request(const struct planning *p, const struct id *item,
     return mark_moved_steps(p, item, marks, &ret->mark_count);
 }
 
-static void add_to_sums(struct item_plans *plans, const struct resume_plan *plan, const struct late_steps *late)
+static void add_to_sums(struct planning *p, const struct resume_plan *plan, const struct late_steps *late)
 {
+    struct item_plans *plans = p->plans;
     for (uint32_t i = 0; i < plans->jobs.count; i++) {
         const struct resume_step *step = resume_plan_find(plan, plans->jobs.serials[i]);
         if (step == NULL || step->action == RESUME_KEEP)
             continue;
+
+        if (!step->is_completing)
+            p->followed |= UINT32_C(1) << i;
 
         struct resume_step *sum = &plans->sums[i];
         sum->item_count++;
@@ -200,7 +206,7 @@ static enum status plan_steps(struct planning *p, const struct id *id, const str
     p->planned++;
     encode_plan(p, &item, &plan);
     buffer_append(p->plans->outputs, late->outputs.data, late->outputs.size);
-    add_to_sums(p->plans, &plan, late);
+    add_to_sums(p, &plan, late);
     resume_plan_deinit(&plan);
 
     const enum status failed = p->plans->out->failed ? p->plans->out->failed : p->plans->outputs->failed;
@@ -237,6 +243,16 @@ static enum status consider_item(struct planning *p, const struct item_row *item
     return STATUS_OK;
 }
 
+/* Whether a check needs no further item: none can add a job to the plan, or make the plans too large. */
+static bool has_verdict(const struct planning *p, int64_t item_count)
+{
+    const struct item_plans *plans = p->plans;
+    const size_t plan_size = RESUME_PLAN_HEAD_SIZE + (size_t)plans->jobs.count * RESUME_ITEM_SIZE;
+    const bool has_space = plans->out->size + (size_t)item_count * plan_size < plans->out->limit;
+    const bool has_all_jobs = (plans->unfinished & ~p->followed) == 0;
+    return plans->request->only_checks && has_all_jobs && has_space;
+}
+
 enum status item_plans_make(struct item_plans *plans, struct state_view *view, struct error *err)
 {
     struct planning p = {.plans = plans, .view = view, .err = err};
@@ -257,8 +273,9 @@ enum status item_plans_make(struct item_plans *plans, struct state_view *view, s
     struct item_row item;
     enum status status = STATUS_OK;
     int64_t count = 0;
-    for (; !status && rows_next(&rows, &item); count++)
-        status = consider_item(&p, &item);
+    for (; !status && rows_next_key(&rows); count++)
+        if (!has_verdict(&p, fan_out.total - count) && rows_decode(&rows, &item))
+            status = consider_item(&p, &item);
     TRY(rows_end(&rows, status));
 
     /* The steps that gather could never have the whole list again. */

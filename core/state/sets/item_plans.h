@@ -11,6 +11,7 @@ struct item_plans {
     const struct id *parent;
     struct item_jobs jobs;
     bool has_added_job;     /* one of them has no summary, so items that have succeeded may lack it too */
+    uint32_t unfinished;    /* a bit for each of them whose summary is no success */
     struct buffer *out;     /* gets the plans, as the command has them */
     struct buffer *outputs; /* gets those of their late successes: see COMMAND_FIELD_ITEM_OUTPUTS */
     struct error *left_out; /* gets the first reason why an item that lacks work has no plan */

@@ -323,7 +323,7 @@ static void write_resume(struct round_reader *r, struct json_writer *w)
     for (int status = 0; status < RUN_STATUS_COUNT; status++)
         broken += status != RUN_PENDING && status != RUN_RUNNING && status != RUN_SUCCESS ? r->counts[status] : 0;
 
-    const struct resume_request request = {.from = NULL};
+    const struct resume_request request = {.only_checks = true};
     struct resume_plan plan = {.count = 0};
     struct error ignored; /* a resume reports it */
     const bool can_resume = broken > 0 && round_plan_resume(r, &request, &plan, &ignored) == STATUS_OK;

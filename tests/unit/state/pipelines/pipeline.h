@@ -63,6 +63,8 @@ const char *runs_of(struct pipeline *p); /* by job: a digit */
 /* test_resumes.c */
 void resumes_follow_a_model(void **state);
 void interrupted_rounds_run_each_job_once(void **state);
+void a_check_agrees_with_the_whole_plan(void **state);
+void a_check_stops_at_the_first_of_equal_items(void **state);
 void a_wide_round_takes_several_entries(void **state);
 
 #endif

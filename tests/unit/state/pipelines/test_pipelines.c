@@ -635,6 +635,8 @@ int main(void)
     const struct CMUnitTest large[] = {
         cmocka_unit_test(resumes_follow_a_model),
         cmocka_unit_test(interrupted_rounds_run_each_job_once),
+        cmocka_unit_test(a_check_agrees_with_the_whole_plan),
+        CASE(a_check_stops_at_the_first_of_equal_items),
         cmocka_unit_test(a_wide_round_takes_several_entries),
         CASE(a_resume_has_a_limit_of_steps),
         CASE(a_job_with_many_runs_keeps_its_part_of_a_round),

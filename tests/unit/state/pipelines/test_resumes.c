@@ -4,6 +4,7 @@
 
 #include "pipeline.h"
 #include "../../seeds.h"
+#include "state/sets/sets.h"
 #include "state/tables.h"
 
 enum { JOBS = 9 };
@@ -305,4 +306,82 @@ void a_wide_round_takes_several_entries(void **state)
     pipeline_sweep(p, (struct sweep){.max_bytes = 1}, 0);
     assert_int_equal(count_rows(p->f, STATE_ROUNDS), 1); /* the newest failure of `a` */
     pipeline_free(p);
+}
+
+/* --- checks of rounds with items --- */
+
+enum { ITEMS = 5 };
+
+/* `b` has the list, and `f` and `g` gather. */
+static void put_with_items(struct pipeline *p, const char *jobs)
+{
+    struct buffer list = command_buffer();
+    for (int i = 0; i < ITEMS; i++) {
+        const char values[] = {'n', '\0', 't', (char)('0' + i), '\0'};
+        sets_add(&list, LIST(values));
+    }
+
+    JOB(p, 'b')->spec.rules = (struct job_rules){.fans_out = 1, .list = buffer_bytes(&list), .param_names = LIST("n")};
+    JOB(p, 'f')->spec.rules.gathers = JOB(p, 'g')->spec.rules.gathers = 1;
+    pipeline_put_all(p, jobs);
+    JOB(p, 'b')->spec.rules.list = (struct bytes){NULL, 0};
+    buffer_deinit(&list);
+}
+
+/* Returns the number of items in which the check has planned the job. */
+static uint32_t compare_check(struct pipeline *p, const struct id *id, char letter)
+{
+    const struct round round = round_of(p, id);
+    struct resume_plan whole = {.count = 0}, check = {.count = 0};
+    struct state_view view;
+    OK(state_view_begin(p->f->state, &view, &failure));
+    assert_int_equal(
+        resume_plan_init(&whole, &view, &round, &(struct resume_request){.only_checks = false}, &p->refusal),
+        resume_plan_init(&check, &view, &round, &(struct resume_request){.only_checks = true}, &p->refusal));
+    state_view_end(&view);
+
+    assert_int_equal(check.count, whole.count);
+    for (uint32_t i = 0; i < whole.count; i++)
+        assert_int_equal(check.steps[i].action, whole.steps[i].action);
+
+    const struct resume_step *step = resume_plan_find(&check, JOB(p, letter)->spec.serial);
+    const uint32_t item_count = step != NULL ? step->item_count : 0;
+    resume_plan_deinit(&whole);
+    resume_plan_deinit(&check);
+    return item_count;
+}
+
+static void compare_checks_of_a_round(uint64_t seed)
+{
+    static const char *const shapes[] = {"a b:a c:b d:b e:b f:c g:d?", "a b:a c:b d:c? e:c! f:d g:e?",
+                                         "a b:a c:b? d:b e:cd f:c? g:e"};
+    struct pipeline *p = pipeline_new("lmdb", seed);
+    p->f->unchecked = true;
+    put_with_items(p, shapes[seed % (sizeof shapes / sizeof *shapes)]);
+
+    const struct id round = pipeline_trigger(p, 'a', NULL);
+    while (pipeline_step(p)) {
+        (void)compare_check(p, &round, 'b');
+        choose_failures(p, 4);
+        JOB(p, 'a')->outcome = RUN_SUCCESS;
+    }
+    pipeline_free(p);
+}
+
+void a_check_agrees_with_the_whole_plan(void **state)
+{
+    (void)state;
+    for_seeds(compare_checks_of_a_round);
+}
+
+void a_check_stops_at_the_first_of_equal_items(void **state)
+{
+    struct pipeline *p = *state;
+    put_with_items(p, "a b:a c:b d:c e:d f:e g:b");
+    JOB(p, 'c')->outcome = RUN_FAILED;
+    const struct id round = pipeline_trigger(p, 'a', NULL);
+    pipeline_finish(p);
+
+    assert_int_equal(JOB(p, 'c')->runs, ITEMS);
+    assert_int_equal(compare_check(p, &round, 'c'), 1);
 }
