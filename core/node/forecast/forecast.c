@@ -183,6 +183,7 @@ enum status forecast_make(struct state_view *view, const struct forecast_query *
                                       .work_max = query->counts_due_times ? UINT64_MAX : WORK_MAX}};
     struct forecast *f = forecast_new(query);
     enum status status = f != NULL ? read_filters(&making) : error_no_memory(err);
+    making.model.one_job = making.job != 0 ? making.job : making.pipeline;
     if (!status && !(status = forecast_model_load(&making.model, wants_job, &making)))
         status = simulate_all(&making, f);
     forecast_model_deinit(&making.model);

@@ -69,7 +69,7 @@ void forecast_effect_add(struct forecast_edits *edits, struct forecast_edit *edi
                          const char *format, ...) __attribute__((format(printf, 5, 6)));
 void forecast_effects_finish(struct forecast_edits *edits); /* orders them, and says how many are omitted */
 
-/* --- model.c: all jobs, with few bytes for each --- */
+/* --- model.c: all jobs that can matter, with few bytes for each --- */
 
 struct forecast_lock {
     uint32_t capacity[SIDES];
@@ -125,7 +125,8 @@ struct forecast_model {
     struct state_view *view;
     struct error *err;
     const struct forecast_asker *asker;
-    struct forecast_edits *edits; /* NULL: none */
+    struct forecast_edits *edits; /* NULL: none. Otherwise only the groups that they touch can be wanted */
+    uint64_t one_job;             /* serial: only its group can be wanted; 0: any */
     bool counts_due_times;
     uint64_t work_max;
 
@@ -141,7 +142,7 @@ struct forecast_model {
     uint32_t tie_count, tie_capacity;
 };
 
-/* `wants` decides is_wanted of each stored job. It may read the view; the texts of the spec end then. */
+/* `wants` decides is_wanted of each loaded job. It may read the view; the texts of the spec end then. */
 typedef bool (*forecast_wants)(void *arg, const struct job_spec *spec);
 /* Call _deinit also after an error. */
 must_use enum status forecast_model_load(struct forecast_model *m, forecast_wants wants, void *arg);

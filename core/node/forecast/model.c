@@ -1,4 +1,4 @@
-/* Reads which jobs exist, and joins those that share a lock or a dependency into groups. */
+/* Reads the jobs that a question can concern, and joins those that share a lock or a dependency into groups. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -199,9 +199,9 @@ static enum status join_locks(struct forecast_model *m, uint32_t index, struct b
     return STATUS_OK;
 }
 
-static enum status load_jobs(struct forecast_model *m, forecast_wants wants, void *arg)
+static enum status load_jobs(struct forecast_model *m, const struct row_key *prefix, forecast_wants wants, void *arg)
 {
-    struct rows rows = rows_of(m->view, KEY(&sched_table), m->err);
+    struct rows rows = rows_of(m->view, prefix, m->err);
     struct job_spec spec;
     enum status status = STATUS_OK;
     while (!status && rows_next_borrowed(&rows, &spec)) {
@@ -244,9 +244,9 @@ static enum status add_tie(struct forecast_model *m, uint32_t child, const struc
     return STATUS_OK;
 }
 
-static enum status load_ties(struct forecast_model *m, const struct row_table *table)
+static enum status load_ties(struct forecast_model *m, const struct row_key *prefix)
 {
-    struct rows rows = rows_of(m->view, KEY(table), m->err);
+    struct rows rows = rows_of(m->view, prefix, m->err);
     struct link_row link;
     enum status status = STATUS_OK;
     while (!status && rows_next(&rows, &link)) {
@@ -266,22 +266,29 @@ static enum status load_ties(struct forecast_model *m, const struct row_table *t
                           .stands_for_ms = link.stands_for_ms}};
         if (child->tie_count++ == 0)
             child->first_tie = m->tie_count;
-        status = add_tie(m, (uint32_t)(child - m->members), &tie, table == &parents_table);
+        status = add_tie(m, (uint32_t)(child - m->members), &tie, prefix->table == &parents_table);
     }
     return rows_end(&rows, status);
 }
 
 /* --- edits of jobs --- */
 
-/* *ret: 1 + its index; 0: there is no such job. */
-static enum status find_stored(struct forecast_model *m, const char *text, uint32_t *ret)
+static enum status find_serial(struct forecast_model *m, const char *text, uint64_t *ret)
 {
     struct id id;
     struct job_row row;
-    enum status status = job_lookup(m->view, (struct bytes){text, strlen(text)}, &id, m->err);
-    if (!status)
-        status = state_get_job(m->view, &id, &row, m->err);
-    const struct forecast_member *member = status ? NULL : forecast_model_find(m, row.serial);
+    TRY(job_lookup(m->view, (struct bytes){text, strlen(text)}, &id, m->err));
+    TRY(state_get_job(m->view, &id, &row, m->err));
+    *ret = row.serial;
+    return STATUS_OK;
+}
+
+/* *ret: 1 + its index; 0: there is no such job. */
+static enum status find_stored(struct forecast_model *m, const char *text, uint32_t *ret)
+{
+    uint64_t serial = 0;
+    const enum status status = find_serial(m, text, &serial);
+    const struct forecast_member *member = status ? NULL : forecast_model_find(m, serial);
     *ret = member != NULL ? (uint32_t)(member - m->members) + 1 : 0;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -304,6 +311,11 @@ static enum status edit_job(struct forecast_model *m, struct forecast_edit *edit
     return join_locks(m, edit->member - 1, spec.rules.locks);
 }
 
+static const char *parent_of(const cJSON *item)
+{
+    return cJSON_IsString(item) ? item->valuestring : json_get_text(item, "job");
+}
+
 static enum link_on condition_of(const cJSON *item)
 {
     enum link_on on = LINK_ON_NOT_FAILED;
@@ -317,7 +329,7 @@ static enum status tie_edit(struct forecast_model *m, struct forecast_edit *edit
     const cJSON *item;
     edit->first_tie = m->tie_count;
     cJSON_ArrayForEach(item, edit->depends_on) {
-        const char *name = cJSON_IsString(item) ? item->valuestring : json_get_text(item, "job");
+        const char *name = parent_of(item);
         const struct forecast_edit *other = map_get(by_name, name, strlen(name));
         uint32_t parent = other != NULL ? other->member : 0;
         enum status status = parent == 0 ? find_stored(m, name, &parent) : STATUS_OK;
@@ -346,6 +358,127 @@ static enum status edit_jobs(struct forecast_model *m)
     return status;
 }
 
+/* --- the jobs to load --- */
+
+enum { RELATED_MAX = 500 }; /* for more jobs, a scan of all is about as fast */
+
+/* Whole groups of stored jobs: those that have `one_job`, or that the edits touch. */
+struct related_jobs {
+    uint64_t serials[RELATED_MAX];
+    uint32_t count;
+    bool needs_all; /* the groups are larger, or have a lock, whose users only a scan of all jobs finds */
+};
+
+static void add_related(struct related_jobs *related, uint64_t serial)
+{
+    for (uint32_t i = 0; i < related->count; i++)
+        if (related->serials[i] == serial)
+            return;
+
+    if (related->count == RELATED_MAX)
+        related->needs_all = true;
+    else
+        related->serials[related->count++] = serial;
+}
+
+static enum status add_named_job(struct forecast_model *m, const char *text, struct related_jobs *related)
+{
+    uint64_t serial = 0;
+    const enum status status = find_serial(m, text, &serial);
+    if (status == STATUS_OK)
+        add_related(related, serial);
+    return or_absent(status);
+}
+
+/* Adds the jobs whose serials follow the prefix in the keys of its table. */
+static enum status add_linked_jobs(struct forecast_model *m, const struct row_key *prefix, struct related_jobs *related)
+{
+    struct rows rows = rows_of(m->view, prefix, m->err);
+    while (!related->needs_all && rows_next_key(&rows))
+        add_related(related, key_number(&rows.key, 1));
+    return rows_end(&rows, STATUS_OK);
+}
+
+/* Adds the stored jobs that the edit changes, or joins to its job. */
+static enum status add_edited_jobs(struct forecast_model *m, const struct forecast_edit *edit,
+                                   struct related_jobs *related)
+{
+    if (!edit->is_job) {
+        related->needs_all |= edit->kind == RESOURCE_LOCK;
+        return add_linked_jobs(m, KEY(&calendar_users_table, edit->name), related);
+    }
+
+    if (edit->stored_name != NULL)
+        TRY(add_named_job(m, edit->stored_name, related));
+
+    const cJSON *item;
+    cJSON_ArrayForEach(item, edit->depends_on) {
+        TRY(add_named_job(m, parent_of(item), related));
+    }
+    if (edit->is_deleted)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(job_spec_decode(0, buffer_bytes(&edit->spec), &spec, m->err));
+    related->needs_all |= spec.rules.locks.size > 0;
+    return STATUS_OK;
+}
+
+/* Adds the jobs that a dependency joins to this one, in either direction. */
+static enum status add_neighbours(struct forecast_model *m, uint64_t serial, struct related_jobs *related)
+{
+    static const struct row_table *const tables[] = {&parents_table, &children_table, &awaited_parents_table,
+                                                     &awaiting_jobs_table};
+    struct job_spec spec;
+    TRY(state_get_spec(m->view, serial, &spec, m->err));
+    related->needs_all |= spec.rules.locks.size > 0;
+
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++)
+        TRY(add_linked_jobs(m, KEY(tables[i], serial), related));
+    return STATUS_OK;
+}
+
+static int by_serial(const void *left, const void *right)
+{
+    const uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
+    return (a > b) - (a < b);
+}
+
+static enum status find_related(struct forecast_model *m, struct related_jobs *ret)
+{
+    const uint32_t edit_count = m->edits != NULL ? m->edits->count : 0;
+    *ret = (struct related_jobs){.needs_all = m->edits == NULL && m->one_job == 0};
+    if (m->one_job != 0)
+        add_related(ret, m->one_job);
+    for (uint32_t i = 0; i < edit_count && !ret->needs_all; i++)
+        TRY(add_edited_jobs(m, m->edits->items[i], ret));
+
+    for (uint32_t i = 0; i < ret->count && !ret->needs_all; i++)
+        TRY(or_absent(add_neighbours(m, ret->serials[i], ret)));
+    qsort(ret->serials, ret->count, sizeof *ret->serials, by_serial);
+    return STATUS_OK;
+}
+
+/* Loads the related jobs, or else all, and then their dependencies. */
+static enum status load_stored(struct forecast_model *m, forecast_wants wants, void *arg)
+{
+    struct related_jobs related;
+    TRY(find_related(m, &related));
+    if (related.needs_all) {
+        TRY(load_jobs(m, KEY(&sched_table), wants, arg));
+        TRY(load_ties(m, KEY(&parents_table)));
+        return load_ties(m, KEY(&awaited_parents_table));
+    }
+
+    for (uint32_t i = 0; i < related.count; i++)
+        TRY(load_jobs(m, KEY(&sched_table, related.serials[i]), wants, arg));
+    for (uint32_t i = 0; i < related.count; i++) {
+        TRY(load_ties(m, KEY(&parents_table, related.serials[i])));
+        TRY(load_ties(m, KEY(&awaited_parents_table, related.serials[i])));
+    }
+    return STATUS_OK;
+}
+
 /* --- the model --- */
 
 enum status forecast_model_load(struct forecast_model *m, forecast_wants wants, void *arg)
@@ -357,9 +490,7 @@ enum status forecast_model_load(struct forecast_model *m, forecast_wants wants, 
         status = m->edits->items[i]->is_job ? STATUS_OK : edit_resource(m, m->edits->items[i]);
     TRY(status);
     TRY(load_pauses(m));
-    TRY(load_jobs(m, wants, arg));
-    TRY(load_ties(m, &parents_table));
-    TRY(load_ties(m, &awaited_parents_table));
+    TRY(load_stored(m, wants, arg));
     if (m->edits != NULL)
         TRY(edit_jobs(m));
     list_groups(m);
