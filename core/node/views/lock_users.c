@@ -83,16 +83,90 @@ static enum status read_run_locks(struct state_view *view, const struct id *exec
 
 /* --- all runs --- */
 
-static bool add_uses(struct lock_uses *uses, const struct id *execution, const struct run_locks *locks)
+struct use_search {
+    struct state_view *view;
+    const struct scope *scope;
+    struct lock_uses *uses;
+    uint32_t left; /* rows that the search for waiters may still read */
+    struct error *err;
+};
+
+static enum status add_use(struct use_search *search, const char *lock, const struct id *execution, bool is_waiting)
 {
-    for (const char *name = NULL; (name = texts_next((struct bytes){locks->names, locks->size}, name)) != NULL;) {
-        if (!ARRAY_RESERVE(&uses->items, &uses->capacity, uses->count + 1))
-            return false;
-        struct lock_use *use = &uses->items[uses->count++];
-        *use = (struct lock_use){.execution = *execution, .is_waiting = locks->is_waiting};
-        memcpy(use->lock, name, strnlen(name, JOB_NAME_MAX));
+    struct lock_uses *uses = search->uses;
+    if (!ARRAY_RESERVE(&uses->items, &uses->capacity, uses->count + 1))
+        return error_no_memory(search->err);
+
+    struct lock_use *use = &uses->items[uses->count++];
+    *use = (struct lock_use){.execution = *execution, .is_waiting = is_waiting};
+    memcpy(use->lock, lock, strnlen(lock, JOB_NAME_MAX));
+    return STATUS_OK;
+}
+
+static enum status add_holder(struct use_search *search, const char *lock, const struct id *execution)
+{
+    struct run_locks locks;
+    TRY(read_run_locks(search->view, execution, &locks, search->err));
+    if (locks.size == 0 || locks.is_waiting || !scope_has_job(search->view, locks.serial, search->scope))
+        return STATUS_OK;
+    return add_use(search, lock, execution, false);
+}
+
+static enum status add_holders(struct use_search *search)
+{
+    struct rows rows = rows_of(search->view, KEY(&holders_table), search->err);
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < SCAN_ROWS_MAX && status == STATUS_OK && rows_next_key(&rows); i++) {
+        const struct id execution = key_id(&rows.key, 1);
+        status = add_holder(search, key_text(&rows.key, 0), &execution);
     }
-    return true;
+    return rows_end(&rows, status);
+}
+
+static enum status add_waiter(struct use_search *search, const struct id *execution)
+{
+    struct run_locks locks;
+    TRY(read_run_locks(search->view, execution, &locks, search->err));
+    if (locks.size == 0 || !locks.is_waiting)
+        return STATUS_OK;
+
+    for (const char *name = NULL; (name = texts_next((struct bytes){locks.names, locks.size}, name)) != NULL;)
+        TRY(add_use(search, name, execution, true));
+    return STATUS_OK;
+}
+
+static enum status add_waiters_of_job(struct use_search *search, uint64_t serial)
+{
+    struct job_spec spec;
+    const enum status found = state_get_spec(search->view, serial, &spec, search->err);
+    if (found != STATUS_OK || spec.rules.locks.size == 0 || !scope_has_job(search->view, serial, search->scope)) {
+        search->left--;
+        return or_absent(found);
+    }
+
+    struct rows rows = rows_of(search->view, KEY(&open_by_job_table, serial), search->err);
+    enum status status = STATUS_OK;
+    for (; search->left > 0 && status == STATUS_OK && rows_next_key(&rows); search->left--) {
+        const struct id execution = key_id(&rows.key, 1);
+        status = add_waiter(search, &execution);
+    }
+    return rows_end(&rows, status);
+}
+
+/* Visits each job that has open runs. The runs of a job without locks cost nothing. */
+static enum status add_waiters(struct use_search *search)
+{
+    for (uint64_t serial = 0; search->left > 0; serial++) {
+        struct rows rows =
+            rows_from(search->view, KEY(&open_by_job_table), KEY(&open_by_job_table, serial), search->err);
+        const enum status status = rows_first_key(&rows);
+        if (status)
+            return or_absent(status);
+
+        serial = key_number(&rows.key, 0);
+        TRY(add_waiters_of_job(search, serial));
+    }
+    return STATUS_OK;
 }
 
 static int by_lock(const void *a, const void *b)
@@ -104,21 +178,14 @@ static int by_lock(const void *a, const void *b)
 
 enum status lock_uses_read(struct state_view *view, const struct scope *scope, struct lock_uses *ret, struct error *err)
 {
-    struct rows rows = rows_of(view, KEY(&open_table), err);
-    enum status status = STATUS_OK;
+    struct use_search search = {.view = view, .scope = scope, .uses = ret, .left = SCAN_ROWS_MAX, .err = err};
     *ret = (struct lock_uses){.items = NULL};
-    for (uint32_t i = 0; i < SCAN_ROWS_MAX && status == STATUS_OK && rows_next_key(&rows); i++) {
-        const struct id execution = key_id(&rows.key, 0);
-        struct run_locks locks;
-        status = read_run_locks(view, &execution, &locks, err);
-        if (status != STATUS_OK || locks.size == 0 || !scope_has_job(view, locks.serial, scope))
-            continue;
-        if (!add_uses(ret, &execution, &locks))
-            status = error_no_memory(err);
-    }
+    TRY(add_holders(&search));
+    TRY(add_waiters(&search));
+
     if (ret->count > 0)
         qsort(ret->items, ret->count, sizeof *ret->items, by_lock);
-    return rows_end(&rows, status);
+    return STATUS_OK;
 }
 
 uint32_t lock_uses_find(const struct lock_uses *uses, const char *lock)

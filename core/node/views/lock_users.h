@@ -15,7 +15,8 @@ must_use enum status lock_holders_read(struct state_view *view, const char *lock
 must_use enum status lock_count_others(struct state_view *view, const char *lock, const struct scope *scope,
                                        uint32_t *ret, struct error *err);
 
-/* Each lock that one of the oldest SCAN_ROWS_MAX open runs in the scope holds or waits for, by name and then by run. */
+/* Each lock that an open run in the scope holds or waits for, by name and then by run. The search reads at most
+ * SCAN_ROWS_MAX holders, and as many open runs of jobs with locks, from the oldest job on. */
 struct lock_uses {
     struct lock_use {
         char lock[JOB_NAME_TEXT_SIZE];

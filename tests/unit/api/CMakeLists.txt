@@ -13,7 +13,8 @@ if(TARGET executor_shell AND TARGET executor_http AND TARGET executor_smtp AND T
     api_world_test(api ${path} tier=main)
   endforeach()
   target_link_options(test_api_audit PRIVATE -Wl,--wrap=cluster_remove)
-  target_link_options(test_api_growth PRIVATE -Wl,--wrap=synonym_find_misspelt)
+  target_link_options(test_api_growth PRIVATE -Wl,--wrap=synonym_find_misspelt -Wl,--wrap=store_get
+    -Wl,--wrap=store_cursor_move -Wl,--wrap=http_body_take -Wl,--wrap=http_token_live)
   target_compile_definitions(test_api_openapi PRIVATE DOCUMENTATION="${PROJECT_SOURCE_DIR}/docs")
   target_link_options(test_api_openapi PRIVATE -Wl,--wrap=query_check -Wl,--wrap=fields_check_known -Wl,--wrap=fields_check_names)
   target_link_libraries(test_api_events PRIVATE chronos_stepped_clock)

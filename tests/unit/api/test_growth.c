@@ -1,8 +1,9 @@
 /* The work of the event loop for a request must grow linearly with its size: while a node works on one request, it
  * neither schedules nor answers its cluster. The test counts text comparisons, because cJSON searches objects with
- * strcmp. */
+ * strcmp. It also counts the reads of the store: a request about one thing must not read all others. */
 #include "world.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +28,40 @@ const char *__wrap_synonym_find_misspelt(const char *word, const char *const *kn
 {
     searched++;
     return __real_synonym_find_misspelt(word, known);
+}
+
+static atomic_uint reads; /* the thread pool reads too */
+
+typeof(store_get) __real_store_get, __wrap_store_get;
+enum status __wrap_store_get(struct store_txn *txn, uint32_t table, struct bytes key, struct bytes *ret,
+                             struct error *err)
+{
+    reads++;
+    return __real_store_get(txn, table, key, ret, err);
+}
+
+typeof(store_cursor_move) __real_store_cursor_move, __wrap_store_cursor_move;
+enum status __wrap_store_cursor_move(struct store_cursor *cursor, int32_t op, struct bytes seek, struct bytes *ret_key,
+                                     struct bytes *ret_value, struct error *err)
+{
+    reads++;
+    return __real_store_cursor_move(cursor, op, seek, ret_key, ret_value, err);
+}
+
+/* A plan calls these two functions of the HTTP server, which the test lacks. */
+typeof(http_body_take) __wrap_http_body_take;
+char *__wrap_http_body_take(struct http_server *server, const struct http_request *request)
+{
+    (void)server;
+    return strndup(request->body.data, request->body.size);
+}
+
+typeof(http_token_live) __wrap_http_token_live;
+bool __wrap_http_token_live(const struct http_server *server, struct http_token token)
+{
+    (void)server;
+    (void)token;
+    return true;
 }
 
 /* The "%" in the body is replaced by `count` members. */
@@ -120,6 +155,72 @@ static void test_unknown_fields(void **state)
     assert_int_equal(searched - few, few);
 }
 
+/* --- reads of the store --- */
+
+enum { OTHERS = 30 };
+
+static unsigned reads_of(enum http_method method, const char *path, const char *body, const char *words)
+{
+    const unsigned before = reads;
+    ask(method, path, NULL, body);
+    expect(200, words);
+    return reads - before;
+}
+
+static void create(const char *name, const char *fields)
+{
+    char body[256];
+    (void)snprintf(body, sizeof body, "{\"name\":\"%s\",\"command\":\"true\",%s}", name, fields);
+    ask(METHOD_POST, "/api/v1/jobs", NULL, body);
+    expect(201, NULL);
+}
+
+static void create_others(const char *prefix)
+{
+    for (int i = 0; i < OTHERS; i++) {
+        char name[32];
+        (void)snprintf(name, sizeof name, "%s-%d", prefix, i);
+        create(name, "\"schedule\":\"@daily\"");
+    }
+}
+
+static void test_a_forecast_or_plan_reads_only_related_jobs(void **state)
+{
+    static const char forecast[] = "/api/v1/forecast?job=second";
+    static const char plan[] = "{\"jobs\":[{\"name\":\"first\",\"command\":\"true\",\"schedule\":\"@weekly\"}]}";
+    (void)state;
+    create("first", "\"schedule\":\"@daily\"");
+    create("second", "\"depends_on\":[\"first\"]");
+    create_others("early");
+    const unsigned of_forecast = reads_of(METHOD_GET, forecast, NULL, "\"second\"");
+    const unsigned of_plan = reads_of(METHOD_POST, "/api/v1/plans", plan, "second");
+
+    create_others("late");
+    assert_in_range(reads_of(METHOD_GET, forecast, NULL, "\"second\""), 1, of_forecast);
+    assert_in_range(reads_of(METHOD_POST, "/api/v1/plans", plan, "second"), 1, of_plan);
+}
+
+static void start_runs(const char *path, int count)
+{
+    for (int i = 0; i < count; i++) {
+        ask(METHOD_POST, path, NULL, "{\"force\":true}");
+        expect(202, NULL);
+    }
+}
+
+static void test_a_lock_reads_no_run_of_other_jobs(void **state)
+{
+    (void)state;
+    create("other", "\"schedule\":\"@manually\",\"concurrency\":\"allow\"");
+    create("user", "\"schedule\":\"@manually\",\"locks\":[\"disk\"]");
+    start_runs("/api/v1/jobs/other/trigger", 1);
+    start_runs("/api/v1/jobs/user/trigger", 1);
+    const unsigned few = reads_of(METHOD_GET, "/api/v1/locks/disk", NULL, "\"waiters\":[\"exec_");
+
+    start_runs("/api/v1/jobs/other/trigger", OTHERS);
+    assert_int_equal(reads_of(METHOD_GET, "/api/v1/locks/disk", NULL, "\"waiters\":[\"exec_"), few);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +228,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_members, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(test_too_many_members, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(test_unknown_fields, world_setup, world_teardown),
+        cmocka_unit_test_setup_teardown(test_a_forecast_or_plan_reads_only_related_jobs, world_setup, world_teardown),
+        cmocka_unit_test_setup_teardown(test_a_lock_reads_no_run_of_other_jobs, world_setup, world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
