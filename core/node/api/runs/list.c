@@ -445,11 +445,6 @@ static enum status find_first(struct run_list_query *query, struct id *ret, stru
     *ret = cursor_id(&query->page);
     if (!id_is_zero(ret))
         return STATUS_OK;
-    if (wants_only_open(query)) {
-        struct id newest;
-        memset(newest.bytes, 0xff, sizeof newest.bytes);
-        return find_older_open(query, &newest, ret, err);
-    }
     enum status status = state_get_marks(query->view, query->serial, &marks, err);
     if (status == STATUS_OK)
         *ret = marks.newest;
@@ -469,12 +464,28 @@ static enum status list_chain(struct run_list_query *query, struct error *err)
         if (id_compare(&at, &oldest) < 0)
             oldest = at;
         status = list_link(query, &at, &previous, err);
-        if (status == STATUS_NOT_FOUND || (status == STATUS_OK && wants_only_open(query)))
+        if (status == STATUS_NOT_FOUND)
             status = find_older_open(query, &oldest, &previous, err);
         if (status == STATUS_OK)
             at = previous;
     }
     return status;
+}
+
+static enum status list_open_of_job(struct run_list_query *query, struct error *err)
+{
+    const struct id from = cursor_id(&query->page);
+    struct rows rows = rows_backward(query->view, KEY(&open_by_job_table, query->serial),
+                                     id_is_zero(&from) ? NULL : KEY(&open_by_job_table, query->serial, &from), err);
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        if (end_page_if_full(query, id_bytes(&execution)))
+            break;
+        query->examined++;
+        status = list_open_id(query, &execution, err);
+    }
+    return rows_end(&rows, status);
 }
 
 static enum status find_job(struct run_list_query *query, struct error *err)
@@ -511,7 +522,9 @@ static enum status read_runs(struct run_list_query *query, struct error *err)
         return status;
     if (query->is_unusual)
         return list_unusual(query, err);
-    return query->by_job ? list_chain(query, err) : is_indexed(query) ? list_failed(query, err) : list_all(query, err);
+    if (query->by_job)
+        return wants_only_open(query) ? list_open_of_job(query, err) : list_chain(query, err);
+    return is_indexed(query) ? list_failed(query, err) : list_all(query, err);
 }
 
 /* Retention deletes no open run, and a round says itself whether it lacks runs. */
