@@ -82,15 +82,18 @@ enum status state_find_round(struct state_view *view, const struct id *id, struc
     enum status status = state_get_round(view, id, &ret->row, err);
     if (status != STATUS_NOT_FOUND || (status = get_run(view, id, &run, err)))
         return status;
-    ret->id = run.round;
-    status = state_get_round(view, &ret->id, &ret->row, err);
-    if (status != STATUS_NOT_FOUND)
-        return status;
-    ret->id = *id;
-    status = get_run(view, id, &run, err); /* what it had borrowed is gone */
-    if (!status)
-        make_single(&run, ret);
-    return status;
+
+    const bool names_other_round = !id_is_zero(&run.round) && id_compare(&run.round, id) != 0;
+    if (names_other_round) {
+        ret->id = run.round;
+        status = state_get_round(view, &ret->id, &ret->row, err);
+        if (status != STATUS_NOT_FOUND)
+            return status;
+        ret->id = *id;
+        TRY(get_run(view, id, &run, err)); /* what it had borrowed is gone */
+    }
+    make_single(&run, ret);
+    return STATUS_OK;
 }
 
 enum status state_find_round_in_front(struct state_view *view, const struct round *round, struct id *ret,

@@ -10,6 +10,7 @@
 
 #include "lib/base/limits.h"
 #include "node/api/request/context.h"
+#include "state/rounds/read.h"
 
 static uint64_t compared, searched;
 
@@ -221,6 +222,40 @@ static void test_a_lock_reads_no_run_of_other_jobs(void **state)
     assert_int_equal(reads_of(METHOD_GET, "/api/v1/locks/disk", NULL, "\"waiters\":[\"exec_"), few);
 }
 
+/* The reads for each further open run of a job with one set. */
+static unsigned reads_per_run(const char *path)
+{
+    create("sets", "\"schedule\":\"@manually\",\"concurrency\":\"allow\",\"each\":[{\"n\":\"1\"}]");
+    start_runs("/api/v1/jobs/sets/trigger", 1);
+    const unsigned few = reads_of(METHOD_GET, path, NULL, NULL);
+
+    start_runs("/api/v1/jobs/sets/trigger", OTHERS);
+    return (reads_of(METHOD_GET, path, NULL, NULL) - few) / OTHERS;
+}
+
+static void test_a_filter_of_open_runs_reads_each_key_and_row_once(void **state)
+{
+    (void)state;
+    assert_int_equal(reads_per_run("/api/v1/jobs/sets/executions?status=running"), 2);
+}
+
+static void test_a_lone_run_is_read_once_to_find_its_round(void **state)
+{
+    struct state_view view;
+    struct round round;
+    struct id run;
+    (void)state;
+    const struct id job = make_job("lone");
+    assert_int_equal(trigger(world.f, &job, false, &(struct placement_node){.name = ""}, &run).status, STATUS_OK);
+
+    OK(state_view_begin(world.f->state, &view, &failure));
+    const unsigned before = reads;
+    OK(state_find_round(&view, &run, &round, &failure));
+    assert_int_equal(reads - before, 3); /* among rounds, ended runs and open runs */
+    state_view_end(&view);
+    assert_true(round.is_single);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +265,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_unknown_fields, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(test_a_forecast_or_plan_reads_only_related_jobs, world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(test_a_lock_reads_no_run_of_other_jobs, world_setup, world_teardown),
+        cmocka_unit_test_setup_teardown(test_a_filter_of_open_runs_reads_each_key_and_row_once, world_setup,
+                                        world_teardown),
+        cmocka_unit_test_setup_teardown(test_a_lone_run_is_read_once_to_find_its_round, world_setup, world_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -238,7 +238,7 @@ static enum status add_round(struct grid *grid, struct grid_rows *rows, uint32_t
 {
     struct round_reader *r = grid->r;
     struct bytes params = {NULL, 0};
-    TRY(state_find_round(r->view, &round->id, &r->round, r->err));
+    r->round = (struct round){.id = round->id, .is_single = round->is_lone_run}; /* enough to find its parameters */
     TRY(state_get_step_params(r->view, &r->round, grid->serial, &params, r->err));
 
     auto_buffer struct buffer values = {.limit = ENTRY_SIZE_MAX};
