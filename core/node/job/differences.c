@@ -9,6 +9,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "lib/base/text/json_scan.h"
+#include "model/dependencies.h"
 #include "node/job/masks.h"
 
 /* --- the texts --- */
@@ -172,7 +173,8 @@ const cJSON *job_differences_apply(struct job_differences *differences, const cJ
     return whole;
 }
 
-cJSON *job_side_mask(struct job_side *side, const struct plugin_registry *registry)
+/* Returns `masked`, which only the first call makes. NULL: out of memory. */
+static cJSON *mask_side(struct job_side *side, const struct plugin_registry *registry)
 {
     if (side->masked != NULL)
         return side->masked;
@@ -190,6 +192,18 @@ cJSON *job_side_mask(struct job_side *side, const struct plugin_registry *regist
     return side->masked;
 }
 
+enum status job_differences_are_masked(struct job_differences *differences, const struct plugin_registry *registry,
+                                       bool *ret, struct error *err)
+{
+    const cJSON *before = mask_side(&differences->before, registry);
+    const cJSON *after = mask_side(&differences->after, registry);
+    if (before == NULL || after == NULL)
+        return error_no_memory(err);
+
+    *ret = !differences->are_equal && json_equal(before, after);
+    return STATUS_OK;
+}
+
 /* `name` is not copied. */
 static bool add_member(cJSON *object, const char *name, cJSON *value)
 {
@@ -199,9 +213,22 @@ static bool add_member(cJSON *object, const char *name, cJSON *value)
     return false;
 }
 
-bool job_side_add(struct job_side *side, const char *name, cJSON *value)
+/* Adds a member to both trees. Takes `value`, which may be NULL. */
+static bool add_to_side(struct job_side *side, const char *name, cJSON *value)
 {
     if (!add_member(side->members, name, value))
         return false;
     return side->masked == side->members || add_member(side->masked, name, cJSON_Duplicate(value, true));
+}
+
+bool job_side_complete(struct job_side *side, const struct plugin_registry *registry, bool enabled,
+                       struct state_view *view, struct bytes depends)
+{
+    if (mask_side(side, registry) == NULL)
+        return false;
+    if (!add_to_side(side, "enabled", cJSON_CreateBool(enabled)))
+        return false;
+    if (depends.size == 0)
+        return true;
+    return add_to_side(side, "depends_on", depends_list(view, depends));
 }

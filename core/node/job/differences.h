@@ -9,12 +9,14 @@
 #include "lib/base/buffer.h"
 #include "lib/plugin/registry.h"
 
+struct state_view;
+
 struct job_side {
     struct bytes text; /* the whole document; borrowed */
     /* An object with the members whose text the other side lacks, in their order. With "config" it also has "executor",
      * whose schema says what is secret. A member that only one side has here is missing in the other document. */
     cJSON *members;
-    cJSON *masked; /* private */
+    cJSON *masked; /* `members` without the secrets that editors may not see; it may be the same tree */
 };
 
 struct job_differences {
@@ -32,11 +34,13 @@ void job_differences_deinit(struct job_differences *differences); /* accepts a z
  * tree of the old document. NULL: out of memory. */
 const cJSON *job_differences_apply(struct job_differences *differences, const cJSON *before);
 
-/* Returns `members` with the secrets masked that editors may not see: `members` itself, or a copy that the side owns.
- * Each later call returns the same tree. NULL: out of memory. */
-cJSON *job_side_mask(struct job_side *side, const struct plugin_registry *registry);
-/* Adds a member that documents do not store, such as "enabled", to both trees. Call job_side_mask before. Borrows
- * `name`. Takes `value`, which may be NULL. False: out of memory. */
-must_use bool job_side_add(struct job_side *side, const char *name, cJSON *value);
+/* Finds out whether the documents differ, but only in secrets that editors see as masks. Call it before
+ * job_side_complete. */
+must_use enum status job_differences_are_masked(struct job_differences *differences,
+                                                const struct plugin_registry *registry, bool *ret, struct error *err);
+/* Sets `masked`, and adds to both trees what documents do not store: "enabled", and "depends_on" as depends_list writes
+ * it for `view` and `depends`. False: out of memory. */
+must_use bool job_side_complete(struct job_side *side, const struct plugin_registry *registry, bool enabled,
+                                struct state_view *view, struct bytes depends);
 
 #endif

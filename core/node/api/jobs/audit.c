@@ -73,11 +73,9 @@ static struct audit_entry describe_new(const struct job_change *change, const st
 /* Adds what a stored document lacks. The result borrows from `side`, and is empty after a lack of memory. */
 static struct audit_side side_of(const struct api *api, struct job_side *side, bool enabled, struct bytes depends)
 {
-    cJSON *shown = job_side_mask(side, api->config.registry);
-    const bool has_switch = shown != NULL && job_side_add(side, "enabled", cJSON_CreateBool(enabled));
-    if (!has_switch || (depends.size > 0 && !job_side_add(side, "depends_on", depends_list(NULL, depends))))
+    if (!job_side_complete(side, api->config.registry, enabled, NULL, depends))
         return (struct audit_side){NULL, NULL};
-    return (struct audit_side){side->members, shown};
+    return (struct audit_side){side->members, side->masked};
 }
 
 struct audit_entry job_audit_edit(const struct job_change *change, const struct job_current *before,

@@ -170,20 +170,19 @@ static bool needs_draft(const struct plan *plan, const struct plan_item *item)
     return item->is_linked && item->has_values && delegate_is_described(plan->api, item->executor);
 }
 
-/* Listing the fields of each new job would take a third of the time of a large apply. Deletions come last, and their
- * jobs are compared with the new ones. The fields of an update need no answer, because the plan has both texts. */
-static bool may_be_brief(const struct plan_step *step)
+/* Whether the plan reads the document in the response of the dry run. It does not list the fields of the new jobs of a
+ * large apply, which would take a third of the time. Deletions come last, and their jobs are compared with the new
+ * ones. */
+static bool needs_shown_document(const struct plan_step *step)
 {
     const struct plan *plan = step->plan;
-    const struct plan_item *item = step->item;
-    const bool puts_job = item->kind == PLAN_JOB && item->text.size > 0;
-    if (!puts_job || step->part.is_small || step->is_passed)
-        return false;
-    if (item->stored.version == 0)
-        return plan->applies && plan->items[plan->count - 1]->text.size > 0;
+    if (plan_compares_texts(step))
+        return plan->show == SHOW_DOCUMENTS;
 
-    const bool shows_answer = plan->set.is_blind || plan->show == SHOW_DOCUMENTS;
-    return item->stored.is_plain && !item->is_linked && !shows_answer;
+    const bool creates_job = step->item->kind == PLAN_JOB && step->item->stored.version == 0 && !step->is_passed;
+    const bool deletes = plan->items[plan->count - 1]->text.size == 0;
+    const bool is_large_apply = plan->applies && !step->part.is_small;
+    return !creates_job || !is_large_apply || deletes;
 }
 
 /* A blind caller writes nothing, and may ask for any deployment: first for that of an editor, then of an administrator.
@@ -213,7 +212,7 @@ bool plan_check_begin(struct plan_step *step, struct plan_request *ret)
     const bool is_elsewhere = !deletes && lacks_executor(plan, item);
     step->part.takes_described = is_elsewhere && needs_draft(plan, item);
     step->is_passed = is_elsewhere && !step->part.takes_described;
-    step->is_brief = may_be_brief(step);
+    step->is_brief = !needs_shown_document(step);
     step->part.draft = plan->draft;
     step->part.teams = plan->has_teams ? &plan->teams : NULL;
     step->part.planned = plan->planned;

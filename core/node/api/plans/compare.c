@@ -1,22 +1,77 @@
-/* The fields of a document that a plan would change. */
+/* The fields of a document that a plan would change. For a stored job, the plan compares the two normalised texts, and
+ * so it also notices a new secret. It has no such texts for a resource, a new job, a job that another node has checked,
+ * or a caller who may not see secrets. Then it compares the two documents as the API shows them. */
 #include <string.h>
 
 #include "lib/base/cleanup.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_get.h"
-#include "lib/base/json_members.h"
+#include "model/dependencies.h"
+#include "model/references.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/plans/plan.h"
 #include "node/api/request/answer.h"
 #include "node/views/versions.h"
 
-/* NULL: out of memory, or the text has failed. */
-static cJSON *parse(const struct buffer *text)
+/* Sets `fields`. `view` has the names of the jobs that references name by id; NULL: there are no such references.
+ * True: the sides differ. */
+static bool list_fields(const struct plan_step *step, struct state_view *view, const struct version *before,
+                        const struct version *after)
 {
-    struct error ignored;
-    cJSON *json = NULL;
-    return !text->failed && json_parse(text->data, text->size, &json, &ignored) == STATUS_OK ? json : NULL;
+    auto_buffer struct buffer fields = {.limit = API_ANSWER_MAX};
+    struct json_writer w = json_writer_on(&fields);
+    json_array_begin(&w);
+    version_write_changes(&w, before, after);
+    json_array_end(&w);
+
+    const bool differs = fields.size > strlen("[]");
+    if (view != NULL)
+        references_show_names(view, &fields, 0);
+    step->item->fields = differs && !fields.failed ? plan_copy_detail(step->plan, buffer_bytes(&fields)) : NULL;
+    return differs;
 }
+
+/* --- the texts of a stored job --- */
+
+/* Completes a side of the step's differences. *ret borrows from it. */
+static enum status make_side(const struct plan *plan, struct state_view *view, struct job_side *side, bool enabled,
+                             struct bytes depends, struct version *ret, struct error *err)
+{
+    if (!job_side_complete(side, plan->api->config.registry, enabled, view, depends))
+        return error_no_memory(err);
+    if (!job_file_sort_depends(side->members) || !job_file_sort_depends(side->masked))
+        return error_no_memory(err);
+
+    ret->document = side->members;
+    ret->shown = side->masked;
+    return STATUS_OK;
+}
+
+static enum status compare_texts(struct plan_step *step, struct state_view *view, bool *ret_differs, struct error *err)
+{
+    struct plan_item *item = step->item;
+    struct job_differences *differences = &step->differences;
+    struct job_row row;
+    struct job_spec spec;
+    auto_buffer struct buffer depends = {.limit = DEPENDS_BYTES_MAX};
+    TRY(state_get_job(view, &item->job, &row, err));
+    TRY(job_spec_decode(0, buffer_bytes(&step->part.spec), &spec, err));
+    if (!item->stored.is_plain)
+        TRY(depends_load(view, row.serial, &depends, err));
+
+    TRY(job_differences_find(row.document, buffer_bytes(&step->part.document), differences, err));
+    TRY(job_differences_are_masked(differences, step->plan->api->config.registry, &item->has_other_secret, err));
+
+    struct version before = {.document = NULL}, after = {.document = NULL};
+    TRY(make_side(step->plan, view, &differences->before, row.enabled, buffer_bytes(&depends), &before, err));
+    TRY(make_side(step->plan, view, &differences->after, spec.enabled, buffer_bytes(&step->part.depends), &after, err));
+
+    const bool has_parents = depends.size > 0 || step->part.depends.size > 0;
+    *ret_differs = list_fields(step, has_parents ? view : NULL, &before, &after);
+    return STATUS_OK;
+}
+
+/* --- documents as the API shows them --- */
 
 static bool copy_member(cJSON *to, const cJSON *from, const char *name)
 {
@@ -38,42 +93,24 @@ static void strip(cJSON *shown, enum plan_kind kind)
     cJSON_DeleteItemFromObjectCaseSensitive(shown, "secrets_differ");
 }
 
-/* --- the two sides --- */
-
-/* `real` gets the document with its secrets, of a job. */
 static enum status write_stored(const struct plan *plan, const struct plan_item *item, struct state_view *view,
-                                struct buffer *shown, struct buffer *real, struct error *err)
+                                struct buffer *shown, struct error *err)
 {
-    struct resource resource;
-    struct job_row row;
     if (item->kind == PLAN_JOB) {
-        enum status status = state_get_job(view, &item->job, &row, err);
-        if (status)
-            return status;
-        buffer_append(real, row.document.data, row.document.size);
-        status = job_write_stored(plan->api, view, &item->job, &row, PLUGIN_READER_KNOWN, shown, err);
+        struct job_row row;
+        TRY(state_get_job(view, &item->job, &row, err));
+        TRY(job_write_stored(plan->api, view, &item->job, &row, PLUGIN_READER_KNOWN, shown, err));
         buffer_append_char(shown, '}');
-        return status;
+        return STATUS_OK;
     }
-    const struct resource_type *type = plan->types[item->kind];
-    const enum status status = type->get(view, item->name, &resource, err);
-    if (status == STATUS_OK && type->show != NULL)
-        return type->show(plan->api, resource.row.document, PLUGIN_READER_KNOWN, shown, err);
-    if (status == STATUS_OK)
-        buffer_append(shown, resource.row.document.data, resource.row.document.size);
-    return status;
-}
 
-/* Takes `shown`. `real` empty: the sides are compared as they are shown. */
-static bool make_side(cJSON *shown, const struct buffer *real, enum plan_kind kind, struct version *ret)
-{
-    strip(shown, kind);
-    ret->shown = shown;
-    if (shown == NULL || !job_file_sort_depends(shown))
-        return false;
-    ret->document = real->size > 0 ? parse(real) : cJSON_Duplicate(shown, true);
-    return ret->document != NULL && copy_member(ret->document, shown, "enabled") &&
-           copy_member(ret->document, shown, "depends_on");
+    const struct resource_type *type = plan->types[item->kind];
+    struct resource resource;
+    TRY(type->get(view, item->name, &resource, err));
+    if (type->show != NULL)
+        return type->show(plan->api, resource.row.document, PLUGIN_READER_KNOWN, shown, err);
+    buffer_append(shown, resource.row.document.data, resource.row.document.size);
+    return STATUS_OK;
 }
 
 /* A new document has a default for each field; only those that it sets are of interest. It may write the options of its
@@ -102,34 +139,23 @@ static bool restore_references(cJSON *shown, const cJSON *given)
     return done;
 }
 
-static bool make_sides(const struct plan_step *step, struct state_view *view, const cJSON *answer,
-                       struct version *before, struct version *after)
+/* Turns `wanted`, a copy of the dry run's response, into the new side, and writes the old side to `stored`. */
+static enum status read_shown(const struct plan_step *step, struct state_view *view, cJSON *wanted,
+                              struct buffer *stored, struct error *err)
 {
     const struct plan_item *item = step->item;
     const bool is_new = item->stored.version == 0;
-    const bool sees_secrets = item->kind == PLAN_JOB && !is_new && !step->is_passed && !step->plan->set.is_blind;
-    const struct buffer none = {.size = 0};
-    struct buffer shown, real;
-    struct error ignored; /* the caller stops the plan */
-    cJSON *given = NULL, *wanted = cJSON_Duplicate(answer, true);
-    buffer_init(&shown, API_ANSWER_MAX);
-    buffer_init(&real, ENTRY_SIZE_MAX);
-    bool done = wanted != NULL && (!(is_new || step->is_passed) ||
-                                   json_parse(item->text.data, item->text.size, &given, &ignored) == STATUS_OK);
-    if (done && step->is_passed)
-        done = restore_references(wanted, given);
-    if (done && is_new) {
-        keep_given(wanted, given);
-        buffer_append_string(&shown, json_get(wanted, "config") != NULL ? "{\"config\":{}}" : "{}");
-    } else if (done) {
-        done = write_stored(step->plan, item, view, &shown, &real, &ignored) == STATUS_OK;
-    }
-    done = make_side(wanted, sees_secrets ? &step->part.document : &none, item->kind, after) && done &&
-           make_side(parse(&shown), sees_secrets ? &real : &none, item->kind, before);
-    cJSON_Delete(given);
-    buffer_deinit(&shown);
-    buffer_deinit(&real);
-    return done;
+    auto_json cJSON *given = NULL;
+    if (is_new || step->is_passed)
+        TRY(json_parse(item->text.data, item->text.size, &given, err));
+    if (step->is_passed && !restore_references(wanted, given))
+        return error_no_memory(err);
+    if (!is_new)
+        return write_stored(step->plan, item, view, stored, err);
+
+    keep_given(wanted, given);
+    buffer_append_string(stored, json_get(wanted, "config") != NULL ? "{\"config\":{}}" : "{}");
+    return STATUS_OK;
 }
 
 static bool has_mask(const cJSON *value)
@@ -141,78 +167,54 @@ static bool has_mask(const cJSON *value)
     return cJSON_IsString(value) && strstr(value->valuestring, PLUGIN_SECRET_MASK) != NULL;
 }
 
-/* Sets `fields`. True: the sides differ. */
-static bool list_fields(const struct plan_step *step, const struct version *before, const struct version *after)
+static enum status compare_shown(struct plan_step *step, struct state_view *view, const cJSON *answer,
+                                 bool *ret_differs, struct error *err)
 {
-    auto_buffer struct buffer fields = {.limit = API_ANSWER_MAX};
-    struct json_writer w = json_writer_on(&fields);
-    json_array_begin(&w);
-    version_write_changes(&w, before, after);
-    json_array_end(&w);
-
-    const bool differs = fields.size > strlen("[]");
-    step->item->fields = differs && !fields.failed ? plan_copy_detail(step->plan, buffer_bytes(&fields)) : NULL;
-    return differs;
-}
-
-static void stop_comparing(const struct plan_step *step)
-{
-    plan_stop(step->plan, STATUS_NOT_READY, "the %s \"%s\" cannot be compared now; try again",
-              plan_kinds[step->item->kind].noun, step->item->name);
-}
-
-/* For a brief update, whose job has no parents. The sides have only the members that differ, and borrow them from the
- * step. */
-static enum status make_brief_sides(struct plan_step *step, struct state_view *view, struct version *before,
-                                    struct version *after, struct error *err)
-{
-    struct job_differences *differences = &step->differences;
-    struct job_row row;
-    struct job_spec spec;
-    TRY(state_get_job(view, &step->item->job, &row, err));
-    TRY(job_spec_decode(0, buffer_bytes(&step->part.spec), &spec, err));
-    TRY(job_differences_find(row.document, buffer_bytes(&step->part.document), differences, err));
-
-    const struct plugin_registry *registry = step->plan->api->config.registry;
-    before->document = differences->before.members;
-    after->document = differences->after.members;
-    before->shown = job_side_mask(&differences->before, registry);
-    after->shown = job_side_mask(&differences->after, registry);
-    if (before->shown == NULL || after->shown == NULL)
+    struct plan_item *item = step->item;
+    auto_buffer struct buffer stored = {.limit = API_ANSWER_MAX};
+    auto_json cJSON *before = NULL;
+    auto_json cJSON *after = cJSON_Duplicate(answer, true);
+    if (after == NULL)
         return error_no_memory(err);
-    step->item->has_other_secret = !differences->are_equal && json_equal(before->shown, after->shown);
-    if (row.enabled == spec.enabled)
-        return STATUS_OK;
+    TRY(read_shown(step, view, after, &stored, err));
+    if (stored.failed)
+        return error_no_memory(err);
+    TRY(json_parse(stored.data, stored.size, &before, err));
 
-    if (!job_side_add(&differences->before, "enabled", cJSON_CreateBool(row.enabled)))
+    strip(before, item->kind);
+    strip(after, item->kind);
+    if (!job_file_sort_depends(before) || !job_file_sort_depends(after))
         return error_no_memory(err);
-    if (!job_side_add(&differences->after, "enabled", cJSON_CreateBool(spec.enabled)))
-        return error_no_memory(err);
+    *ret_differs = list_fields(step, NULL, &(struct version){.document = before, .shown = before},
+                               &(struct version){.document = after, .shown = after});
+
+    const bool is_blind = step->plan->set.is_blind;
+    item->has_other_secret = !is_blind && json_has_true(answer, "secrets_differ");
+    item->has_uncompared_secret = is_blind && item->stored.version > 0 && has_mask(after);
     return STATUS_OK;
+}
+
+/* --- both --- */
+
+bool plan_compares_texts(const struct plan_step *step)
+{
+    const struct plan_item *item = step->item;
+    const bool updates_job = item->kind == PLAN_JOB && item->stored.version > 0 && item->text.size > 0;
+    return updates_job && !step->is_passed && !step->plan->set.is_blind;
 }
 
 bool plan_compare(struct plan_step *step, struct state_view *view, const cJSON *answer)
 {
-    struct plan *plan = step->plan;
-    struct plan_item *item = step->item;
-    struct version before = {.document = NULL}, after = {.document = NULL};
-    if (step->is_brief) {
-        struct error ignored; /* the plan stops */
-        if (make_brief_sides(step, view, &before, &after, &ignored) == STATUS_OK)
-            return list_fields(step, &before, &after);
-        stop_comparing(step);
-        return false;
-    }
-
+    struct error ignored; /* the plan stops */
     bool differs = false;
-    if (make_sides(step, view, answer, &before, &after)) {
-        differs = list_fields(step, &before, &after);
-        item->has_other_secret = !plan->set.is_blind && json_has_true(answer, "secrets_differ");
-        item->has_uncompared_secret = plan->set.is_blind && item->stored.version > 0 && has_mask(after.shown);
-    } else {
-        stop_comparing(step);
-    }
-    version_deinit(&before);
-    version_deinit(&after);
+    enum status status;
+    if (plan_compares_texts(step))
+        status = compare_texts(step, view, &differs, &ignored);
+    else
+        status = compare_shown(step, view, answer, &differs, &ignored);
+
+    if (status)
+        plan_stop(step->plan, STATUS_NOT_READY, "the %s \"%s\" cannot be compared now; try again",
+                  plan_kinds[step->item->kind].noun, step->item->name);
     return differs;
 }

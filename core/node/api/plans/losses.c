@@ -66,7 +66,7 @@ static bool changes_safeguard(const struct job_differences *differences)
 enum status plan_warn_of_losses(const struct plan_step *step, struct state_view *view, struct bytes written,
                                 struct error *err)
 {
-    if (step->is_brief && !changes_safeguard(&step->differences))
+    if (plan_compares_texts(step) && !changes_safeguard(&step->differences))
         return STATUS_OK;
 
     struct plan_item *item = step->item;

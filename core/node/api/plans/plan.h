@@ -116,7 +116,7 @@ struct plan_step {
     bool is_brief;  /* the dry run answers only with warnings, and the plan lists no fields of a new job */
     bool repeats;   /* set by the phase's `end`: the item gets another step */
     struct plan_part part;
-    struct job_differences differences; /* of a brief update, from plan_compare */
+    struct job_differences differences; /* from plan_compare, if plan_compares_texts */
 };
 
 struct plan_request {
@@ -342,6 +342,8 @@ must_use enum status plan_warn_of_slips(struct plan *plan, struct state_view *vi
 
 /* --- compare.c --- */
 
+/* True if the step updates a job whose old and new text the plan has, and whose secrets the caller may compare. */
+bool plan_compares_texts(const struct plan_step *step);
 /* Sets `fields` and what is known of secrets. `answer`: of the dry run. True: the caller sees a difference. */
 bool plan_compare(struct plan_step *step, struct state_view *view, const cJSON *answer);
 

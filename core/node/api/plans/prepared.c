@@ -29,7 +29,9 @@ static bool is_self_contained(const struct job_spec *spec)
 /* The check may have changed `enabled` of a disabled job. For a job with runs, the answer has the whole document. */
 static bool allows_prepared_write(const struct plan_item *item)
 {
-    return item->stored.version == 0 || (item->stored.is_enabled && item->stored.is_idle);
+    if (item->stored.version == 0)
+        return true;
+    return item->stored.is_enabled && item->stored.is_plain && item->stored.is_idle;
 }
 
 void plan_prepare(const struct plan_step *step)
