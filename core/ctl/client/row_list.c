@@ -9,7 +9,7 @@
 #include "lib/base/cleanup.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
-#include "lib/base/text/json_scan.h"
+#include "lib/base/text/json_slice.h"
 #include "lib/base/text/safe.h"
 #include "model/files/json.h"
 
@@ -19,106 +19,6 @@ void row_list_deinit(struct row_list *list)
 {
     cJSON_Delete(list->summary);
     spool_deinit(&list->texts);
-}
-
-/* --- JSON without a tree --- */
-
-/* The elements of an array, or the fields of an object. `at` is the opening bracket, or the byte behind an item. */
-struct items {
-    const char *at, *end;
-};
-
-static const char *skip_blanks(const char *at, const char *end)
-{
-    while (at < end && (unsigned char)*at <= ' ')
-        at++;
-    return at;
-}
-
-/* False: the text does not begin with this bracket. */
-static bool items_begin(struct bytes text, char bracket, struct items *ret)
-{
-    if (text.size == 0)
-        return false;
-    ret->end = (const char *)text.data + text.size;
-    ret->at = skip_blanks(text.data, ret->end);
-    return ret->at < ret->end && *ret->at == bracket;
-}
-
-/* Returns the first byte of the next item, or NULL. The caller then moves `at` behind the item. */
-static const char *items_peek(const struct items *items)
-{
-    if (items->at == items->end || *items->at == ']' || *items->at == '}')
-        return NULL;
-    const char *first = skip_blanks(items->at + 1, items->end);
-    if (first == items->end || *first == ']' || *first == '}')
-        return NULL;
-    return first;
-}
-
-static bool items_next(struct items *items, struct bytes *ret)
-{
-    const char *first = items_peek(items);
-    if (first == NULL)
-        return false;
-    items->at = json_scan_item(first, items->end);
-    *ret = (struct bytes){first, (size_t)(items->at - first)};
-    return true;
-}
-
-/* Whether the text begins with this name in quotes. */
-static bool has_key(struct bytes text, const char *name)
-{
-    const char *key = text.data;
-    if (text.size < 2 || key[1] != name[0])
-        return false;
-    const size_t size = strlen(name);
-    return text.size > size + 2 && key[0] == '"' && memcmp(key + 1, name, size) == 0 && key[size + 1] == '"';
-}
-
-/* Finds the array that is the field `name` of an object. */
-static bool find_array(struct bytes object, const char *name, struct items *ret)
-{
-    struct items fields;
-    if (!items_begin(object, '{', &fields))
-        return false;
-
-    for (const char *key; (key = items_peek(&fields)) != NULL; fields.at = json_scan_item(key, fields.end)) {
-        if (!has_key((struct bytes){key, (size_t)(fields.end - key)}, name))
-            continue;
-        const char *colon = skip_blanks(key + strlen(name) + 2, fields.end);
-        return colon < fields.end && items_begin((struct bytes){colon + 1, (size_t)(fields.end - colon - 1)}, '[', ret);
-    }
-    return false;
-}
-
-/* Returns the object with only these fields, which borrows from `room`. Returns any other value as it is. */
-static struct bytes choose_fields(struct bytes object, const char *const *names, struct buffer *room)
-{
-    struct items fields;
-    if (!items_begin(object, '{', &fields))
-        return object;
-
-    size_t missing = 0;
-    while (names[missing] != NULL)
-        missing++;
-
-    buffer_clear(room);
-    buffer_append_char(room, '{');
-    for (struct bytes field; missing > 0 && items_next(&fields, &field);) {
-        const char *const *name = names;
-        while (*name != NULL && !has_key(field, *name))
-            name++;
-        if (*name == NULL)
-            continue;
-
-        if (room->size > 1)
-            buffer_append_char(room, ',');
-        buffer_append(room, field.data, field.size);
-        missing--;
-    }
-    buffer_append_char(room, '}');
-    return buffer_bytes(room);
 }
 
 /* --- pages --- */
@@ -144,12 +44,12 @@ static int get_page(struct invocation *invocation, const char *path, int64_t row
 /* Moves the rows of a page to the list, and leaves the page with an empty array. */
 static void take_rows(struct buffer *page, struct row_list *list)
 {
-    struct items rows;
-    if (!find_array(buffer_bytes(page), list->member, &rows))
+    struct json_items rows;
+    if (!json_items_of_member(buffer_bytes(page), list->member, &rows))
         return;
 
     const size_t begin = (size_t)(rows.at - page->data) + 1;
-    for (struct bytes row; items_next(&rows, &row); list->count++)
+    for (struct bytes row; json_items_next(&rows, &row); list->count++)
         spool_add(&list->texts, row);
 
     const size_t end = (size_t)(rows.at - page->data);
@@ -257,6 +157,20 @@ cJSON *row_walk_take(struct row_walk *walk)
 void row_walk_seek(struct row_walk *walk, uint64_t position)
 {
     walk->reader.position = position;
+}
+
+/* Returns the object with only these fields, which borrows from `room`. Returns any other value as it is. */
+static struct bytes choose_fields(struct bytes object, const char *const *names, struct buffer *room)
+{
+    struct json_items unused;
+    if (!json_items_begin(object, '{', &unused))
+        return object;
+
+    buffer_clear(room);
+    buffer_append_char(room, '{');
+    json_append_chosen(object, names, room);
+    buffer_append_char(room, '}');
+    return buffer_bytes(room);
 }
 
 static int parse_row(struct row_walk *walk, struct bytes text)

@@ -5,7 +5,7 @@ function(base_tests declaration)
   endforeach()
 endfunction()
 base_tests(tier=main array escape fd json_get relay turn budget address status error buffer codec encoding clock id heap map order json
-    json_members json_write file data_dir scalar secret_reference job_graph written_time phrases)
+    json_members json_slice json_write file data_dir scalar secret_reference job_graph written_time phrases)
 base_tests("tier=main part=threads" logging)
 
 # The steps of a durable write fail one by one: the linker replaces these calls by functions of the test.
