@@ -21,6 +21,22 @@ void row_list_deinit(struct row_list *list)
     spool_deinit(&list->texts);
 }
 
+/* Returns the object with the fields that `append` copies, which borrows from `room`. Returns any other value as it is,
+ * and also an object if `names` is NULL. */
+static struct bytes filter_fields(struct bytes object, const char *const *names, typeof(json_append_chosen) *append,
+                                  struct buffer *room)
+{
+    struct json_items unused;
+    if (names == NULL || !json_items_begin(object, '{', &unused))
+        return object;
+
+    buffer_clear(room);
+    buffer_append_char(room, '{');
+    append(object, names, room);
+    buffer_append_char(room, '}');
+    return buffer_bytes(room);
+}
+
 /* --- pages --- */
 
 static int get_page(struct invocation *invocation, const char *path, int64_t rows, const char *cursor,
@@ -49,8 +65,12 @@ static void take_rows(struct buffer *page, struct row_list *list)
         return;
 
     const size_t begin = (size_t)(rows.at - page->data) + 1;
-    for (struct bytes row; json_items_next(&rows, &row); list->count++)
-        spool_add(&list->texts, row);
+    auto_buffer struct buffer room = {.limit = CLIENT_ANSWER_MAX};
+    for (struct bytes row; json_items_next(&rows, &row); list->count++) {
+        spool_add(&list->texts, filter_fields(row, list->left_out, json_append_members, &room));
+        if (room.failed != STATUS_OK)
+            list->texts.tail.failed = room.failed;
+    }
 
     const size_t end = (size_t)(rows.at - page->data);
     if (end < begin)
@@ -159,25 +179,10 @@ void row_walk_seek(struct row_walk *walk, uint64_t position)
     walk->reader.position = position;
 }
 
-/* Returns the object with only these fields, which borrows from `room`. Returns any other value as it is. */
-static struct bytes choose_fields(struct bytes object, const char *const *names, struct buffer *room)
-{
-    struct json_items unused;
-    if (!json_items_begin(object, '{', &unused))
-        return object;
-
-    buffer_clear(room);
-    buffer_append_char(room, '{');
-    json_append_chosen(object, names, room);
-    buffer_append_char(room, '}');
-    return buffer_bytes(room);
-}
-
 static int parse_row(struct row_walk *walk, struct bytes text)
 {
     walk->chosen.limit = CLIENT_ANSWER_MAX;
-    if (walk->fields != NULL)
-        text = choose_fields(text, walk->fields, &walk->chosen);
+    text = filter_fields(text, walk->fields, json_append_chosen, &walk->chosen);
     if (walk->chosen.failed != STATUS_OK)
         return complain_no_memory();
 

@@ -16,7 +16,8 @@
 #include "ctl/client/invocation.h"
 
 struct row_list {
-    const char *member; /* the field of a page that has the rows */
+    const char *member;          /* the field of a page that has the rows */
+    const char *const *left_out; /* NULL-terminated: fields that row_list_read drops from each row. NULL: none */
     int64_t count;
     cJSON *summary; /* the fields complete_since, deleted and next_cursor of the last page */
     /* A loop that fails reports it, sets this, and ends. All later loops are empty, and the list cannot be printed. */

@@ -1,5 +1,6 @@
 #include "ctl/manifest/job_match.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "lib/base/json_get.h"
@@ -29,6 +30,20 @@ static bool is_read_only(const char *name)
     if (strcmp(name, "name") == 0)
         return false;
     return is_one_of(name, job_field_names(JOB_NAMES_READ_ONLY)) || is_one_of(name, resource_answer_names);
+}
+
+void job_list_stripped(const char *const *kept, const char *ret[JOB_STRIPPED_MAX])
+{
+    const char *const *const lists[] = {job_field_names(JOB_NAMES_READ_ONLY), resource_answer_names};
+    size_t count = 0;
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        for (const char *const *name = lists[i]; *name != NULL; name++) {
+            assert(count + 1 < JOB_STRIPPED_MAX);
+            if (is_read_only(*name) && !is_one_of(*name, kept))
+                ret[count++] = *name;
+        }
+    }
+    ret[count] = NULL;
 }
 
 void job_strip(cJSON *job)

@@ -10,6 +10,9 @@
 
 /* Removes the members that only the server sets; `job apply` and `job import` accept the rest. */
 void job_strip(cJSON *job);
+/* Lists the fields that job_strip removes, except those of `kept`. Both lists end with NULL. */
+enum { JOB_STRIPPED_MAX = 128 };
+void job_list_stripped(const char *const *kept, const char *ret[JOB_STRIPPED_MAX]);
 
 /* Appends the places of masks without a stored secret, such as "config/auth/password, config/headers/X-Key", and
  * returns their number. A mask may be the whole value or a part of it, such as the password in a URL. `present` is the

@@ -20,6 +20,9 @@
 #include "model/files/json.h"
 
 enum { EXPORT_MODE = 0600 }; /* only the owner may read commands, addresses and environments */
+/* Of the items in the request of job import. A node with the default max_body_bytes (1 MiB) also has space for the
+ * options. */
+enum { REQUEST_BYTES_MAX = (PLAN_BODIES_MAX << 20) - 4096 };
 
 /* The URL of a ping or hook is a secret, so it stays only on request. */
 static const struct secret_url {
@@ -30,11 +33,13 @@ enum { SECRET_URL_KINDS = sizeof secret_urls / sizeof *secret_urls };
 struct job_export {
     struct invocation *invocation;
     struct row_list jobs;
+    const char *left_out[JOB_STRIPPED_MAX]; /* of `jobs` */
     struct export_order order;
     struct export_secrets secrets;
     bool keeps_url[SECRET_URL_KINDS];
     cJSON *document;                /* the lists of the file; that of the jobs is empty */
     size_t item_count, value_count; /* of the file, so far */
+    size_t added_bytes;             /* of the request of job import, beside the texts of `jobs` */
     int code;                       /* of a job that could not be written */
 };
 
@@ -48,6 +53,14 @@ static int read_jobs(struct job_export *export)
     const int code = job_list_path(export->invocation, &path);
     if (code != EXIT_CODE_OK)
         return code;
+
+    const char *kept[1 + SECRET_URL_KINDS + 1] = {"stays_on"};
+    size_t kept_count = 1;
+    for (size_t kind = 0; kind < SECRET_URL_KINDS; kind++)
+        if (export->keeps_url[kind])
+            kept[kept_count++] = secret_urls[kind].member;
+    job_list_stripped(kept, export->left_out);
+    export->jobs.left_out = export->left_out;
 
     query_append(&path, "sort", "created_at");
     query_append(&path, "consistent", "true");
@@ -126,19 +139,14 @@ static int order_jobs(struct job_export *export)
     return export_order_sort(&export->order);
 }
 
-/* Leaves what job import needs. False: out of memory. */
-static bool prepare_job(const struct job_export *export, cJSON *job)
+/* Gives the job the form of the file, where the home and the URL come last. False: out of memory. */
+static bool prepare_job(cJSON *job)
 {
-    const size_t kind = url_kind_of(job);
-    cJSON *url = export->keeps_url[kind] ? json_get(job, secret_urls[kind].member) : NULL;
-    cJSON *home = json_get(job, "stays_on");
-    (void)cJSON_DetachItemViaPointer(job, url);
-    (void)cJSON_DetachItemViaPointer(job, home);
-    job_strip(job);
+    const char *const last[] = {"stays_on", secret_urls[url_kind_of(job)].member};
 
-    /* They keep their names, so this allocates nothing. These functions ignore NULL. */
-    (void)cJSON_AddItemToArray(job, home);
-    (void)cJSON_AddItemToArray(job, url);
+    /* A field keeps its name, so this allocates nothing. These functions ignore NULL. */
+    for (size_t i = 0; i < sizeof last / sizeof *last; i++)
+        (void)cJSON_AddItemToArray(job, cJSON_DetachItemViaPointer(job, json_get(job, last[i])));
     return job_file_sort_depends(job);
 }
 
@@ -168,7 +176,6 @@ static int cross_out_used(struct job_export *export, enum kind kind, struct map 
         if (!cross_out_variables(export->document, unused))
             return complain_no_memory();
         ROW_LIST_EACH(job, &export->jobs) {
-            job_strip(job);
             if (!cross_out_variables(job, unused))
                 return complain_no_memory();
         }
@@ -280,6 +287,16 @@ static int count_item(struct job_export *export, enum kind kind, const cJSON *it
     export->item_count++;
     export->value_count += weight.values;
 
+    /* The list has the text of each job, but export_secrets_add may have added a field. */
+    const cJSON *added = kind == KIND_JOB ? json_get(item, "held") : item;
+    if (added != NULL) {
+        auto_buffer struct buffer text = {.limit = OUT_BYTES_MAX};
+        json_print(&text, added);
+        if (text.failed != STATUS_OK)
+            return complain_no_memory();
+        export->added_bytes += text.size + strlen(",\"held\":");
+    }
+
     const bool is_json = export->invocation->format == FORMAT_JSON;
     const size_t depth = ITEM_DEPTH + weight.depth;
     const bool fits_json =
@@ -303,13 +320,16 @@ static int check_totals(const struct job_export *export, uint64_t bytes)
     if (export->invocation->format == FORMAT_JSON)
         values_max = MANIFEST_JSON_VALUES_MAX;
 
-    const bool fits = bytes <= YAML_FILE_SIZE_MAX && export->item_count <= MANIFEST_JOBS_MAX && values <= values_max;
-    if (fits)
+    const uint64_t request_bytes =
+        export->jobs.texts.record_bytes + export->added_bytes + export->item_count; /* commas */
+    const bool fits_file = bytes <= YAML_FILE_SIZE_MAX && values <= values_max;
+    const bool fits_plan = export->item_count <= MANIFEST_JOBS_MAX && request_bytes <= REQUEST_BYTES_MAX;
+    if (fits_file && fits_plan)
         return EXIT_CODE_OK;
-    complain(
-        NULL,
-        "the jobs are more than job import reads from one file (%d MiB, %d jobs, %d values in YAML); export in parts: --name-prefix, --tag",
-        YAML_FILE_SIZE_MAX >> 20, MANIFEST_JOBS_MAX, YAML_FILE_NODES_MAX);
+    complain(NULL,
+             "the jobs are more than job import reads at once (%d items, %zu values, %d MiB in the file, %d MiB as "
+             "compact JSON); export in parts: --name-prefix, --tag",
+             MANIFEST_JOBS_MAX, values_max, YAML_FILE_SIZE_MAX >> 20, PLAN_BODIES_MAX);
     return EXIT_CODE_REFUSED;
 }
 
@@ -328,7 +348,7 @@ static const cJSON *next_job(void *arg)
     cJSON *job = export_order_next(&export->order);
     if (job == NULL)
         export->code = export->jobs.code;
-    else if (!prepare_job(export, job))
+    else if (!prepare_job(job))
         export->code = complain_no_memory();
     else
         export->code = examine_item(export, KIND_JOB, job);
