@@ -1,5 +1,5 @@
 # ctest: tier=ci
-"""A plan of 100 documents or more compares the texts of its jobs, and parses each job only once. Its results must be those of a small plan."""
+"""A plan of 100 documents or more parses each job only once. Its results must be those of a small plan."""
 import json
 import re
 import unittest
@@ -82,6 +82,17 @@ class LikeSmallOnes(PlanCase):
 
     def test_for_an_editor(self) -> None:
         self.compare(self.token("ci", "editor"))
+
+    def test_fields_name_parents_by_their_names(self) -> None:
+        def documents(parents: list[str]) -> list[Json]:
+            uses = {"env": {"X": f"${{output:{parents[0]}.x}}"}}
+            return [job("a", outputs=["x"]), job("b", outputs=["x"]), {"name": "step", "depends_on": parents, "command": "true", **uses}]
+
+        self.apply(jobs=documents(["a"]))
+        for others in (0, LARGE):
+            planned = self.plan(ROOT_TOKEN, jobs=[*documents(["b", "a"]), *(job(f"other-{i}") for i in range(others))])
+            self.assertEqual(entry(planned, "step")["changes"], [{"field": "/config/env/X", "from": "${output:a.x}", "to": "${output:b.x}"},
+                                                                 {"field": "/depends_on", "from": ["a"], "to": ["a", "b"]}])
 
     def test_an_editor_cannot_change_a_protected_job(self) -> None:
         others = [job(f"other-{i}") for i in range(LARGE)]
