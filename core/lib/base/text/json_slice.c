@@ -52,10 +52,10 @@ bool json_items_next(struct json_items *items, struct bytes *ret)
 /* --- members --- */
 
 /* Whether the text begins with this name in quotes. */
-static bool has_key(struct bytes text, const char *name)
+static inline bool has_key(struct bytes text, const char *name)
 {
     const char *key = text.data;
-    if (text.size < 2 || (key[1] != name[0] && name[0] != '\0'))
+    if (text.size < 2 || key[1] != name[0])
         return false; /* Most keys end here, before the cost of strlen. */
 
     const size_t size = strlen(name);

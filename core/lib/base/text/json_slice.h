@@ -22,7 +22,7 @@ bool json_items_next(struct json_items *items, struct bytes *ret);
 
 /* --- members by name --- */
 
-/* Lists of names end with NULL. Both append members without the braces of the object. */
+/* No name is empty, and lists of names end with NULL. Both append members without the braces of the object. */
 void json_append_members(struct bytes object, const char *const *left_out, struct buffer *out);
 void json_append_chosen(struct bytes object, const char *const *chosen, struct buffer *out);
 /* The text of a value, such as "\"failed\"" or "12"; data NULL: there is no such member. */
