@@ -10,7 +10,7 @@ says whether everything could be measured.
 
 With `--client`, one node gets these numbers of jobs, and chronosctl lists and exports them in each format. `memory_mb` is its peak [30], and
 `cpu_ratio` is its CPU time divided by that of the node [3 for an export]; the times are medians. `is_refused` shows an export that is larger
-than `job import` reads, which happens with more than about 50,000 jobs.
+than `job import` reads, which happens with more than 100,000 jobs.
 """
 import argparse
 import http.client

@@ -17,8 +17,8 @@ enum yaml_use {
 };
 
 enum {
-    YAML_FILE_SIZE_MAX = 32 << 20,   /* a file of jobs: 100,000 of 300 bytes */
-    YAML_FILE_NODES_MAX = 1500000,   /* values, without their keys: bounds the tree at about 250 MB */
+    YAML_FILE_SIZE_MAX = 128 << 20,  /* an export of 100,000 jobs, which has all their defaults */
+    YAML_FILE_NODES_MAX = 4000000,   /* values, without their keys: bounds the tree at about 650 MB */
     YAML_REQUEST_SIZE_MAX = 4 << 20, /* with its aliases expanded */
     YAML_REQUEST_NODES_MAX = 131072,
     YAML_WARNINGS_MAX = 10, /* of one file: a pasted text has the same mistake in each line */

@@ -12,7 +12,7 @@
 enum {
     MANIFEST_JOBS_MAX = 100000,
     MANIFEST_NAMES_MAX = 2 * MANIFEST_JOBS_MAX, /* jobs of the files, and other jobs that they depend on */
-    MANIFEST_JSON_VALUES_MAX = 1500000,         /* of a file: bounds its tree at about 110 MB */
+    MANIFEST_JSON_VALUES_MAX = 4000000,         /* of a file: bounds its tree at about 300 MB */
     MANIFEST_ITEM_VALUES_MAX = 131072,          /* more do not fit into JOB_DOCUMENT_MAX */
     MANIFEST_LABEL_SIZE = 512,
 };

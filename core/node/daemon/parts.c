@@ -24,6 +24,8 @@
 #include "state/scheduler/nodes/absences.h"
 #include "state/scheduler/scheduler.h"
 
+enum { BODIES_BESIDE_PLAN = 16 }; /* of the largest size, that a node can receive together with the largest plan */
+
 enum { LOCAL_AGENTS_MAX = 64, URL_SIZE = ADDRESS_HOST_SIZE + 32 };
 
 /* Agents get at most half of the descriptors; on the Unix socket alone, a few. */
@@ -331,7 +333,8 @@ static enum status open_server(struct node *node, struct error *err)
                    .max_connections = connections,
                    .max_connections_per_ip = (connections + 1) / 2, /* one client must not use every connection */
                    .max_body_bytes = (uint64_t)config->server.max_body_bytes,
-                   .max_bodies_total_bytes = (uint64_t)config->server.max_body_bytes * 64,
+                   .max_bodies_total_bytes =
+                       (uint64_t)config->server.max_body_bytes * (PLAN_BODIES_MAX + BODIES_BESIDE_PLAN),
                    .max_output_total_bytes = HTTP_OUTPUT_TOTAL_MAX},
         .finds_tcp_users = config_trusts_only_owner(config),
         .handler = api_handle,

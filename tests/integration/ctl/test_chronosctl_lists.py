@@ -176,7 +176,13 @@ class LongLists(CtlCase):
         with ShortPages(self.node, with_last_job(extra=nested(14))) as proxy:
             self.assertIn(f'"{NAMES[-1]}" is nested deeper', self.err("job", "export", server=proxy.address, code=REFUSED))
             self.assertIn('"extra"', self.out("job", "export", "-o", "json", server=proxy.address))
-        with ShortPages(self.node, with_last_job(description="x" * (31 << 20))) as proxy:
+
+    def test_an_export_is_refused_if_no_node_would_take_its_import(self) -> None:
+        """The file would fit, but the request would not."""
+        def lengthen(page: bytes) -> Reply:
+            return 200, page.replace(b'"description":"', b'"description":"' + b"x" * 1_900_000)
+
+        with ShortPages(self.node, lengthen, rows=5) as proxy:
             self.assertIn("export in parts", self.err("job", "export", "-o", "json", server=proxy.address, code=REFUSED))
 
 

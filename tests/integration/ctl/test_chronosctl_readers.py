@@ -1,6 +1,6 @@
 # ctest: tier=long part=release once release
-"""Each reader of chronosctl refuses or finishes its worst inputs within 2 s of processor time and 200 MB; files of jobs within 5 s
-and 400 MB."""
+"""Each reader of chronosctl refuses or finishes its worst inputs within 2 s of processor time and 200 MB; files of jobs within 15 s
+and 1.2 GB, because an export of 100,000 jobs must fit."""
 import json
 import os
 import socket
@@ -13,8 +13,8 @@ from pathlib import Path
 from support.ctl import CTL
 from support.harness import DEADLINE_S
 
-BOUNDS, JOB_BOUNDS = (2, 200_000_000), (5, 400_000_000)  # seconds, bytes
-MIGRATE_SIZE, JOBS_SIZE = (4 << 20) - 2000, (32 << 20) - 2000
+BOUNDS, JOB_BOUNDS = (2, 200_000_000), (15, 1_200_000_000)  # seconds, bytes
+MIGRATE_SIZE, JOBS_SIZE = (4 << 20) - 2000, (128 << 20) - 2000
 LINE = "* * * * * /bin/true\n"
 TOO_MANY, TOO_LONG, READ = "would have more than 1048576 values and keys", "would have more than 32 MiB", "cannot reach"
 NO_JOB = "the line or its variables are too long for a job"
@@ -65,7 +65,7 @@ class Readers(unittest.TestCase):
             with self.subTest(what):
                 path.write_text(make())
                 with errors.open("wb") as stderr:
-                    subprocess.run(["sh", "-c", 'ulimit -t 10; exec "$@"', "sh", sys.executable, "-ISc", starter, usage, CTL,
+                    subprocess.run(["sh", "-c", 'ulimit -t 30; exec "$@"', "sh", sys.executable, "-ISc", starter, usage, CTL,
                                     *(word.replace("FILE", str(path)) for word in words)],
                                    stdout=subprocess.DEVNULL, stderr=stderr, env=environment, timeout=4 * DEADLINE_S, check=True)
                 code, seconds, size = map(float, usage.read_text().split())
@@ -145,9 +145,9 @@ class Readers(unittest.TestCase):
             "words": (lambda: times(job + "command = " + fill("a ", 8000) + "\n", 300), TOO_MANY)})
 
     def test_json(self):
-        members = ",".join(f'"{key}":"xx"' for key in "abcdefghijkl")
+        members = ",".join(f'"{key}":"xx"' for key in range(37))
         self.check(["job", "apply", "-f", "FILE"], {
-            "numbers": (lambda: "[" + fill("1,", JOBS_SIZE) + "1]", "more than 1500000 values"),
+            "numbers": (lambda: "[" + fill("1,", JOBS_SIZE) + "1]", "more than 4000000 values"),
             "as many as fit": (lambda: "[" + times('{"name":"job-#",' + members + "}", 100_000, ",") + "]", READ),
             "fractions": (lambda: "[" + times('{"name":"j#","a":[' + "1.10," * 120_000 + "1]}", 12, ",") + "]", READ),
             "one large job": (lambda: '{"name":"a","argv":[' + '"a",' * 1_400_000 + '"a"]}', "more than 131072 values"),
@@ -156,17 +156,17 @@ class Readers(unittest.TestCase):
             "dependencies": (lambda: "[" + times('{"name":"j#","depends_on":[' + ",".join(f'"#.{i}"' for i in range(10000)) + "]}", 140, ",") + "]",
                              "name more than 200000 jobs"),
             "brackets": (lambda: "[" * 1_000_000, "nested too deeply"),
-            "too large": (lambda: " " * (33 << 20), "larger than 32 MiB")})
+            "too large": (lambda: " " * (129 << 20), "larger than 128 MiB")})
         self.check(["job", "import", "-f", "FILE"], {
             "lines": (lambda: times('{"name":"job-#",' + members + "}\n", 100_000), READ),
             "too many": (lambda: "{}\n" * 1_400_000, "more than 100000 jobs")})
 
     def test_yaml(self):
         self.check(["job", "diff", "-f", "FILE"], {
-            "values": (lambda: fill("- a\n", JOBS_SIZE), "more than 1500000 values"),
-            "as many as fit": (lambda: times("- {name: job-#, depends_on: job-0, " + "".join(f"{key}: {'x' * 19}, " for key in "abcdefghijk") + "}\n", 100_000), READ),
-            "an alias bomb": (lambda: "- &a [" + "x," * 99 + "]\n- &b [" + "*a," * 99 + "]\n- &c [" + "*b," * 9999 + "]\n#" + fill(" ", 31 << 20), "with its aliases expanded"),
-            "anchors": (lambda: times("- &a#" + "a" * 48 + " x\n", 510_000), "with its aliases expanded"),
+            "values": (lambda: fill("- a\n", JOBS_SIZE), "more than 4000000 values"),
+            "as many as fit": (lambda: times("- {name: job-#, depends_on: job-0, " + "".join(f"{key}: {'x' * 26}, " for key in (f"k{i}" for i in range(36))) + "}\n", 100_000), READ),
+            "an alias bomb": (lambda: "- &a [" + "x," * 99 + "]\n- &b [" + "*a," * 99 + "]\n- &c [" + "*b," * 9999 + "]\n#" + fill(" ", 127 << 20), "with its aliases expanded"),
+            "anchors": (lambda: times("- &a#" + "a" * 48 + " x\n", 2_040_000), "with its aliases expanded"),
             "brackets": (lambda: "a: " + fill("[", JOBS_SIZE), "nested deeper than 16 levels"),
             "directives": (lambda: times("%TAG !a#! x\n", 900_000), "more than 64 %TAG directives")})
         self.check(["calendar", "set", "a", "-f", "FILE"], {"days": (lambda: "days:\n" + "- 12-25\n" * 131_072, "more than 131072 values")})

@@ -78,11 +78,11 @@ static void test_limits_count_the_expansion(void **state)
 {
     struct buffer text;
     (void)state;
-    buffer_init(&text, 1 << 20);
+    buffer_init(&text, YAML_FILE_SIZE_MAX / 32);
     buffer_appendf(&text, "- &a x%0*d\n", YAML_FILE_SIZE_MAX / 64, 0);
     for (int i = 0; i < 64; i++)
         buffer_append_string(&text, "- *a\n");
-    assert_refused(text.data, "f:63:3: larger than 32 MiB with its aliases expanded");
+    assert_refused(text.data, "f:63:3: larger than 128 MiB with its aliases expanded");
     buffer_clear(&text);
     buffer_append_string(&text, "- &a x\n");
     for (int i = 0; i < YAML_DEPTH_MAX; i++)

@@ -218,13 +218,13 @@ static void test_size(void **state)
     (void)state;
     assert_non_null(text);
     memset(text, '\n', size);
-    assert_refused_bytes(text, size, STATUS_TOO_LARGE, "larger than 32 MiB");
+    assert_refused_bytes(text, size, STATUS_TOO_LARGE, "larger than 128 MiB");
     size = 2 * (YAML_FILE_NODES_MAX + 2);
     text[0] = '[';
     for (size_t i = 1; i + 1 < size; i += 2)
         memcpy(text + i, "1,", 2);
     text[size - 1] = ']';
-    assert_refused_bytes(text, size, STATUS_TOO_LARGE, "more than 1500000 values");
+    assert_refused_bytes(text, size, STATUS_TOO_LARGE, "more than 4000000 values");
     free(text);
 }
 
