@@ -1,6 +1,6 @@
 /* Last-Event-ID of a client, and the members of a stored JSON object. The first byte selects one of the two. */
 #include "node/index/event_ring.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -8,7 +8,7 @@
 #include "node/index/indexes.h"
 #include "model/lookup.h"
 #include "model/scope.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "state/tables.h"
 
 enum {

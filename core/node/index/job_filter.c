@@ -8,7 +8,7 @@
 #include "model/scope.h"
 #include "node/job/url_search.h"
 #include "node/views/run_member.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "node/job/masks.h"
 #include "state/jobs/selection.h"
 #include "state/sources/sources.h"

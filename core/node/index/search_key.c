@@ -6,7 +6,7 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/json.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "node/job/masks.h"
 #include "state/rows/members.h"
 

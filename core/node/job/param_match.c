@@ -5,7 +5,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 
 /* Compares a text as it is, and any other value as JSON. */
 static bool has_value(const cJSON *param, const char *wanted)

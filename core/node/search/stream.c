@@ -5,7 +5,7 @@
 #include "lib/base/json.h"
 #include "node/search/search_internal.h"
 
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 
 static struct json_writer begin_item(const char *type, struct buffer *out)
 {

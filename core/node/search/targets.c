@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/base/cleanup.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "model/scope.h"
 #include "node/search/search_internal.h"
 #include "node/views/host_runs.h"

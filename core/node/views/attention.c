@@ -10,7 +10,7 @@
 #include "model/lookup.h"
 #include "lib/base/json.h"
 #include "node/views/run_history.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "node/job/version.h"
 #include "node/views/versions.h"
 #include "model/scope.h"

@@ -6,7 +6,7 @@
 #include "lib/base/messages/released.h"
 #include "lib/base/text/error_line.h"
 #include "lib/base/text/error_words.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 
 enum { WARNING_LINES_MAX = 5 };
 

@@ -5,7 +5,7 @@
 
 #include "lib/base/array.h"
 #include "model/scope.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "state/rows/members.h"
 #include "state/runs/excluded_hours.h"
 #include "state/tables.h"

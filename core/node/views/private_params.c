@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "lib/base/json_get.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "model/scope.h"
 #include "state/rounds/param_filter.h"
 #include "state/rounds/values.h"

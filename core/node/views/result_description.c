@@ -3,7 +3,7 @@
 
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "state/words/result.h"
 
 /* Parses only these fields, because the output of a run can be large. NULL: `json` has failed. */

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "node/views/result_description.h"
 #include "state/runs/typical.h"
 

@@ -1,5 +1,5 @@
 /* Searches the stored text of a run without parsing it, for lists that read thousands of runs. This is faster than
- * node/job/json_slice.h, which walks all members before the wanted one. */
+ * lib/base/text/json_slice.h, which walks all members before the wanted one. */
 #ifndef CHRONOS_NODE_VIEWS_RUN_MEMBER_H
 #define CHRONOS_NODE_VIEWS_RUN_MEMBER_H
 

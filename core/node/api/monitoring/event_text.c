@@ -6,7 +6,7 @@
 #include "lib/base/json_get.h"
 #include "node/api/jobs/jobs.h"
 #include "node/index/event_ring.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "node/views/rounds/round.h"
 #include "node/views/run_json.h"
 #include "state/rounds/shared.h"

@@ -5,7 +5,7 @@
 
 #include "lib/base/nearest.h"
 #include "node/api/plans/plan.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "model/resource_scope.h"
 #include "state/jobs/selection.h"
 #include "state/tables.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "node/api/plans/plan.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "state/jobs/selection.h"
 #include "state/level.h"
 #include "node/api/request/share_use.h"

@@ -6,7 +6,7 @@
 #include "node/api/request/context.h"
 #include "node/api/request/route.h"
 #include "node/api/resources/resource.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/json_get.h"
 #include "lib/schedule/calendar_end.h"

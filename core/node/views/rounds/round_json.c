@@ -6,7 +6,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/value_reference.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "model/scope.h"
 #include "node/views/private_params.h"
 #include "node/views/retry/items.h"

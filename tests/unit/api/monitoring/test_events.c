@@ -7,7 +7,7 @@
 #include "node/api/monitoring/events.h"
 #include "lib/base/limits.h"
 #include "node/index/event_ring.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "../world.h"
 #include "node/api/monitoring/monitoring_internal.h"
 #include "node/api/request/context.h"

@@ -4,7 +4,7 @@
 
 #include "node/api/runs/output.h"
 #include "node/index/minutes.h"
-#include "node/job/json_slice.h"
+#include "lib/base/text/json_slice.h"
 #include "state/rows/rules.h"
 #include "../world.h"
 #include "node/api/request/context.h"
