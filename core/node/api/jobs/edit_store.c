@@ -75,7 +75,9 @@ static enum status check_team_limits(const struct edit *edit, const struct job_c
         return error_set_field(
             err, STATUS_FORBIDDEN, "/autonomous",
             "the team \"%s\" has max_running, which only the cluster can keep; turn off \"autonomous\"", team->name);
-    if (!is_new || team->max_jobs == 0 || (edit->change.part != NULL && edit->change.part->has_team_credit))
+    const bool enters_limited_team = is_new && team != NULL && team->max_jobs > 0;
+    const bool has_credit = edit->change.part != NULL && edit->change.part->has_team_credit;
+    if (!enters_limited_team || has_credit)
         return STATUS_OK;
     return change_is_drafted(&edit->change) ? count_for_plan(edit, team, err)
                                             : team_check_size(edit->change.api, team, err);
@@ -310,10 +312,10 @@ static enum status write_put(struct edit *edit, const struct job_current *presen
     if (status)
         return status;
     put.spec.id = edit->job;
-    if (put.spec.rules.has_hook) /* an administrator's edit leaves the hook in its scope */
-        put.spec.rules.hook_scope = !scope_is_all(writer) ? hook_scope_encode(writer, scope)
-                                    : present != NULL     ? present->spec.rules.hook_scope
-                                                          : (struct bytes){NULL, 0};
+    if (put.spec.rules.has_hook) { /* an administrator's edit leaves the hook in its scope */
+        const struct bytes kept = present != NULL ? present->spec.rules.hook_scope : (struct bytes){NULL, 0};
+        put.spec.rules.hook_scope = scope_is_all(writer) ? kept : hook_scope_encode(writer, scope);
+    }
     find_ping_key(edit, present, job);
     if (put.spec.rules.ping_grace_ms > 0 || put.spec.rules.has_hook) {
         if (edit->ping_key[0] == '\0')
