@@ -360,7 +360,7 @@ static enum status edit_jobs(struct forecast_model *m)
 
 /* --- the jobs to load --- */
 
-enum { RELATED_MAX = 500 }; /* for more jobs, a scan of all is about as fast */
+enum { RELATED_MAX = 500 }; /* limits the search, which compares each job with all that it has found */
 
 /* Whole groups of stored jobs: those that have `one_job`, or that the edits touch. */
 struct related_jobs {
