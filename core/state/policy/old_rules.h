@@ -255,6 +255,7 @@ enum rule {
     RULE_UNCONFIRMED_CANCEL = 10, /* a run ends as cancelled although its executor says that the work may continue */
     RULE_DRIFT_ENDS = 10,         /* an edit that brings back the deployed document is drift, too */
     RULE_SILENT_SSH = 10,         /* the output of a usually silent job of the executor `ssh` is no warning */
+    RULE_CLEANUP_OWNS_WORK = 10,  /* a later cleanup closes the problem of one that reads the outputs of its round */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

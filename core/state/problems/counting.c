@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "state/jobs/selection.h"
-#include "state/level.h"
+#include "state/policy/old_rules.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/read.h"
 #include "state/rows/members.h"
@@ -135,7 +135,7 @@ enum status step_has_own_work(struct state_view *view, const struct id *round, c
     *ret = false;
     uint32_t level = 0;
     TRY(state_get_feature_level(view, &level, err));
-    if (level < LEVEL_OWED_WORK || !reads_outputs(&spec->rules))
+    if (!level_has_rule(level, RULE_CLEANUP_OWNS_WORK) || !reads_outputs(&spec->rules))
         return STATUS_OK;
     return rows_exist(view, KEY(&round_outputs_table, round), ret, err);
 }
