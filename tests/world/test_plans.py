@@ -9,7 +9,7 @@ from support.world import Node
 from support.ctl import DIFFERENT, REFUSED, USAGE
 from support.world_cases.plans import ROOT_TOKEN, PlanCase, actions, entry, job
 
-PLAN_DOCUMENTS_MAX, PLAN_BODIES_MAX, SOURCE_NAME_MAX = 100000, 48, 128
+PLAN_DOCUMENTS_MAX, PLAN_BODIES_MAX, SOURCE_NAME_MAX = 100000, 96, 128
 
 
 def hook(name, token, **fields):

@@ -55,7 +55,7 @@ enum {
 
     /* Plans. Owner: request. */
     PLAN_DOCUMENTS_MAX = 100000, /* of one plan, and as many that it prunes; beyond it TOO_LARGE */
-    PLAN_BODIES_MAX = 48,        /* the request of a plan may have so many times server.http.max_body_bytes */
+    PLAN_BODIES_MAX = 96,        /* the request of a plan may have so many times server.http.max_body_bytes */
     SOURCE_NAME_MAX = 128,       /* bytes of the source of a document, and of its revision */
 
     /* Jobs. Owner: job. */

@@ -265,7 +265,7 @@ const struct config_key config_keys[] = {
      .minimum = 1 * KIB,
      .maximum = 1 * GIB,
      .help = "Largest request body. A larger request gets status 413, unless it is a ping. The request of `job "
-             "apply` may be 48 times as large."},
+             "apply` may be 96 times as large."},
     {.path = "server.shutdown_timeout",
      .owner = OWNER_MACHINE,
      .type = &config_type_duration,
