@@ -1,5 +1,5 @@
 # ctest: tier=ci
-"""A restore over newer data makes no ended token or session valid again (docs/operation/storage.md, "After a restore")."""
+"""A restore over existing data makes no ended token or session valid again (docs/operation/storage.md, "Tokens after a restore")."""
 import re
 import shutil
 import unittest
@@ -49,8 +49,7 @@ class RestoredTokens(CtlCase):
         file = self.snapshot("snapshot")
         self.revoke("forgotten")
         self.revoke("reused")
-        self.node.clock.set(self.node.clock.now() + 2 * 86400)
-        self.node.clock.step(70)
+        self.forget_revoked_tokens()
         self.assertEqual(self.node.get("/api/v1/tokens/forgotten").status, 404)
 
         self.secrets["first of its name"] = self.secrets["reused"]
@@ -72,20 +71,63 @@ class RestoredTokens(CtlCase):
         self.restore(file)
         self.assertEqual(self.valid(), {"open"})
 
-    def test_only_newer_data_counts(self):
-        self.create("kept", "revoked")
-        old = self.snapshot("old")
-        self.node.clock.step(1)
-        self.create("later")
-        new = self.snapshot("new")
-        self.revoke("revoked")
+    def forget_revoked_tokens(self):
+        self.node.clock.set(self.node.clock.now() + 2 * 86400)
+        self.node.clock.step(70)
 
+    def test_an_old_snapshot_and_then_a_newer_one(self):
+        self.create("kept", "revoked", "forgotten", "revoked-between")
+        old = self.snapshot("old")
+        self.create("later", "later-revoked", "later-forgotten")
+        new = self.snapshot("new")
+        self.revoke("forgotten")
+        self.revoke("later-forgotten")
+        self.forget_revoked_tokens()
+        self.revoke("revoked")
+        self.revoke("later-revoked")
+
+        self.restore(old)
+        self.assertEqual(self.valid(), {"kept", "revoked-between"})
+        self.revoke("revoked-between")
+        self.forget_revoked_tokens()
+        self.assertEqual(self.node.get("/api/v1/tokens/revoked-between").status, 404)
         self.restore(new)
         self.assertEqual(self.valid(), {"kept", "later"})
-        self.restore(old)
+
+    def test_snapshots_of_a_restored_cluster(self):
+        self.create("kept", "revoked", "renewed")
+        first = self.snapshot("first")
+        self.revoke("revoked")
+        self.secrets["new secret"] = self.node.post("/api/v1/tokens/renewed/renew").json["token"]
+        self.restore(first)
+        self.create("later")
+        second = self.snapshot("second")
+
+        for file, more in (second, {"later"}), (first, set()), (second, {"later"}):
+            self.restore(file)
+            self.assertEqual(self.valid(), {"kept", "new secret"} | more)
+
+    def test_a_snapshot_of_another_cluster(self):
+        self.create("same-name", "foreign")
+        file = self.snapshot("foreign")
+        self.node.clock.step(1)
+        self.node.stop()
+        shutil.rmtree(self.node.data_dir)
+        self.node.start()
+
+        self.node.post("/api/v1/tokens", {"name": "same-name", "role": "editor"})
+        self.revoke("same-name")
+        self.restore(file)
+        self.assertEqual(self.valid(), {"same-name", "foreign"})
+
+    def test_a_damaged_file_does_not_prevent_the_restore(self):
+        self.create("kept", "revoked")
+        file = self.snapshot("snapshot")
+        self.revoke("revoked")
+        (self.node.data_dir / "known-tokens").write_text("damaged")
+        self.restore(file)
         self.assertEqual(self.valid(), {"kept"})
-        self.restore(new)
-        self.assertIn("later", self.valid())
+        self.assertIn("known-tokens is damaged", self.node.log())
 
     def test_the_second_try_of_a_restore(self):
         self.create("kept", "revoked")

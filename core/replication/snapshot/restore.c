@@ -3,8 +3,7 @@
  * The existing data is moved aside, never deleted. The state is loaded without its runs in progress; then one
  * record of the log makes it the state of a new cluster. A file records that a restore has begun: after a
  * crash, the node refuses to start without the flag, and begins again with it. The cluster gets a new id, so that
- * nodes of the old one do not join it. That file also has the tokens of the replaced data (revocations.h), because a
- * second try no longer finds that data.
+ * nodes of the old one do not join it.
  *
  * The flag may stay in a service file for years. So data that cannot be opened is never replaced: the cause may be
  * temporary (an unmounted disk, a limit of the system), and the data may be years newer than the snapshot. */
@@ -16,7 +15,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/base/cleanup.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/logging.h"
@@ -93,22 +91,8 @@ static enum status open_log(const struct restore_config *config, const struct no
     return log_open(&log, ret, err);
 }
 
-/* Damage in these rows must not prevent the restore, which may be its remedy. */
-static void record_tokens(const struct log *log, const struct state *state, struct restored_snapshot snapshot,
-                          struct buffer *out)
-{
-    struct error err;
-    if (revocations_record(state, &log_hard(log)->cluster_id, snapshot, out, &err) == STATUS_OK)
-        return;
-
-    LOG_WARN("the existing tokens cannot be read; revoke again those that you revoked after the snapshot",
-             LOG_ERROR_FIELD(&err));
-    buffer_clear(out);
-}
-
-/* `tokens` gets the record for revocations_apply. */
 static enum status look(const struct restore_config *config, const struct node_dirs *dirs,
-                        struct restored_snapshot snapshot, enum found *ret, struct buffer *tokens, struct error *err)
+                        const uint8_t digest[SNAPSHOT_DIGEST_SIZE], enum found *ret, struct error *err)
 {
     const struct rebuild_config rebuild = {.data_dir = &dirs->data, .node_id = config->node_id, .store = config->store};
     struct applier *applier = NULL;
@@ -119,15 +103,15 @@ static enum status look(const struct restore_config *config, const struct node_d
         return status;
     if (access(mark, F_OK) == 0) { /* an unfinished restore: its result was never used */
         *ret = FOUND_OTHER;
-        return file_read(mark, tokens, err);
+        return STATUS_OK;
     }
     status = open_log(config, dirs, &log, err);
     if (status == STATUS_OK)
         status = rebuild_open(&rebuild, log, &applier, err);
     if (status == STATUS_OK)
-        *ret = judge(log, applier_state(applier), snapshot.digest);
+        *ret = judge(log, applier_state(applier), digest);
     if (status == STATUS_OK && *ret == FOUND_OTHER)
-        record_tokens(log, applier_state(applier), snapshot, tokens);
+        status = revocations_record(dirs->data.path, applier_state(applier), &log_hard(log)->cluster_id, err);
     applier_close(applier);
     log_close(log);
     return status == STATUS_OK
@@ -225,13 +209,13 @@ static enum status forget_the_past(const struct restore_config *config, struct s
 }
 
 static enum status found_on(const struct restore_config *config, struct log *log, struct state_position applied,
-                            const struct snapshot_info *info, struct error *err)
+                            const struct snapshot_info *info, const struct id *cluster, struct error *err)
 {
     struct log_hard_state hard = *log_hard(log);
     struct raft_member *self = &hard.conf.members[0];
     hard.term = info->last.term > 0 ? info->last.term : 1;
     hard.vote = 0;
-    random_bytes_secure(&hard.cluster_id, sizeof hard.cluster_id);
+    hard.cluster_id = *cluster;
     hard.base = (struct log_position){.index = applied.index, .term = applied.term, .hash = info->hash};
     hard.conf_index = applied.index;
     hard.conf = (struct raft_conf){.count = 1, .members[0] = {.id = hard.node, .role = RAFT_VOTER}};
@@ -251,25 +235,28 @@ static enum status keep_rows(const struct restore_config *config, const struct d
 }
 
 static enum status load_into(const struct restore_config *config, const struct data_dir *dir, struct store *store,
-                             struct log *log, struct bytes tokens, struct error *err)
+                             struct log *log, struct error *err)
 {
     const struct loading_config loading = {
         .what = "restoring", .clock = config->store.clock, .told = config->told, .told_arg = config->told_arg};
     struct snapshot_info info;
     struct snapshot_summary summary;
     struct state *state = NULL;
+    struct id cluster;
+    random_bytes_secure(&cluster, sizeof cluster);
     enum status status = loading_run(&loading, config->file, store, &info, &summary, err);
     if (status == STATUS_OK)
         status = state_new(store, &state, err);
     if (status == STATUS_OK)
         status = forget_the_past(config, state, &info, &summary, err);
     if (status == STATUS_OK)
-        status = revocations_apply(state, tokens, (struct restored_snapshot){&info, summary.digest},
-                                   clock_read_wall_ms(config->store.clock), err);
+        status = revocations_apply(dir->path, state, &info, clock_read_wall_ms(config->store.clock), err);
+    if (status == STATUS_OK)
+        status = revocations_record(dir->path, state, &cluster, err);
     if (status == STATUS_OK)
         status = state_sync(state, err);
     if (status == STATUS_OK)
-        status = found_on(config, log, state_applied(state), &info, err);
+        status = found_on(config, log, state_applied(state), &info, &cluster, err);
     if (status == STATUS_OK && store_is_volatile(store))
         status = keep_rows(config, dir, log, state, err);
     if (status == STATUS_OK)
@@ -280,7 +267,7 @@ static enum status load_into(const struct restore_config *config, const struct d
 }
 
 static enum status load(const struct restore_config *config, const struct node_dirs *dirs, struct log *log,
-                        struct bytes tokens, struct error *err)
+                        struct error *err)
 {
     char path[DATA_DIR_PATH_SIZE];
     struct store *store = NULL;
@@ -292,7 +279,7 @@ static enum status load(const struct restore_config *config, const struct node_d
     if (status == STATUS_OK)
         status = state_store_open(&config->store, path, &store, err);
     if (status == STATUS_OK)
-        status = load_into(config, &dirs->data, store, log, tokens, err);
+        status = load_into(config, &dirs->data, store, log, err);
     store_close(store);
     return status;
 }
@@ -309,13 +296,12 @@ enum status restore_move_aside(struct node_dirs *dirs, const char *reason, int64
                                : status;
 }
 
-static enum status begin_anew(const struct restore_config *config, struct node_dirs *dirs, struct bytes tokens,
-                              struct error *err)
+static enum status begin_anew(const struct restore_config *config, struct node_dirs *dirs, struct error *err)
 {
     struct log *log = NULL;
     enum status status = open_log(config, dirs, &log, err);
     if (status == STATUS_OK)
-        status = load(config, dirs, log, tokens, err);
+        status = load(config, dirs, log, err);
     log_close(log);
     return status;
 }
@@ -329,8 +315,7 @@ enum status restore_run(const struct restore_config *config, struct node_dirs *d
         return error_wrap(err, "restore %s", config->file);
     enum found found = FOUND_OTHER;
     char mark[DATA_DIR_PATH_SIZE];
-    auto_buffer struct buffer tokens = {.limit = REVOCATIONS_BYTES_MAX};
-    status = look(config, dirs, (struct restored_snapshot){&info, summary.digest}, &found, &tokens, err);
+    status = look(config, dirs, summary.digest, &found, err);
     if (status != STATUS_OK)
         return error_wrap(err, "restore %s", config->file);
     if (found == FOUND_THIS) {
@@ -339,10 +324,10 @@ enum status restore_run(const struct restore_config *config, struct node_dirs *d
     }
     status = path_of_mark(dirs, mark, err);
     if (status == STATUS_OK)
-        status = file_write_atomic(mark, tokens.data, tokens.size, 0600, err);
+        status = file_write_atomic(mark, "", 0, 0600, err);
     if (status == STATUS_OK && found == FOUND_OTHER)
         status = restore_move_aside(dirs, config->reason, clock_read_wall_ms(config->store.clock), err);
     if (status == STATUS_OK)
-        status = begin_anew(config, dirs, buffer_bytes(&tokens), err);
+        status = begin_anew(config, dirs, err);
     return status == STATUS_OK ? status : error_wrap(err, "restore %s", config->file);
 }

@@ -1,27 +1,21 @@
-/* Keeps a restore from making ended credentials valid again. If the data that a restore replaces is newer than the
- * snapshot, each API token and session of the snapshot becomes what it is in that data: revoked, renewed or deleted.
- * No token or session is added. Both functions block. */
+/* Keeps a restore from making ended credentials (API tokens and sessions) valid again.
+ *
+ * A file in the data directory lists the credentials that the node had before and after each of its restores. A
+ * credential of a snapshot is deleted if one cluster had it and later lacked it. Otherwise it takes its newest form
+ * from the lists, which may be revoked or renewed. So a credential that no list knows stays as it is, and no credential
+ * is added. Both functions block. */
 #ifndef CHRONOS_REPLICATION_SNAPSHOT_REVOCATIONS_H
 #define CHRONOS_REPLICATION_SNAPSHOT_REVOCATIONS_H
 
 #include "state/snapshot/snapshot.h"
 #include "state/state.h"
 
-enum { REVOCATIONS_BYTES_MAX = 256 << 20 }; /* of a record; ISSUED_TOKENS_MAX and SESSIONS_MAX keep it far smaller */
-
-/* The snapshot that is being restored. */
-struct restored_snapshot {
-    const struct snapshot_info *info;
-    const uint8_t *digest; /* SNAPSHOT_DIGEST_SIZE bytes */
-};
-
-/* Appends a record of the tokens and sessions of `replaced`, which belongs to the cluster `cluster`. Appends nothing
- * unless that state continues the snapshot. */
-must_use enum status revocations_record(const struct state *replaced, const struct id *cluster,
-                                        struct restored_snapshot snapshot, struct buffer *out, struct error *err);
-/* Applies the record to the state that was loaded from the snapshot, as entries behind its last one. Ignores a record
- * that is empty, or was made for another snapshot. */
-must_use enum status revocations_apply(struct state *restored, struct bytes record, struct restored_snapshot snapshot,
-                                       int64_t wall_ms, struct error *err);
+/* Adds the credentials of `state`, which belongs to `cluster`, to the file in `directory`. Damage in the file or in the
+ * rows only causes a warning, because the restore may be its remedy. */
+must_use enum status revocations_record(const char *directory, const struct state *state, const struct id *cluster,
+                                        struct error *err);
+/* Applies the file to the state that was loaded from `snapshot`, as entries behind its last one. */
+must_use enum status revocations_apply(const char *directory, struct state *restored,
+                                       const struct snapshot_info *snapshot, int64_t wall_ms, struct error *err);
 
 #endif
