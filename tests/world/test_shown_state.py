@@ -72,6 +72,35 @@ class Lists(CtlCase):
         seen = self.node.get("/api/v1/jobs/below", headers={"Authorization": f"Bearer {token}"}).json
         self.assertEqual(seen["health"]["shown"]["reason"], "a job above it is disabled")
 
+    def test_a_pipeline_shows_the_steps_that_a_disabled_job_stops(self):
+        self.node.create(name="first", schedule="@manually", command="true")
+        steps = {"second": ["first"], "third": ["second"], "cleanup": [{"job": "third", "on": "always"}], "last": ["cleanup"],
+                 "mixed": [{"job": "first", "on": "always"}, "third"], "handler": [{"job": "second", "on": "failed"}]}
+        for name, parents in steps.items():
+            self.node.create(name=name, command="true", depends_on=parents)
+
+        def stopped():
+            states = {name: self.shown(name) for name in steps}
+            table = self.out("pipeline", "get", "first")
+            self.assertEqual({name: re.search(rf"(?m)^{name} +(\S+)", table)[1] for name in steps}, states)
+            return [name for name in steps if states[name] == "parent_disabled"]
+
+        def ran():
+            return {name for name in steps if self.node.get(f"/api/v1/jobs/{name}/executions?status=success").json["executions"]}
+
+        self.assertEqual(stopped(), [])
+        self.ctl("job", "disable", "first")
+        self.assertEqual(stopped(), list(steps))
+
+        self.ctl("job", "enable", "first")
+        self.ctl("job", "disable", "second")
+        self.trigger("first")
+        self.node.clock.step(5)
+        self.assertEqual(ran(), {"cleanup", "last"})
+        self.assertEqual(stopped(), ["third", "mixed", "handler"])
+        self.ctl("job", "disable", "first")
+        self.assertEqual(stopped(), list(steps)[1:])
+
     def test_a_run_that_only_waits_is_not_running(self):
         self.enterContext(Fleet(self.node)).add("web-1", "web-2")
         self.node.create(name="holder", schedule="@manually", command="sleep 600", locks=["db"])

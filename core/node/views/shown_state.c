@@ -11,7 +11,6 @@
 #include "node/views/private_params.h"
 #include "node/views/problems.h"
 #include "node/views/run_json.h"
-#include "state/deadlines/outlook.h"
 #include "state/preflight/preflight.h"
 #include "state/problems/system.h"
 #include "state/retention/history.h"
@@ -316,8 +315,39 @@ static enum status read_is_stopped(const struct verdict *v, const struct job_spe
     return STATUS_OK;
 }
 
-/* Finds a disabled job, this one or one above it, that keeps this job from running. *ret 0: there is none, or
- * `budget`, the number of links that it may still read, is used up. A cleanup also runs after a skipped parent. */
+/* Reads the link to the parent after *parent, which starts at 0. NOT_FOUND: there is none. TOO_MANY: `budget`, the
+ * number of links that the search may still read, is used up. */
+static enum status next_parent(const struct verdict *v, uint64_t serial, int *budget, uint64_t *parent,
+                               struct link_row *ret)
+{
+    if (--*budget < 0)
+        return STATUS_TOO_MANY;
+
+    struct rows rows = rows_after(v->view, KEY(&parents_table, serial), KEY(&parents_table, serial, *parent), v->err);
+    if (rows_next(&rows, ret))
+        *parent = key_number(&rows.key, 1);
+    return rows_end(&rows, rows.status);
+}
+
+/* Finds a disabled first job if neither this job nor one above it can begin a round. Otherwise *ret is 0. */
+static enum status find_disabled_first(const struct verdict *v, uint64_t serial, int *budget, uint64_t *ret)
+{
+    struct job_spec job;
+    bool is_stopped = false;
+    TRY(state_get_spec(v->view, serial, &job, v->err));
+    TRY(read_is_stopped(v, &job, &is_stopped));
+    *ret = is_stopped || spec_is_step(&job) ? serial : 0;
+
+    struct link_row link = {};
+    uint64_t parent = 0;
+    for (int64_t i = 0; i < job.rules.depends_count && *ret != 0; i++) {
+        TRY(next_parent(v, serial, budget, &parent, &link));
+        TRY(find_disabled_first(v, parent, budget, ret));
+    }
+    return STATUS_OK;
+}
+
+/* Finds a disabled job, this one or one above it, that keeps this job from running. *ret 0: there is none. */
 static enum status find_disabled(const struct verdict *v, uint64_t serial, int *budget, uint64_t *ret)
 {
     *ret = 0;
@@ -327,30 +357,35 @@ static enum status find_disabled(const struct verdict *v, uint64_t serial, int *
     TRY(read_is_stopped(v, &job, &is_stopped));
     if (is_stopped)
         *ret = serial;
-    if (is_stopped || !spec_is_step(&job) || job.rules.is_cleanup)
+    if (is_stopped || !spec_is_step(&job))
         return STATUS_OK;
 
     /* One disabled parent stops a join, and one working parent starts a job with `any`. */
-    for (uint64_t parent = 0; *budget > 0;) {
-        --*budget;
-        const enum status status = outlook_next_link(v->view, &parents_table, serial, &parent, v->err);
-        if (status != STATUS_OK)
-            return or_absent(status);
+    struct link_row link = {};
+    uint64_t parent = 0;
+    for (int64_t i = 0; i < job.rules.depends_count; i++) {
+        TRY(next_parent(v, serial, budget, &parent, &link));
+        if (link.on == LINK_ON_ALWAYS)
+            continue;
 
         TRY(find_disabled(v, parent, budget, ret));
         const bool is_decided = job.rules.depends_any ? *ret == 0 : *ret != 0;
         if (is_decided)
             return STATUS_OK;
     }
-    *ret = 0;
-    return STATUS_OK;
+
+    /* A cleanup also runs after a skipped parent, if any job above it has started. */
+    return job.rules.is_cleanup ? find_disabled_first(v, serial, budget, ret) : STATUS_OK;
 }
 
 static enum status judge_parents(struct verdict *v)
 {
     int budget = PARENTS_READ_MAX;
     uint64_t disabled = 0;
-    TRY(find_disabled(v, v->serial, &budget, &disabled));
+    const enum status status = find_disabled(v, v->serial, &budget, &disabled);
+    if (status == STATUS_TOO_MANY)
+        return STATUS_OK;
+    TRY(status);
     if (disabled == 0)
         return STATUS_OK;
 

@@ -17,10 +17,10 @@ enum shown_state {
     SHOWN_SKIPPING,
     SHOWN_RUNNING,
     SHOWN_WAITING,
+    SHOWN_PARENT_DISABLED,
     SHOWN_UNUSUAL,
     SHOWN_CANCELLED,
     SHOWN_NO_RUNS,
-    SHOWN_PARENT_DISABLED,
     SHOWN_COUNT
 };
 const char *shown_name(enum shown_state state); /* not of SHOWN_AS_HEALTH */

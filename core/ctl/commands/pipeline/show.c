@@ -8,6 +8,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/job/shown.h"
 #include "ctl/commands/pipeline/pipelines.h"
 #include "ctl/commands/problem/problems.h"
 #include "ctl/commands/round/steps.h"
@@ -222,11 +223,22 @@ static bool has_items(const cJSON *pipeline)
     return false;
 }
 
+static void cell_health(struct cell *cell)
+{
+    if (json_get(cell->object, "shown") == NULL) { /* a hidden step, or a node of release 0.9 */
+        cell_status(cell);
+        return;
+    }
+
+    const struct shown_health shown = shown_health_of(cell->object);
+    cell_put(cell, shown.style, complain_is_for_people() ? shown.word : shown.state);
+}
+
 static int show_steps(struct invocation *invocation, const cJSON *pipeline)
 {
     static const struct column columns[] = {
         {"STEP", .write = cell_step_name},
-        {"HEALTH", .member = "health", .write = cell_status},
+        {"HEALTH", .member = "health", .write = cell_health},
         {"AFTER", .member = "parents", .write = cell_parents},
         {"RUNS", .write = cell_runs, .shown = SHOWN_IF_WANTED},
         END_OF_COLUMNS,

@@ -2355,6 +2355,7 @@ types:
     enabled?: boolean
     last_status?: RunStatus or null
     health?: HealthState - only in a PipelineSummary
+    shown?: ShownState - only in a PipelineSummary; the state to show to people
   PipelineName:
     name: text - the name of the oldest job without parents. If the token's scope has no such job, the name of the oldest step in the scope
     step_count: integer

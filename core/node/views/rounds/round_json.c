@@ -11,6 +11,7 @@
 #include "node/views/private_params.h"
 #include "node/views/retry/items.h"
 #include "node/views/rounds/items.h"
+#include "node/views/shown_state.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/correction.h"
 #include "state/rows/members.h"
@@ -55,14 +56,14 @@ void round_write_counts(const int64_t counts[STEP_STATUS_COUNT], struct json_wri
     json_object_end(w);
 }
 
-struct shown_job {
+struct step_job {
     bool is_visible, is_there, is_enabled, needs_approval, gathers;
 };
 
 /* Begins an object with "job_id" and "job_name". A deleted job keeps its name for as long as it has runs. */
-static struct shown_job begin_job(struct round_reader *r, uint64_t serial, struct json_writer *w)
+static struct step_job begin_job(struct round_reader *r, uint64_t serial, struct json_writer *w)
 {
-    struct shown_job job = {.is_visible = scope_has_job(r->view, serial, r->scope)};
+    struct step_job job = {.is_visible = scope_has_job(r->view, serial, r->scope)};
     struct job_label label = {.name = ""};
     struct job_spec spec;
     struct error ignored; /* reads of the job itself report a damaged row */
@@ -183,10 +184,10 @@ static enum status begin_round(struct round_reader *r, struct json_writer *w)
     return status != STATUS_OK ? status : deadline_write_of_round(&r->deadlines, &r->round.id, row->active > 0, w);
 }
 
-static struct shown_job begin_step(struct round_reader *r, uint64_t serial, const struct shown_step *step,
-                                   int64_t run_ms, struct json_writer *w)
+static struct step_job begin_step(struct round_reader *r, uint64_t serial, const struct shown_step *step,
+                                  int64_t run_ms, struct json_writer *w)
 {
-    const struct shown_job job = begin_job(r, serial, w);
+    const struct step_job job = begin_job(r, serial, w);
     json_member_string(w, "status", round_step_status_name(step->status));
     json_member_string(w, "reason", step->reason != REASON_NONE ? reason_name(step->reason) : NULL);
     if (run_ms > 0)
@@ -294,7 +295,7 @@ static enum status write_step(struct round_reader *r, struct graph *graph, const
     if (status != STATUS_OK || (status = round_show_step(r, &step)) != STATUS_OK)
         return status;
     const size_t begin = w->out->size;
-    const struct shown_job job = begin_step(r, node->serial, &step, measured_ms(r, &step.row), w);
+    const struct step_job job = begin_step(r, node->serial, &step, measured_ms(r, &step.row), w);
     graph_write_parents(graph, node, w);
     if (step.row.started_ms != 0)
         json_member_time(w, "started_at", step.row.started_ms);
@@ -473,17 +474,16 @@ static enum status write_health(struct round_reader *r, const struct health_read
                                 struct json_writer *w)
 {
     struct job_health health;
-    const enum status status = job_health_read(reader, r->view, serial, &health, r->err);
-    if (status == STATUS_OK)
-        json_member_string(w, "health", health_name(health.state));
-    return status;
+    TRY(job_health_read(reader, r->view, serial, &health, r->err));
+    json_member_string(w, "health", health_name(health.state));
+    return shown_state_append(reader, r->view, serial, &health, w->out, r->err);
 }
 
 static enum status write_job(struct round_reader *r, const struct health_reader *health, const struct graph *graph,
                              const struct graph_node *node, struct json_writer *w)
 {
     struct job_marks marks = {.last_status = RUN_PENDING};
-    const struct shown_job job = begin_job(r, node->serial, w);
+    const struct step_job job = begin_job(r, node->serial, w);
     enum status status = job.is_there ? state_get_marks(r->view, node->serial, &marks, r->err) : STATUS_OK;
     graph_write_parents(graph, node, w);
     write_flag(w, "needs_approval", job.needs_approval);
