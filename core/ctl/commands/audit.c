@@ -80,11 +80,13 @@ static void append_changes(const char *field, const cJSON *before, const cJSON *
         cJSON_ArrayForEach(member, object) {
             const cJSON *from = json_get(before, member->string);
             const cJSON *to = json_get(after, member->string);
-            /* A field is in both only if it has changed, perhaps in a secret. Its members may be equal. */
-            if (is_old ? to != NULL : field[0] != '\0' && cJSON_Compare(from, to, true))
+            /* A field is in both only if it has changed, so equal values hide a secret. The exception is the size
+             * that stands for a large value. */
+            const bool is_equal = cJSON_Compare(from, to, true);
+            if (is_old ? to != NULL : is_equal && cJSON_IsNumber(to))
                 continue;
             (void)snprintf(inner, sizeof inner, "%s%s%s", field, field[0] != '\0' ? "/" : "", member->string);
-            if (field[0] == '\0' && cJSON_Compare(from, to, true))
+            if (is_equal)
                 buffer_appendf(out, "%s%s changed", out->size > 0 ? "; " : "", inner);
             else
                 append_changes(inner, from, to, out);

@@ -216,6 +216,13 @@ class Jobs(CtlCase):
         self.assertIn("2030-02-03 02:00:00 +01:00", self.out("job", "upcoming", "b", "--count", "1", "--since", "2030-02-03"))
         self.node.create(name="m", schedule="@manually", command="true")
         self.assertIn("has no further due times", self.err("job", "upcoming", "m"))
+        self.node.create(name="step", depends_on=["m"], command="true")
+        self.assertIn("or after any jobs that it depends on", self.err("job", "upcoming", "step"))
+
+    def test_the_audit_list_names_a_changed_secret_beside_other_changes(self):
+        self.node.create(name="x", schedule="@manually", command="true", env={"A": "1", "API_TOKEN": "old", "OTHER_TOKEN": "same"})
+        self.out("job", "update", "x", "--env", "A=9", "--env", "API_TOKEN=new")
+        self.assertRegex(self.out("audit", "list", "--wide", "--action", "job.update"), r" config/env/A: 1 -> 9; config/env/API_TOKEN changed\n")
 
     def test_validate_schedule(self):
         out = self.out("job", "validate-schedule", "0 9 * * 1-5", "--timezone", "America/New_York", "--count", "2")

@@ -127,9 +127,10 @@ static int run_job_upcoming(struct invocation *invocation)
             inform("the job is disabled: this is when it would run");
         if (cJSON_GetArraySize(instants) == 0 && json_get(answer, "excluded") == NULL &&
             json_get(answer, "after_run") == NULL)
-            inform(json_has_true(answer, "at_boot")
-                       ? "the job runs at each boot of its hosts, and when it is triggered"
-                       : "the job has no further due times; it runs only when it is triggered");
+            inform(
+                json_has_true(answer, "at_boot")
+                    ? "the job runs at each boot of its hosts, and when it is triggered"
+                    : "the job has no further due times; it runs when it is triggered, or after any jobs that it depends on");
         if (invocation->for_people && cJSON_GetArraySize(instants) > 0)
             say_line(invocation, "Next scheduled times:");
         append_instants(invocation, answer, "upcoming");
