@@ -1,7 +1,9 @@
 # ctest: tier=ci once release timeout=600
 """What the web page says about the state of jobs: all views agree, and nothing is green while work is missing."""
+import os
 import re
 import shutil
+import signal
 import unittest
 
 from support.clock import Clock
@@ -48,7 +50,10 @@ class Health(PageCase):
     def test_a_vanished_data_directory(self):
         with Clock() as clock, Node(clock=clock) as node:
             node.create(name="a", schedule="@yearly", command="true")
+            node.process.send_signal(signal.SIGSTOP)  # otherwise it may create a file during the removal
+            os.waitpid(node.process.pid, os.WUNTRACED)
             shutil.rmtree(node.data_dir)
+            node.process.send_signal(signal.SIGCONT)
             clock.step_until(lambda: node.get("/api/v1/cluster/status").json["warnings"], "the warning", 5)
             self.show(node).sees("(?s)A disk needs attention.*data directory of node node-1 has vanished")
 
