@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/cleanup.h"
 #include "lib/base/codec.h"
 #include "lib/base/file.h"
@@ -139,11 +140,9 @@ static enum status take_list(struct reader *file, struct credential_list *list, 
 static enum status take_lists(struct bytes file, struct comparison *c, struct error *err)
 {
     for (struct reader r = reader_of(file.data, file.size); !reader_done(&r);) {
-        struct credential_list *lists = reallocarray(c->lists, c->count + 1, sizeof *lists);
-        if (lists == NULL)
+        if (!ARRAY_RESIZE(&c->lists, c->count + 1))
             return error_no_memory(err);
-        c->lists = lists;
-        TRY(take_list(&r, &lists[c->count++], err));
+        TRY(take_list(&r, &c->lists[c->count++], err));
     }
     return STATUS_OK;
 }
