@@ -80,6 +80,23 @@ class List(PageCase):
             page.press(f"Edit {LONG_NAME}")
             page.sees("What runs")
 
+    def test_a_link_that_is_followed_while_the_list_appears(self):
+        """The observer runs after the list is drawn, and before its effects."""
+        follow = """new MutationObserver((_, observer) => {
+                        if (!document.querySelector("main").childElementCount || document.querySelector("main").innerText.includes("no such page")) return;
+                        observer.disconnect();
+                        location.hash = "#/jobs/backup";
+                    }).observe(document.querySelector("main"), {childList: true, subtree: true});
+                    location.hash = arguments[0]"""
+        with Node() as node:
+            node.create(name="backup", schedule="@manually", command="true")
+            for view in "jobs", "runs":
+                page = self.show(node, "nowhere")
+                page.sees("no such page")
+                page.script(follow, f"#/{view}")
+                page.sees("(?s)No run yet.*History")
+                self.assertEqual(page.script("return location.hash"), "#/jobs/backup")
+
     def test_a_warning_about_three_nodes(self):
         with QuickCluster(extra="  lease_timeout: 1h") as cluster:
             node = cluster.leader()

@@ -1,12 +1,12 @@
 // Entry: which view an address shows, the head and the foot of the page, and the notices that concern all views.
-import {createRoot, Fragment, h, setTitle, useEffect, useRef, useState} from "./h.js";
+import {createRoot, Fragment, h, setTitle, useEffect, useLayoutEffect, useRef, useState} from "./h.js";
 import {askToSignIn, follow, isLost, learnCaller, may, server, signedIn, signOut, useApi, useServer} from "./api.js";
 import {useNow} from "./clock.js";
 import {capital, chooseZone, clock, deviceZone, duration, setAway, zone, zoneName} from "./words.js";
 import {later} from "./parts/later.js";
 import {Navigation} from "./parts/navigation.js";
 import {keepFocus} from "./focus.js";
-import {Guard, pageOf, Said, Title} from "./parts/parts.js";
+import {Guard, pageOf, Said, showAddress, Title} from "./parts/parts.js";
 import {Overview} from "./views/overview.js";
 import {FirstSignIn, SignIn} from "./views/signin.js";
 
@@ -73,17 +73,17 @@ const VIEWS = [
 
 /** `visit` differs each time that the address changes, so that a link to the present view opens it anew. */
 function useAddress() {
-  const read = () => location.hash.replace(/^#\/?/, "");
-  const [{address, visit}, setState] = useState(() => ({address: read(), visit: 0}));
-  useEffect(() => {
+  const [{hash, visit}, setState] = useState(() => ({hash: location.hash, visit: 0}));
+  useLayoutEffect(() => showAddress(hash), [hash, visit]);
+  useLayoutEffect(() => {
     const listener = () => {
-      setState((old) => ({address: read(), visit: old.visit + 1}));
+      setState((old) => ({hash: location.hash, visit: old.visit + 1}));
       scrollTo(0, 0);
     };
     addEventListener("hashchange", listener);
     return () => removeEventListener("hashchange", listener);
   }, []);
-  const [path, query] = address.split("?");
+  const [path, query] = hash.replace(/^#\/?/, "").split("?");
   return {path, query: new URLSearchParams(query), visit};
 }
 

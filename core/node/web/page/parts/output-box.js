@@ -5,7 +5,7 @@ import {Finder, Log, MATCHES_MAX, patternOf} from "../log.js";
 import {outputPath, useOutput} from "../output.js";
 import {count, number, size} from "../words.js";
 import {LogLines} from "./log-lines.js";
-import {Button, Check, copy, download, useRested} from "./parts.js";
+import {Button, Check, copy, download, replaceAddress, useRested} from "./parts.js";
 
 const COPIED_BYTES = 1 << 20; // of a larger output, "Copy" takes the lines that are in the page
 const TIMES_KEY = "chronos.times";
@@ -128,7 +128,7 @@ function Attempt({run, host, attempt, first, picker}) {
   }, [isAsked]);
   const href = (line) => `#/runs/${run.id}?line=${line}&attempt=${attempt}${host && `&host=${encodeURIComponent(host)}`}`;
   const choose = (line) => {
-    history.replaceState(null, "", href(line));
+    replaceAddress(href(line));
     setChosen(line);
   };
   const onGo = (line) => {

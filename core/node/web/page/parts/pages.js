@@ -1,7 +1,7 @@
 // Long lists: a filter that the page's address keeps, and pages that are read on demand.
 import {h, useEffect, useState} from "../h.js";
 import {call, useApi} from "../api.js";
-import {Button, Fold, REFUSAL, say, useRested} from "./parts.js";
+import {Button, Fold, REFUSAL, replaceAddress, say, useRested} from "./parts.js";
 import {TimeInput, useTimeFilter} from "./times.js";
 
 const given = (values) => new URLSearchParams(Object.entries(values).filter(([, value]) => value)).toString();
@@ -11,7 +11,7 @@ export function useFilter(none, query, place) {
   const [filter, setFilter] = useState(() => ({...none, ...Object.fromEntries([...query].filter(([name]) => name in none))}));
   useEffect(() => {
     const address = given({...filter, sort: new URLSearchParams(location.hash.split("?")[1]).get("sort")}); // the table owns `sort`
-    history.replaceState(null, "", `#/${place}${address && `?${address}`}`); // the way back leads to the same list
+    replaceAddress(`#/${place}${address && `?${address}`}`); // the way back leads to the same list
   }, [filter, place]);
   return [filter, setFilter];
 }

@@ -69,6 +69,20 @@ export class Guard extends Component {
 /** The address of this view on another node, if it is known. A path or another scheme means a proxy, and no link may lead past that. */
 export const pageOf = ({http_address: address}) => (location.pathname === "/" && address?.startsWith(`${location.protocol}//`) ? `${address}/${location.hash}` : undefined);
 
+let shownAddress = "";
+
+/** Says that the view on the screen belongs to this address. */
+export function showAddress(hash) {
+  shownAddress = hash;
+}
+
+/** Keeps the state of the view in its address. Does nothing if the user has left, and the next view is still to come. */
+export function replaceAddress(hash) {
+  if (location.hash !== shownAddress) return;
+  history.replaceState(null, "", hash);
+  shownAddress = location.hash;
+}
+
 /** True while nothing can be changed, because the node has lost the leader or does not answer. */
 export const frozen = () => isLost() || !server.reachable;
 

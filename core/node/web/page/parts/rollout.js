@@ -6,7 +6,7 @@ import {capital, clockSeconds, count, duration, kind, number, pattern, plain, re
 import {Grid, Shape} from "./grid.js";
 import {Output} from "./output-box.js";
 import {usePages} from "./pages.js";
-import {act, Action, Button, Confirm, joined, Mark, say, sayStarted, Waiting} from "./parts.js";
+import {act, Action, Button, Confirm, joined, Mark, replaceAddress, say, sayStarted, Waiting} from "./parts.js";
 import {Table} from "./table.js";
 
 const NAMED = 12; // hosts of a group
@@ -147,7 +147,7 @@ export function Rollout({run, first, now}) {
   const href = (name) => `#/runs/${run.id}?host=${encodeURIComponent(name)}`;
   const choose = (name, event) => {
     event?.preventDefault(); // a new address would open the view anew, without the filter of its list
-    history.replaceState(null, "", href(name));
+    replaceAddress(href(name));
     setChosen({host: name, visit: visit + 1});
   };
   const link = (name) => h("a", {href: href(name), onClick: (event) => choose(name, event)}, name);

@@ -2,6 +2,7 @@
 import {h, useState} from "../h.js";
 import {sortKey} from "../sorting.js";
 import {count} from "../words.js";
+import {replaceAddress} from "./parts.js";
 
 const FEW_ROWS = 5; // a phone offers no order for these
 
@@ -17,7 +18,7 @@ export function useSort(columns, rowCount, isPartial) {
     const query = readQuery();
     if (next) query.set("sort", next);
     else query.delete("sort");
-    history.replaceState(null, "", `${location.hash.split("?")[0]}?${query}`.replace(/\?$/, ""));
+    replaceAddress(`${location.hash.split("?")[0]}?${query}`.replace(/\?$/, ""));
     setOrder(next);
   };
 

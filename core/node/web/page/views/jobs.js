@@ -5,7 +5,7 @@ import {about, after, ago, canTrigger, capital, coming, count, hasSchedule, numb
 import {address, ALL, attentionFirst, BY_HEALTH, countRequest, countStates, DELETED_JOBS, durationOf, grouped, isNarrowed, MOST, otherFailures, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Bulk} from "../parts/bulk.js";
 import {Strip} from "../parts/charts.js";
-import {Action, Button, Confirm, explain, Fold, frozen, Icon, Mark, REFUSAL, runNow, say, useRested, Waiting} from "../parts/parts.js";
+import {Action, Button, Confirm, explain, Fold, frozen, Icon, Mark, REFUSAL, replaceAddress, runNow, say, useRested, Waiting} from "../parts/parts.js";
 import {PauseDialog, PauseNotices, usePauses} from "../parts/pauses.js";
 
 const STATES = [
@@ -263,7 +263,7 @@ function useJobs(view) {
   const {path, limit, isOrdered} = request(asked, areMany);
   const {data, error} = useApi(path, {...TOPICS, list: asked.q && "jobs"});
   const place = address(asked);
-  useEffect(() => history.replaceState(null, "", `#/jobs${place && `?${place}`}`), [place]); // the way back leads to the same list
+  useEffect(() => replaceAddress(`#/jobs${place && `?${place}`}`), [place]); // the way back leads to the same list
   const ofAll = data?.counts && {...data.counts, ...data.counts.shown, paused: data.counts.health.paused, disabled: data.counts.health.disabled};
   const counts = isNarrowed(asked) ? matching && !areMany && countStates(matching.jobs) : ofAll;
   return {data, error, limit, isOrdered, counts, pathOfAll: request({...asked, rows: MOST}, areMany).path};

@@ -3,7 +3,7 @@ import {Lexer} from "marked";
 import {Fragment, h, useEffect, useMemo, useState} from "../h.js";
 import {urlOf} from "../api.js";
 import {contentsOf, parseMoves, parsePages, resolve, search, searchable, sectionsOf} from "../manual.js";
-import {Title, Waiting} from "../parts/parts.js";
+import {replaceAddress, Title, Waiting} from "../parts/parts.js";
 import {useQuestion} from "../parts/question.js";
 import {count} from "../words.js";
 
@@ -157,11 +157,7 @@ export function Manual({name, query}) {
   const onChange = ({target: {value}}) => {
     setQuestion(value);
     scrollTo(0, 0);
-    history.replaceState(
-      null,
-      "",
-      value ? `${addressOf(page)}?q=${encodeURIComponent(value)}` : addressOf(page, anchor),
-    );
+    replaceAddress(value ? `${addressOf(page)}?q=${encodeURIComponent(value)}` : addressOf(page, anchor));
   };
   const label = "Search the manual";
 
