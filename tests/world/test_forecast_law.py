@@ -19,6 +19,7 @@ JOBS, STEPS = 9, 5
 SEEDS = range(first := int(os.environ.get("CHRONOS_TEST_SEED", 0)), first + int(os.environ.get("CHRONOS_TEST_SEEDS", 2)))
 KEPT_SEEDS = () if "CHRONOS_TEST_SEED" in os.environ else (158264004, 158264014, 158264046, 158264047, 158264203, 263877532,
                                                            25831356, 962293061, 425765262, 736952990, 840970724)  # each has failed once
+KEPT_WAITS = () if "CHRONOS_TEST_SEED" in os.environ else (5, 17276692)  # a blocked due time is replaced; one waits behind a later start
 
 
 class Story:
@@ -180,7 +181,7 @@ class Law(TestCase):
         self.check(story)
 
     def test_the_same_starts_after_waits_for_parents(self):
-        for seed in (*SEEDS, *(() if "CHRONOS_TEST_SEED" in os.environ else (5,))):  # 5 replaces a blocked due time
+        for seed in (*SEEDS, *KEPT_WAITS):
             with self.subTest(seed=seed):
                 self.check(Story(seed).await_parents(seed))
 

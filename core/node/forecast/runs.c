@@ -288,7 +288,7 @@ void forecast_run_end(struct forecast_simulation *s, struct forecast_run *run, e
 /* Whether the due time has waited for its parents since before the run in front began, so that it overlaps nothing. */
 static bool precedes_front(const struct forecast_job *job, int64_t due_ms)
 {
-    return job->awaits_parents && job->running > 0 && job->first_run->start_ms > due_ms;
+    return job->awaits_parents && job->first_run->start_ms > due_ms;
 }
 
 /* False: the policy skips the new run. */
@@ -296,7 +296,7 @@ static bool make_way(struct forecast_simulation *s, struct forecast_job *job, in
 {
     const bool is_at_gate =
         job->round_runs > 0 || (job->first_run != NULL && job->first_run->stage == STAGE_LOCKED_OUT);
-    const bool overlaps = (job->running > 0 && !precedes_front(job, due_ms)) || is_at_gate;
+    const bool overlaps = job->running > 0 ? !precedes_front(job, due_ms) : is_at_gate;
     const struct crowd crowd = {.waiting = job->waiting, .overlap = overlaps ? REASON_OVERLAP : REASON_NONE};
     const bool forbids = policy_queues_steps(job->concurrency);
     const bool lacks_stand_in = (is_step || job->counts_each_run) && job->running == 0;
