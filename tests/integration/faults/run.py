@@ -40,7 +40,7 @@ from rotations import Rotations
 from silences import Silences
 
 CALM_S = 8.0  # before the first fault and after the last
-HEALED_S = 60  # time for every run to end after the faults
+HEALED_S = 60  # time for the next run to end after the faults
 LONG_FAULTS = 20  # in runs with at least so many faults and 3 nodes, the mix includes faults that take a minute or two
 FIRST_SEED = int(os.environ.get("CHRONOS_TEST_SEED", "13"))
 NAMES = ("mix", "disasters", *FAULTS)
@@ -231,11 +231,12 @@ class Test:
         for name in jobs.jobs:
             path = f"{JOBS}/{name}/executions"
 
-            def over(name=name, path=path):
+            def count_open(name=name, path=path):
                 executions[name] = first.read_list(path, "executions")
-                return all(run["status"] not in ("pending", "running") for run in executions[name])
+                return sum(run["status"] in ("pending", "running") for run in executions[name])
             try:
-                wait_for(over, f"the runs of {name} to end", HEALED_S)
+                while left := count_open():  # due times that have waited for their node run in turn
+                    wait_for(lambda left=left: count_open() < left, f"a run of {name} to end", HEALED_S)
             except AssertionError:
                 continue  # counted as open
             self.problems += [f"{node.name} tells another history of {name} than {first.name}" for node in others
