@@ -183,6 +183,15 @@ static enum status exchange(struct call *call, struct error *err)
 
 /* --- all members --- */
 
+static const char *advice_for(enum status status, bool has_tls_failed)
+{
+    if (has_tls_failed)
+        return "check that a node listens there, and that OpenSSL allows TLS 1.3 with Ed25519 on both machines";
+    if (status == STATUS_UNAUTHENTICATED)
+        return "if its key was rotated, create a new token on a member with `chronosctl node token create`";
+    return "check that the node runs, and that its port is open";
+}
+
 /* BUSY if one member is busy, and no other decides. */
 static enum status ask_members(struct join *join, struct tls_context *tls, struct error *err)
 {
@@ -203,11 +212,8 @@ static enum status ask_members(struct join *join, struct tls_context *tls, struc
         if (status == STATUS_CONFLICT || status == STATUS_BUSY)
             *err = failure;
         else if (i == 0)
-            (void)error_set(err, STATUS_CONFLICT, "cannot reach the cluster at %s: %s; check that %s", contact->address,
-                            failure.message,
-                            has_tls_failed
-                                ? "a node listens there, and that OpenSSL allows TLS 1.3 with Ed25519 on both machines"
-                                : "the node runs, and that its port is open");
+            (void)error_set(err, STATUS_CONFLICT, "cannot reach the cluster at %s: %s; %s", contact->address,
+                            failure.message, advice_for(status, has_tls_failed));
         if (status == STATUS_CONFLICT)
             return status;
     }

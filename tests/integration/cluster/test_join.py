@@ -236,6 +236,14 @@ class Join(JoinCase):
         wait_for(lambda: set(second.pins()) == {"node-1", "node-2"}, "the key to be revoked")
         wait_for(lambda: "unknown or revoked" in first.log(), "the removed node to be refused")
 
+    def test_a_token_from_before_a_rotation_advises_a_new_one(self):
+        first, late = self.machine().start(), self.machine().start()
+        old = first.invite()
+        first.ctl("node", "key", "rotate", "node-1")
+        advice = re.search(r"`chronosctl (.*?)`", late.join(old, code=1))[1]
+        late.join(first.ctl(*advice.split(), "-o", "name").split()[-1])
+        self.settle(first, late)
+
     def test_a_deleted_node_rejoins_with_a_token_of_the_cluster(self):
         first = self.machine().start()
         second, third = self.grow(first)

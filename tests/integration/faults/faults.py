@@ -370,6 +370,7 @@ def replace(cluster, rng):
     node.configure(others)
     if cluster.has_tokens:
         with cluster.rotating, cluster.gate.closed():  # until it joins, the node is a cluster of its own, and would accept changes
+            cluster.await_keys(others[0])  # a token names the present keys
             node.join(others[0].invite())
     else:
         node.start()

@@ -411,10 +411,10 @@ class Cluster:
         self.settle()
         first.ctl("variable", "set", "SECRET", "--secret", stdin=SECRET)
 
-    def await_keys(self):
+    def await_keys(self, member=None):
         """Waits until no node rotates its key, and returns the keys by name."""
         def keys():
-            pins = certain(lambda: self.nodes[0].request("GET", "/api/v1/cluster/keys?consistent=true")).json["nodes"]
+            pins = certain(lambda: (member or self.nodes[0]).request("GET", "/api/v1/cluster/keys?consistent=true")).json["nodes"]
             return not any(pin["rotating"] for pin in pins) and {pin["node_id"]: pin["public_key"] for pin in pins}
         return wait_for(keys, "the rotations of keys to end", PATIENCE_S) if self.has_tokens else {}
 
