@@ -232,6 +232,23 @@ class Waiting(BothCase):
         self.go_to(3, 2)
         self.assertEqual(([word for word in self.did() if "load" not in word], self.problems()), (["bill02", "each01", "each02"], []))
 
+    def test_replace_spares_a_newer_due_time_that_waits(self):
+        self.load("0,10,20 2 * * *", before="sleep 1500", concurrency="allow")
+        self.bill(schedule="1,11,21 2 * * *", before="sleep 900", concurrency="replace")
+        self.go_to(1, 2)
+        self.node.clock.step(HOUR + 60)
+        self.assertEqual(self.bills(), [("01", "cancelled", "replaced"), ("01", "cancelled", "replaced"), ("01", "success", None)])
+
+    def test_replace_spares_an_approved_run(self):
+        self.load()
+        self.bill(schedule="0,10 6 * * *", before="sleep 900", concurrency="replace", approval=True)
+        self.go_to(1, 2)
+        for minute in 0, 10:
+            self.go_to(1, 6, minute)
+            self.say("run", "approve", "bill")
+        self.node.clock.step(HOUR)
+        self.assertEqual(self.bills(), [("01", "success", None)] * 2)
+
     def test_a_paused_or_disabled_parent_is_a_problem(self):
         self.load()
         self.bill()

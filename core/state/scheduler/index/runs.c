@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "state/policy/policy.h"
+#include "state/rounds/awaited.h"
 #include "state/rounds/holds.h"
 #include "state/rounds/rows.h"
 #include "state/rounds/shared.h"
@@ -35,7 +36,6 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
         (void)job_follow_teams(s, run->job); /* the demand is current either way */
     run->pinned = row->pinned;
     run->has_approval = row->extras.approval.state != APPROVAL_NONE;
-    run->keeps_turn = policy_keeps_turn(CONCURRENCY_REPLACE, row->trigger) || run_keeps_turn(row);
     run->is_queued_step = (row->extras.round_flags & (RUN_QUEUES | ROUND_IS_OLD | ROUND_IS_REPAIR)) == RUN_QUEUES;
     run->values = run_values_key(row);
     run->is_of_set = (row->extras.round_flags & ROUND_OF_SET) != 0;
@@ -66,6 +66,17 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     return run;
 }
 
+/* Notes whether `concurrency: replace` leaves the run alone. That policy applies only after a wait for the parents, so
+ * the end of the wait can change the answer. Call it while the run has its previous phase. */
+static void follow_keeps_turn(struct run *run, const struct open_run *row)
+{
+    if (run->phase != 0 && run->phase != PHASE_APPROVAL)
+        return;
+
+    const bool has_own_turn = policy_keeps_turn(CONCURRENCY_REPLACE, row->trigger) || run_keeps_turn(row);
+    run->keeps_turn = has_own_turn || run_awaits_parents(row);
+}
+
 enum status index_put_run(struct scheduler *s, const struct id *execution, struct bytes row, struct error *err)
 {
     struct open_run open;
@@ -88,6 +99,7 @@ enum status index_put_run(struct scheduler *s, const struct id *execution, struc
     run->started_ms = open.started_ms;
     run->is_warned = open.extras.is_warned != 0;
     run->is_held_by_round = run_is_held_by_round(&open);
+    follow_keeps_turn(run, &open);
     run_count(s, run, -1);
     run->phase = (uint8_t)open.phase;
     if (run->reason == REASON_BOOTING || open.reason == REASON_BOOTING)
