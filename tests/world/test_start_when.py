@@ -249,6 +249,25 @@ class Waiting(BothCase):
         self.node.clock.step(HOUR)
         self.assertEqual(self.bills(), [("01", "success", None)] * 2)
 
+    def test_a_skipped_due_time_does_not_count_for_max_runs(self):
+        self.load()
+        self.bill(max_runs=2)
+        self.noting("each", schedule=MORNING, depends_on=["load"], start_when="both", every_run_counts=True, max_runs=2)
+        self.fail_for("load01", "load02", "load03")
+        self.live(1, 2, 3, 4, 5)
+        self.assertEqual([word for word in self.did() if "load" not in word], ["bill03", "bill04", "each01", "each02"])
+        self.assertEqual(self.node.executions("each")[0]["reason"], "max_runs")
+        self.assertEqual(([self.job(name)["disabled_reason"] for name in ("bill", "each")], self.problems()), (["max_runs"] * 2, []))
+
+    def test_a_trigger_that_does_the_work_of_a_due_time_counts_for_max_runs(self):
+        self.load()
+        self.bill(max_runs=1)
+        self.fail_for("load01")
+        self.live(1)
+        self.say("job", "trigger", "bill")
+        self.live(2)
+        self.assertEqual((self.did(), self.job("bill")["disabled_reason"]), (["bill01", "load01", "load02"], "max_runs"))
+
     def test_a_paused_or_disabled_parent_is_a_problem(self):
         self.load()
         self.bill()

@@ -294,8 +294,11 @@ static enum status begin_or_leave_out(struct left_out *left, const struct decide
     enum status status = may_begin(left->a, left->spec, due_time, &takes);
     if (status || !takes)
         return status ? status : leave_out(left, due_time->scheduled_ms);
-    status = begin_unless_done(left->a, left->spec, left->marks, due_time, b, &begun);
-    return status || !begun ? status : count_due_time(left->a, left->spec, due_time);
+    TRY(begin_unless_done(left->a, left->spec, left->marks, due_time, b, &begun));
+
+    /* A due time that waits for its parents can still be skipped, so it counts at the end of that wait. */
+    const bool counts_now = begun && left->spec->rules.awaited_count == 0;
+    return counts_now ? count_due_time(left->a, left->spec, due_time) : STATUS_OK;
 }
 
 static enum status find_left_out_nodes(struct apply *a, const struct job_spec *spec, struct beginning *b)

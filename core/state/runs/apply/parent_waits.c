@@ -1,6 +1,7 @@
 /* AWAIT_PARENTS, and the begin of a run's wait for the parents of its job. */
 #include "state/runs/apply/parent_waits.h"
 
+#include "state/jobs/apply/jobs_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/awaited.h"
 #include "state/rows/members.h"
@@ -45,11 +46,23 @@ static enum status take_present_job(struct apply *a, const struct job_spec *spec
     return run_take_inputs(a, spec, NULL, run);
 }
 
+/* The due time of the run, for max_runs. */
+static struct decided_due_time due_time_of(const struct open_run *run)
+{
+    return (struct decided_due_time){.trigger = run->trigger, .scheduled_ms = run->scheduled_ms};
+}
+
 /* The run is judged like a due time that comes now, but keeps its place in the history of its job. */
 static enum status release(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run)
 {
     if (run->pinned != (spec->placement == PLACEMENT_ALL))
         return skip(a, marks, run, REASON_NO_NODE, "the placement of the job changed while the run was waiting");
+
+    const struct decided_due_time due_time = due_time_of(run);
+    bool has_runs_left = true;
+    TRY(may_begin(a, spec, &due_time, &has_runs_left));
+    if (!has_runs_left)
+        return skip(a, marks, run, REASON_MAX_RUNS, NULL);
     TRY(take_present_job(a, spec, run));
 
     TRY(delete_open(a, run));
@@ -64,10 +77,19 @@ static enum status release(struct apply *a, const struct job_spec *spec, struct 
     begin_runs_of_job(a);
     TRY(admit_after_parents(a, spec, marks, run));
     marks->newest = newest;
-    return STATUS_OK;
+    return run->phase != 0 ? count_due_time(a, spec, &due_time) : STATUS_OK;
 }
 
-static enum status end_wait(struct apply *a, const struct job_spec *spec, struct open_run *run,
+/* A trigger has done the work of the due time, so that counts for max_runs. */
+static enum status skip_as_done(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                const struct open_run *run, const char *why)
+{
+    const struct decided_due_time due_time = due_time_of(run);
+    TRY(count_due_time(a, spec, &due_time));
+    return skip(a, marks, run, REASON_REPLACED, why);
+}
+
+static enum status end_wait(struct apply *a, struct job_spec *spec, struct open_run *run,
                             const struct parent_verdict *verdict)
 {
     struct job_marks marks;
@@ -78,10 +100,14 @@ static enum status end_wait(struct apply *a, const struct job_spec *spec, struct
     if (verdict->wait == PARENT_WAIT_SUPERSEDED)
         TRY(skip(a, &marks, run, REASON_SUPERSEDED, verdict->why));
     else if (verdict->wait == PARENT_WAIT_REPLACED)
-        TRY(skip(a, &marks, run, REASON_REPLACED, verdict->why));
+        TRY(skip_as_done(a, spec, &marks, run, verdict->why));
     else
         TRY(release(a, spec, &marks, run));
-    return save_marks(a, spec->serial, &marks);
+    TRY(save_marks(a, spec->serial, &marks));
+
+    bool is_over = false;
+    TRY(has_had_all_runs(a, spec, &is_over));
+    return is_over && spec->enabled ? disable_job(a, spec, &marks, DISABLED_MAX_RUNS) : STATUS_OK;
 }
 
 /* --- the entry --- */
