@@ -19,7 +19,23 @@ JOBS, STEPS = 9, 5
 SEEDS = range(first := int(os.environ.get("CHRONOS_TEST_SEED", 0)), first + int(os.environ.get("CHRONOS_TEST_SEEDS", 2)))
 KEPT_SEEDS = () if "CHRONOS_TEST_SEED" in os.environ else (158264004, 158264014, 158264046, 158264047, 158264203, 263877532,
                                                            25831356, 962293061, 425765262, 736952990, 840970724)  # each has failed once
-KEPT_WAITS = () if "CHRONOS_TEST_SEED" in os.environ else (5, 17276692)  # a blocked due time is replaced; one waits behind a later start
+KEPT_WAITS = () if "CHRONOS_TEST_SEED" in os.environ else (
+    5,  # a blocked due time is replaced
+    17276692,  # a due time waits behind a later start
+    17276733,  # a skipped due time does not count for max_runs
+    17276738,  # a due time that waits replaces a run that excluded hours hold
+    17276760,  # a step leaves out the newest due time of @after, so the one before it counts
+    17276770,  # open steps of one millisecond get a lock in the order of their ids
+    17276773,  # the due time of @after is in the history
+    17276779,  # a parent with @after has disabled itself
+    17276802,  # `replace` spares a newer due time that waits
+    17276805,  # a round would end one commit after it has freed a lock
+    17276818,  # a step with a calendar gets a lock after its sibling
+    31000019,  # a run above the parent does not end a block if the parent leaves its due time out
+    32000000,  # excluded hours end while a run waits for a round
+    32000001,  # a blocked due time does not replace a pending one
+    32000059,  # a parent is blocked by its own parent
+)
 
 
 class Story:
@@ -35,7 +51,9 @@ class Story:
         self.seconds = {name: self.random.randint(1, 14) * MINUTE + 0.02 * (i + 1) for i, name in enumerate(self.jobs)}
         for job in list(self.jobs.values())[:JOBS]:
             # A round can end one commit after its last run has freed a lock. Whether the next round gets that lock is a tie, too.
+            # So the next run of a job with locks does not wait for the round, which it would do by default.
             job |= self.maybe(one_round_at_a_time=(0 if "locks" in job else 0.6, True))
+            job |= {"concurrency_covers": "run"} if "locks" in job else {}
         self.separate_deferred_jobs()
 
     def move_due_times(self, seed):
@@ -74,6 +92,7 @@ class Story:
         for name in waiting:
             job = self.jobs.pop(name)  # so that its parents have their schedules first
             job.pop("locks", None)
+            job.pop("concurrency_covers", None)
             self.jobs[name] = job | {"depends_on": numbers.sample(parents, numbers.choice((1, 1, 2))), "start_when": "both"}
             parents.append(name)
         return self
@@ -178,6 +197,17 @@ class Law(TestCase):
         story.seconds["step-0"] = 9 * MINUTE
         story.jobs["step-1"] = {"depends_on": ["job-0", "step-0"], "depends_match": "any"}
         story.jobs["step-2"] = {"depends_on": ["step-1"]}
+        self.check(story)
+
+    def test_a_due_time_waits_behind_a_run_that_came_to_the_gate_after_it(self):
+        story = Story(0)
+        for name in story.jobs:
+            story.jobs[name] = {"schedule": "3 */30 * * * *"} if name.startswith("job") else {"depends_on": ["job-2"]}
+            story.seconds[name] = MINUTE
+        story.jobs["job-0"] = {"schedule": "9 */10 * * * *", "concurrency": "allow"}
+        story.jobs["job-1"] = {"schedule": "15 0,10,20 0 * * *", "timezone": "UTC", "depends_on": ["job-0"], "start_when": "both"}
+        story.jobs |= {"step-0": {"depends_on": ["job-1"]}, "step-1": {"depends_on": ["step-0"]}}
+        story.seconds |= {"job-0": 14 * MINUTE, "step-0": 13 * MINUTE + 7, "step-1": 13 * MINUTE}
         self.check(story)
 
     def test_the_same_starts_after_waits_for_parents(self):

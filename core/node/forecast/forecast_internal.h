@@ -245,8 +245,10 @@ struct forecast_job {
     uint32_t round_runs;           /* with has_one_round: the runs of all jobs in its open round */
     struct forecast_run *awaiting; /* parents.c: a list of the due times that wait for the parents */
     uint32_t awaiting_count;
-    int64_t last_due_ms, succeeded_ms; /* the newest due time, and the newest one with a success; 0: none */
-    int64_t edited_ms, due_before_edit_ms;
+    int64_t succeeded_ms;  /* the newest due time with a success; 0: none */
+    int64_t edited_ms;     /* since then it has its schedule; 0: no job can wait for its due times */
+    int64_t *due_times_ms; /* ascending: those of its history, and those of @after */
+    uint32_t due_time_count, due_time_capacity;
     struct forecast_run *last_item;          /* with fans_out, while the open runs are loaded: see take_open_item */
     struct forecast_arrivals *arrivals;      /* of a join within rounds */
     const struct forecast_job *reached_from; /* a round of this job gets to ... */
@@ -277,6 +279,10 @@ void forecast_group_deinit(struct forecast_group *group);
 void forecast_job_init(struct forecast_job *job);
 void forecast_job_deinit(struct forecast_job *job);
 
+static inline bool forecast_job_has_calendars(const struct forecast_job *job)
+{
+    return job->calendars.exclude_count + job->calendars.only_count > 0;
+}
 bool forecast_job_has_schedule(const struct forecast_job *job); /* other than @manually and @reboot */
 /* The first due time after from_ms, whatever calendars and pauses say; NEVER: there is none. */
 int64_t forecast_job_next(const struct forecast_job *job, int64_t from_ms);

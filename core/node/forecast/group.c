@@ -56,7 +56,7 @@ bool forecast_job_is_held(struct forecast_job *job, const struct forecast_job *s
         return true;
 
     const struct zone *zone = forecast_job_zone(job, source);
-    if (job->calendars.exclude_count + job->calendars.only_count == 0 || zone == NULL || job->ignores_hours)
+    if (!forecast_job_has_calendars(job) || zone == NULL || job->ignores_hours)
         return false;
 
     int64_t until_ms;
@@ -73,7 +73,7 @@ bool forecast_job_leaves_out(const struct forecast_job *job, const struct foreca
         return true;
 
     const struct zone *zone = forecast_job_zone(job, source);
-    const bool is_refused = job->calendars.exclude_count + job->calendars.only_count > 0 && zone != NULL &&
+    const bool is_refused = forecast_job_has_calendars(job) && zone != NULL &&
                             calendar_rules_refuse(&job->calendars, zone, at_ms, ret_until_ms) >= 0;
     *ret_until_ms = earlier(*ret_until_ms, job->end_ms);
     return is_refused;
@@ -119,6 +119,7 @@ void forecast_job_deinit(struct forecast_job *job)
     schedule_free(job->schedule);
     free(job->name);
     free(job->place);
+    free(job->due_times_ms);
 }
 
 /* A calendar that does not exist leaves nothing out. */

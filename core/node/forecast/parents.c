@@ -1,4 +1,7 @@
 /* The due times of a job with `start_when: both` wait for its parents, as in state/scheduler/parents/. */
+#include <string.h>
+
+#include "lib/base/array.h"
 #include "node/forecast/simulate_internal.h"
 #include "state/retention/history.h"
 
@@ -17,16 +20,47 @@ struct search {
 
 static int64_t next_due_time(struct search *search, struct forecast_job *job, int64_t from_ms);
 
+/* Returns how many of the job's listed due times are not after this time. */
+static uint32_t count_due_times(const struct forecast_job *job, int64_t until_ms)
+{
+    uint32_t at;
+    BINARY_SEARCH(at, 0, job->due_time_count, job->due_times_ms[at] > until_ms);
+    return at;
+}
+
+static void add_due_time(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms)
+{
+    if (!ARRAY_RESERVE(&job->due_times_ms, &job->due_time_capacity, job->due_time_count + 1)) {
+        s->lacks_memory = true;
+        return;
+    }
+
+    const uint32_t at = count_due_times(job, due_ms);
+    memmove(&job->due_times_ms[at + 1], &job->due_times_ms[at], (job->due_time_count - at) * sizeof due_ms);
+    job->due_times_ms[at] = due_ms;
+    job->due_time_count++;
+}
+
+void forecast_plan_due_time(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms)
+{
+    if (job->edited_ms == 0)
+        return;
+
+    job->due_time_count = count_due_times(job, s->now_ms);
+    add_due_time(s, job, due_ms);
+}
+
 /* A frequent job that is counted, or not simulated yet, has a new result at any time. */
 static int64_t next_of_schedule(const struct search *search, const struct forecast_job *job, int64_t from_ms)
 {
     if (job->is_counted || (job->is_frequent && search->s->now_ms < search->s->span->from_ms))
         return NEVER;
+
+    const uint32_t at = count_due_times(job, from_ms);
+    const int64_t listed_ms = at < job->due_time_count ? job->due_times_ms[at] : NEVER;
     if (counts_from_end(job))
-        return job->last_due_ms > from_ms ? job->last_due_ms : NEVER;
-    if (job->due_before_edit_ms > from_ms)
-        return job->due_before_edit_ms;
-    return forecast_job_next(job, later(from_ms, job->edited_ms));
+        return listed_ms;
+    return earlier(listed_ms, forecast_job_next(job, later(from_ms, job->edited_ms)));
 }
 
 /* A join has a new due time once each parent has had one. With `depends_match: any`, one parent is enough. */
@@ -80,39 +114,51 @@ static struct forecast_job *find_lacking(struct forecast_simulation *s, const st
     return NULL;
 }
 
-/* Whether `job`, or a job above it, has a run for the parent's latest due time up to search->until_ms. */
-static bool has_awaited_run(struct search *search, struct forecast_job *parent, const struct forecast_job *job)
+static bool is_blocked(struct search *search, const struct forecast_job *job, int64_t due_ms);
+
+/* Whether a run for this time brings the parent's result for its latest due time up to until_ms. */
+static bool is_awaited(struct forecast_simulation *s, struct forecast_job *parent, int64_t due_ms, int64_t until_ms)
 {
-    const struct forecast_run *const lists[] = {job->first_run, job->awaiting};
-    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
-        for (const struct forecast_run *run = lists[i]; run != NULL; run = run->next) {
-            const int64_t due_ms = run->round.due_ms;
-            if (due_ms <= search->until_ms && !has_due_time(search->s, parent, due_ms, search->until_ms))
-                return true;
-        }
-    }
+    return due_ms <= until_ms && !has_due_time(s, parent, due_ms, until_ms);
+}
+
+/* Returns the earliest due time of the awaited runs of `job` and of the jobs above it, or NEVER. A run does not count
+ * if a step on its way leaves it out, or if its own parents block it. */
+static int64_t find_awaited_run(struct search *search, struct forecast_job *parent, const struct forecast_job *job,
+                                int64_t until_ms)
+{
+    int64_t first_ms = NEVER;
+    for (const struct forecast_run *run = job->first_run; run != NULL; run = run->next)
+        if (is_awaited(search->s, parent, run->round.due_ms, until_ms))
+            first_ms = earlier(first_ms, run->round.due_ms);
+    for (const struct forecast_run *run = job->awaiting; run != NULL; run = run->next)
+        if (is_awaited(search->s, parent, run->round.due_ms, until_ms) && !is_blocked(search, job, run->round.due_ms))
+            first_ms = earlier(first_ms, run->round.due_ms);
 
     for (uint32_t i = 0; i < job->parent_count && search->left > 0; i++) {
+        int64_t ignored;
         search->left--;
-        if (has_awaited_run(search, parent, job->parents[i].parent))
-            return true;
+        const int64_t due_ms = find_awaited_run(search, parent, job->parents[i].parent, until_ms);
+        if (due_ms < first_ms && !forecast_job_leaves_out(job, NULL, due_ms, &ignored))
+            first_ms = due_ms;
     }
-    return false;
+    return first_ms;
 }
 
 /* Whether only a later due time of a parent can end the wait. */
-static bool is_blocked(struct forecast_simulation *s, const struct forecast_job *job, int64_t due_ms)
+static bool is_blocked(struct search *search, const struct forecast_job *job, int64_t due_ms)
 {
-    for (uint32_t i = 0; i < job->awaited_count; i++) {
+    for (uint32_t i = 0; i < job->awaited_count && search->left > 0; i++) {
         struct forecast_job *parent = job->awaited[i].parent;
-        struct search search = {.s = s, .until_ms = due_ms, .left = JOBS_ASKED_MAX};
-        if (has_due_time(s, parent, parent->succeeded_ms, due_ms) && !has_awaited_run(&search, parent, parent))
+        search->left--;
+        if (has_due_time(search->s, parent, parent->succeeded_ms, due_ms) &&
+            find_awaited_run(search, parent, parent, due_ms) == NEVER)
             return true;
     }
     return false;
 }
 
-/* The schedule knows the due times since the job's last edit, and the history those before it. */
+/* Only the history knows the due times of @after, and those from before the job's last edit. */
 static enum status load_past(struct forecast_simulation *s, struct forecast_job *job)
 {
     struct state_view *view = s->model->view;
@@ -133,9 +179,8 @@ static enum status load_past(struct forecast_simulation *s, struct forecast_job 
         s->model->work++;
         TRY(history_read_run(view, &at, &run, s->model->err));
 
-        const bool is_due_time = run.trigger == TRIGGER_SCHEDULE || run.trigger == TRIGGER_CATCHUP;
-        if (is_due_time && run.scheduled_ms <= job->edited_ms)
-            job->due_before_edit_ms = later(job->due_before_edit_ms, run.scheduled_ms);
+        if (run.trigger == TRIGGER_SCHEDULE || run.trigger == TRIGGER_CATCHUP)
+            add_due_time(s, job, run.scheduled_ms);
         if (run.status == RUN_SUCCESS && run.trigger != TRIGGER_CALL)
             job->succeeded_ms = later(job->succeeded_ms, run.scheduled_ms);
     }
@@ -176,44 +221,50 @@ static void skip(struct forecast_simulation *s, struct forecast_job *job, const 
     s->events_left -= job->is_frequent;
 }
 
-/* `succeeded_ms`: the due time of the parent's success that is the cause; 0: there is none. The leader lets a blocked
- * due time replace an older blocked one. Here that shows only when a later success ends the wait of the older one. */
-static void release(struct forecast_simulation *s, struct forecast_job *job, int64_t succeeded_ms)
+static void release(struct forecast_simulation *s, struct forecast_job *job)
 {
     while (job->awaiting != NULL && find_lacking(s, job, job->awaiting->round.due_ms) == NULL) {
         const struct forecast_round round = take_waiting(job, &job->awaiting);
         const bool has_newer = job->awaiting != NULL && find_lacking(s, job, job->awaiting->round.due_ms) == NULL;
-        const bool was_blocked = job->awaiting != NULL && succeeded_ms > round.due_ms;
-        const bool is_replaced = has_newer || (was_blocked && is_blocked(s, job, job->awaiting->round.due_ms));
-        if (is_replaced && !job->keeps_held_runs) {
+        if (has_newer && !job->keeps_held_runs)
             skip(s, job, &round);
-            continue;
-        }
-
-        job->runs_left += job->runs_left != INT64_MAX; /* Its due time has counted already. */
-        forecast_offer(s, job, &round, false);
+        else if (job->runs_left > 0)
+            forecast_offer(s, job, &round, false);
+        else
+            forecast_pass(s, job, &round, END_BLOCKED);
     }
 }
 
-/* Whether both wait for the same due time of the same parent. */
+/* Whether both are blocked, or both wait for the same due time of the same parent. */
 static bool replaces(struct forecast_simulation *s, const struct forecast_job *job, int64_t newer_ms, int64_t older_ms)
 {
-    struct forecast_job *parent = job->keeps_held_runs ? NULL : find_lacking(s, job, older_ms);
+    const bool is_older_blocked = is_blocked(&(struct search){.s = s, .left = JOBS_ASKED_MAX}, job, older_ms);
+    const bool is_newer_blocked = is_blocked(&(struct search){.s = s, .left = JOBS_ASKED_MAX}, job, newer_ms);
+    if (is_older_blocked || is_newer_blocked)
+        return is_older_blocked && is_newer_blocked;
+
+    struct forecast_job *parent = find_lacking(s, job, older_ms);
     return parent != NULL && parent == find_lacking(s, job, newer_ms) && !has_due_time(s, parent, older_ms, newer_ms);
+}
+
+static void skip_replaced(struct forecast_simulation *s, struct forecast_job *job)
+{
+    struct forecast_run **at = &job->awaiting;
+    while (!job->keeps_held_runs && *at != NULL && (*at)->next != NULL) {
+        if (replaces(s, job, (*at)->next->round.due_ms, (*at)->round.due_ms)) {
+            const struct forecast_round older = take_waiting(job, at);
+            skip(s, job, &older);
+        } else {
+            at = &(*at)->next;
+        }
+    }
 }
 
 void forecast_add_waiting(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round)
 {
     struct forecast_run **at = &job->awaiting;
-    for (; *at != NULL && (*at)->next != NULL; s->model->work++)
+    for (; *at != NULL; s->model->work++)
         at = &(*at)->next;
-
-    if (*at != NULL && replaces(s, job, round->due_ms, (*at)->round.due_ms)) {
-        const struct forecast_round older = take_waiting(job, at);
-        skip(s, job, &older);
-    } else if (*at != NULL) {
-        at = &(*at)->next;
-    }
 
     *at = forecast_run_new(s, job, round);
     job->awaiting_count += *at != NULL;
@@ -221,32 +272,39 @@ void forecast_add_waiting(struct forecast_simulation *s, struct forecast_job *jo
 
 void forecast_await_parents(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round)
 {
-    job->runs_left -= job->runs_left != INT64_MAX;
+    forecast_end_held_runs(s, job, round->due_ms);
     if (job->awaiting_count >= JOB_WAITING_MAX) {
         skip(s, job, round);
         return;
     }
 
     forecast_add_waiting(s, job, round);
+    skip_replaced(s, job);
     const bool has_too_many = job->awaiting != NULL && job->awaiting_count > REPLACEABLE_TIMES_MAX;
     if (!job->keeps_held_runs && has_too_many) {
         const struct forecast_round oldest = take_waiting(job, &job->awaiting);
         skip(s, job, &oldest);
     }
-    release(s, job, 0);
+    release(s, job);
+}
+
+void forecast_review_waiters(struct forecast_simulation *s, const struct forecast_job *parent)
+{
+    for (const struct forecast_link *link = parent->waiters; link != NULL; link = link->next_child)
+        skip_replaced(s, link->child);
 }
 
 void forecast_tell_waiters(struct forecast_simulation *s, struct forecast_job *parent, int64_t succeeded_ms)
 {
     parent->succeeded_ms = later(parent->succeeded_ms, succeeded_ms);
     for (const struct forecast_link *link = parent->waiters; link != NULL; link = link->next_child)
-        release(s, link->child, succeeded_ms);
+        release(s, link->child);
 }
 
 void forecast_release_all(struct forecast_simulation *s)
 {
     for (uint32_t i = 0; i < s->group->count; i++)
-        release(s, &s->group->jobs[i], 0);
+        release(s, &s->group->jobs[i]);
 }
 
 void forecast_forget_waiting(struct forecast_job *job)

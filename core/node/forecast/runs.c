@@ -90,7 +90,8 @@ struct forecast_run *forecast_run_new(struct forecast_simulation *s, struct fore
     s->lacks_memory |= run == NULL;
     if (run == NULL)
         return NULL;
-    *run = (struct forecast_run){.event.job = job, .round = *round, .age = (int64_t)++s->numbers};
+    *run =
+        (struct forecast_run){.event.job = job, .round = *round, .age = (int64_t)++s->numbers, .created_ms = s->now_ms};
     for (uint32_t i = 0; i < job->lock_count; i++)
         run->claims[i].node.position = 0;
     if (round->has_turn)
@@ -170,11 +171,11 @@ int64_t forecast_jitter_end_ms(const struct forecast_job *job, const struct fore
 }
 
 /* A pause also keeps a run from ending, so it comes first. */
-static bool is_in_excluded_hours(const struct forecast_simulation *s, const struct forecast_run *run)
+static bool is_in_excluded_hours(const struct forecast_simulation *s, const struct forecast_run *run,
+                                 int64_t *ret_until_ms)
 {
-    int64_t ignored;
-    return !forecast_job_is_paused(run->event.job, s->now_ms, &ignored) &&
-           forecast_job_is_held(run->event.job, run->round.source, run->round.due_ms, s->now_ms, &ignored);
+    return !forecast_job_is_paused(run->event.job, s->now_ms, ret_until_ms) &&
+           forecast_job_is_held(run->event.job, run->round.source, run->round.due_ms, s->now_ms, ret_until_ms);
 }
 
 /* Returns when a run that excluded hours hold ends without a start, as in classify_end (scheduler/calendars/hours.c).
@@ -182,7 +183,7 @@ static bool is_in_excluded_hours(const struct forecast_simulation *s, const stru
 static int64_t held_run_expires_ms(const struct forecast_simulation *s, const struct forecast_run *run)
 {
     const struct forecast_job *job = run->event.job;
-    const bool has_newer_run = job->last_run->round.due_ms > run->round.due_ms;
+    const bool has_newer_run = job->awaiting != NULL || job->last_run->round.due_ms > run->round.due_ms;
     if (has_newer_run && !job->keeps_held_runs)
         return s->now_ms;
 
@@ -198,7 +199,9 @@ static int64_t held_run_expires_ms(const struct forecast_simulation *s, const st
 
 bool forecast_run_has_expired(const struct forecast_simulation *s, const struct forecast_run *run)
 {
-    return run->stage == STAGE_DELAYED && is_in_excluded_hours(s, run) && held_run_expires_ms(s, run) == s->now_ms;
+    int64_t ignored;
+    return run->stage == STAGE_DELAYED && is_in_excluded_hours(s, run, &ignored) &&
+           held_run_expires_ms(s, run) == s->now_ms;
 }
 
 /* A run does not wait for locks during jitter, a pause or excluded hours, so its event is the next end or beginning of
@@ -216,9 +219,10 @@ void forecast_run_advance(struct forecast_simulation *s, struct forecast_run *ru
     }
     release_locks(s, run);
     run->stage = STAGE_DELAYED;
-    run->is_held_by_hours = is_held && is_in_excluded_hours(s, run);
+    int64_t hours_end_ms = NEVER;
+    run->is_held_by_hours = is_held && is_in_excluded_hours(s, run, &hours_end_ms);
     if (run->is_held_by_hours)
-        until_ms = earlier(until_ms, held_run_expires_ms(s, run));
+        until_ms = earlier(earlier(until_ms, hours_end_ms), held_run_expires_ms(s, run));
     if (!is_held)
         claim_locks(s, run);
     if (until_ms != NEVER)
@@ -285,18 +289,22 @@ void forecast_run_end(struct forecast_simulation *s, struct forecast_run *run, e
 
 /* --- new runs --- */
 
-/* Whether the due time has waited for its parents since before the run in front began, so that it overlaps nothing. */
-static bool precedes_front(const struct forecast_job *job, int64_t due_ms)
+/* Whether the job's oldest run was running, or waiting at the gate, at this due time. A due time that has waited for
+ * its parents can be older than that run. As in skipped_for and find_run_at_gate (state/runs/apply/overlap.c). */
+static bool overlaps_front(const struct forecast_job *job, int64_t due_ms)
 {
-    return job->awaits_parents && job->first_run->start_ms > due_ms;
+    const struct forecast_run *front = job->first_run;
+    if (job->running > 0)
+        return front->start_ms <= due_ms;
+
+    const bool is_at_gate = job->round_runs > 0 || front->stage == STAGE_LOCKED_OUT;
+    return is_at_gate && front->created_ms <= due_ms;
 }
 
 /* False: the policy skips the new run. */
 static bool make_way(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms, bool is_step)
 {
-    const bool is_at_gate =
-        job->round_runs > 0 || (job->first_run != NULL && job->first_run->stage == STAGE_LOCKED_OUT);
-    const bool overlaps = job->running > 0 ? !precedes_front(job, due_ms) : is_at_gate;
+    const bool overlaps = overlaps_front(job, due_ms);
     const struct crowd crowd = {.waiting = job->waiting, .overlap = overlaps ? REASON_OVERLAP : REASON_NONE};
     const bool forbids = policy_queues_steps(job->concurrency);
     const bool lacks_stand_in = (is_step || job->counts_each_run) && job->running == 0;
@@ -318,9 +326,9 @@ static bool gives_way(const struct forecast_simulation *s, const struct forecast
     return !forecast_job_is_paused(run->event.job, s->now_ms, &ignored);
 }
 
-static void end_held_runs(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms)
+void forecast_end_held_runs(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms)
 {
-    if (job->keeps_held_runs || job->calendars.exclude_count + job->calendars.only_count == 0)
+    if (job->keeps_held_runs || !forecast_job_has_calendars(job))
         return;
 
     for (struct forecast_run *run = job->first_run, *next; run != NULL; run = next) {
@@ -361,7 +369,7 @@ void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, con
         s->events_left--;
     }
     if (!is_step)
-        end_held_runs(s, job, round->due_ms);
+        forecast_end_held_runs(s, job, round->due_ms);
     if (job->open >= job->places && !make_way(s, job, round->due_ms, is_step)) {
         forecast_note_skip(s, job, round);
         forecast_pass(s, job, round, END_BLOCKED);
@@ -380,6 +388,6 @@ void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, con
     job->runs_left -= !is_step && job->runs_left != INT64_MAX;
     forecast_run_open(run);
     if (is_step) /* unlike a due time, it has met the held run, and may wait behind it */
-        end_held_runs(s, job, round->due_ms);
+        forecast_end_held_runs(s, job, round->due_ms);
     forecast_give_turns(s, job);
 }

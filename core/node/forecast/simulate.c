@@ -25,7 +25,9 @@ static void await_due_time(struct forecast_simulation *s, struct forecast_job *j
 static void await_after(struct forecast_simulation *s, struct forecast_job *job, int64_t from_ms)
 {
     schedule_count_from(job->schedule, from_ms, job->start_ms, &job->calendars);
-    await_due_time(s, job, forecast_job_next(job, from_ms));
+    const int64_t due_ms = forecast_job_next(job, from_ms);
+    forecast_plan_due_time(s, job, due_ms);
+    await_due_time(s, job, due_ms);
 }
 
 /* The last due time of @after within a pause that holds it now. */
@@ -56,6 +58,10 @@ static bool is_better_counted(struct forecast_simulation *s, struct forecast_job
 static void take_due_time(struct forecast_simulation *s, struct forecast_job *job)
 {
     int64_t until_ms;
+    if (job->runs_left <= 0) { /* the end of a wait for its parents has brought its last run */
+        await_due_time(s, job, NEVER);
+        return;
+    }
     if (is_better_counted(s, job)) {
         heap_remove(&s->events, &job->due.node);
         forecast_count(s->group, s->span, job, s->now_ms);
@@ -69,7 +75,6 @@ static void take_due_time(struct forecast_simulation *s, struct forecast_job *jo
                                          .next_ms = forecast_job_next(job, s->now_ms),
                                          .sets = job->sets};
     job->rounds += refusal == REASON_NONE;
-    job->last_due_ms = refusal != REASON_CALENDAR ? s->now_ms : job->last_due_ms;
     if (refusal == REASON_NONE && job->awaits_parents)
         forecast_await_parents(s, job, &round);
     else if (refusal == REASON_NONE)
@@ -91,10 +96,10 @@ static void take_due_time(struct forecast_simulation *s, struct forecast_job *jo
 /* A frequent job begins shortly before the span, or it would be counted by then. */
 static void await_first(struct forecast_simulation *s, struct forecast_job *job)
 {
-    if (job->schedule == NULL || !job->is_enabled)
+    if (job->schedule == NULL)
         return;
     const int64_t first_ms = forecast_job_next(job, later(s->now_ms, s->span->from_ms - 1));
-    if (first_ms < s->span->until_ms) {
+    if (job->is_enabled && first_ms < s->span->until_ms) {
         const struct due_time_count day =
             schedule_count(job->schedule, first_ms, earlier(first_ms + DAY_MS, job->end_ms));
         s->model->work += day.steps;
@@ -147,10 +152,19 @@ static void take_open_item(struct forecast_run *run)
     fan_out->last_item = run;
 }
 
+/* Returns an age below those of all simulated runs. Locks go to the lowest id, and the ids of one millisecond differ in
+ * their last bits. */
+static int64_t age_of_open_run(const struct forecast_simulation *s, const struct id *execution)
+{
+    enum { AGES_PER_MS = 1 << 20 };
+    const int64_t created_ms = earlier(id_time_ms(execution), s->now_ms);
+    const uint64_t position = load_be64(execution->bytes + sizeof(uint64_t)) % AGES_PER_MS;
+    return (created_ms - s->now_ms - 1) * AGES_PER_MS + (int64_t)position;
+}
+
 static void take_open_run(struct forecast_simulation *s, struct forecast_job *job, const struct open_run *open,
                           struct forecast_job *source)
 {
-    enum { AGES_PER_MS = 1 << 20 };
     const struct id *round_id = id_is_zero(&open->extras.round) ? &open->execution : &open->extras.round;
     const struct forecast_round round = {
         .number = hash64(0, round_id, sizeof *round_id) | ROUND_OF_STATE,
@@ -161,19 +175,17 @@ static void take_open_run(struct forecast_simulation *s, struct forecast_job *jo
                         (open->extras.round_flags & (ROUND_IS_MANUAL | ROUND_IS_REPAIR)) == ROUND_IS_MANUAL,
         .has_turn = source != NULL && source != job && source->has_one_round,
         .sets = 1};
-    if (open->trigger == TRIGGER_SCHEDULE || open->trigger == TRIGGER_CATCHUP)
-        job->last_due_ms = later(job->last_due_ms, open->scheduled_ms);
     if (run_awaits_parents(open))
         forecast_add_waiting(s, job, &round);
 
     struct forecast_run *run = open->phase != PHASE_APPROVAL ? forecast_run_new(s, job, &round) : NULL;
     if (run == NULL)
         return;
-    const int64_t created_ms = (int64_t)(load_be64(open->execution.bytes) >> 16); /* its id decides the order */
     if (job->fan_out != NULL)
         take_open_item(run);
     run->is_waiting = open->phase == PHASE_WAITING;
-    run->age = (earlier(created_ms, s->now_ms) - s->now_ms - 1) * AGES_PER_MS + run->age % AGES_PER_MS;
+    run->created_ms = earlier(open->created_ms, s->now_ms);
+    run->age = age_of_open_run(s, &open->execution);
     run->is_step = open->trigger == TRIGGER_DEPENDENCY;
     run->is_alone = open->extras.no_dependents || open->trigger == TRIGGER_CALL;
     if (open->phase == PHASE_BACKOFF)
@@ -237,6 +249,7 @@ static void take_run_event(struct forecast_simulation *s, struct forecast_run *r
         forecast_run_advance(s, run);
     } else if (run->stage <= STAGE_RUNNING) {
         const int64_t due_ms = run->round.due_ms;
+        forecast_review_waiters(s, job);
         forecast_run_end(s, run, has_expired ? END_BLOCKED : END_SUCCEEDED);
         forecast_give_turns(s, job);
         start_next_round(s, source);

@@ -55,7 +55,7 @@ struct forecast_run {
     bool is_step, is_alone; /* is_alone: it starts no steps */
     bool is_waiting;        /* PHASE_WAITING: it came behind another run, and has not started */
     int64_t age;            /* the lowest gets a lock first */
-    int64_t not_before_ms, since_ms, start_ms;
+    int64_t created_ms, not_before_ms, since_ms, start_ms;
     struct forecast_lock_wait wait;
     struct lock_claim {
         struct heap_node node;
@@ -83,6 +83,8 @@ void forecast_set_event(struct forecast_simulation *s, struct forecast_event *ev
 /* The job gets a run, unless its `concurrency` skips it. */
 void forecast_offer(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
                     bool is_step);
+/* Ends the runs that excluded hours hold, if this newer due time takes their place. */
+void forecast_end_held_runs(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms);
 /* The job gets no run in this round. Its children learn that in a later event, so a long chain needs no recursion. */
 void forecast_pass(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round,
                    enum forecast_end end);
@@ -106,11 +108,16 @@ void forecast_run_free(struct forecast_run *run); /* with those that it has supe
 
 /* Reads the successes and due times so far, if any job of the group waits for its parents. */
 must_use enum status forecast_load_past(struct forecast_simulation *s);
+/* Notes the next due time of @after, in place of one that has not come yet. It also counts if the job is disabled. */
+void forecast_plan_due_time(struct forecast_simulation *s, struct forecast_job *job, int64_t due_ms);
 /* Adds a due time that waits in the state already. */
 void forecast_add_waiting(struct forecast_simulation *s, struct forecast_job *job, const struct forecast_round *round);
 /* The new due time gets its offer as soon as the parents have succeeded. */
 void forecast_await_parents(struct forecast_simulation *s, struct forecast_job *job,
                             const struct forecast_round *round);
+/* Skips the due times that wait for this parent and that a newer one replaces. The leader does that at once, but only a
+ * success ends a block, so it is enough to call this before each run of the parent ends. */
+void forecast_review_waiters(struct forecast_simulation *s, const struct forecast_job *parent);
 void forecast_tell_waiters(struct forecast_simulation *s, struct forecast_job *parent, int64_t succeeded_ms);
 void forecast_release_all(struct forecast_simulation *s); /* each due time whose wait is over */
 void forecast_forget_waiting(struct forecast_job *job);

@@ -354,30 +354,38 @@ static void tell_child(struct forecast_simulation *s, struct forecast_link *link
         arrive(s, child, &told, judged);
 }
 
-/* A paused job has no offer (state/scheduler/offers.c). Its run is created one entry later, and gets a lock last. */
+/* Whether the step gets its run in the commit that ends its parent, as in takes_offer (state/scheduler/offers.c). */
+static bool takes_offer(const struct forecast_simulation *s, struct forecast_job *step)
+{
+    int64_t ignored;
+    const bool needs_round_zone = step->uses_round_zone && forecast_job_has_calendars(step);
+    return !needs_round_zone && !step->fans_out && !forecast_job_is_paused(step, s->now_ms, &ignored);
+}
+
+/* Offers stop at a join that collects, because it needs the times of the source. */
+static bool stops_offers(struct forecast_simulation *s, struct forecast_job *step, const struct forecast_round *round)
+{
+    return step->is_ordered && step->is_enabled && is_collecting(s, step, round);
+}
+
+/* The steps with an offer come first, and so get a lock first. The leader grants the free locks before it creates the
+ * other runs, so a waiting step starts before such a run can supersede it. */
 void forecast_tell_children(struct forecast_simulation *s, const struct forecast_job *job,
                             const struct forecast_round *round, enum forecast_end end)
 {
-    int64_t ignored;
-    bool has_paused = false;
+    struct forecast_link *stop = job->children;
+    for (; stop != NULL && !stops_offers(s, stop->child, round); stop = stop->next_child)
+        if (takes_offer(s, stop->child))
+            tell_child(s, stop, round, end);
+
+    bool has_stopped = false;
     for (struct forecast_link *link = job->children; link != NULL; link = link->next_child) {
         s->model->work++;
+        has_stopped |= link == stop;
+        if (!has_stopped && takes_offer(s, link->child))
+            continue;
 
-        /* Offers stop at a join that collects, because it needs the times of the source. The leader grants the free
-         * locks before it continues, so a waiting step starts before a newer step can supersede it. */
-        const bool is_told = link->child->is_ordered && link->child->is_enabled;
-        if (is_told && is_collecting(s, link->child, round))
-            forecast_grant_locks(s);
-
-        if (forecast_job_is_paused(link->child, s->now_ms, &ignored))
-            has_paused = true;
-        else
-            tell_child(s, link, round, end);
+        forecast_grant_locks(s);
+        tell_child(s, link, round, end);
     }
-    if (!has_paused)
-        return;
-
-    for (struct forecast_link *link = job->children; link != NULL; link = link->next_child)
-        if (forecast_job_is_paused(link->child, s->now_ms, &ignored))
-            tell_child(s, link, round, end);
 }
