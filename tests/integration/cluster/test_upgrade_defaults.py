@@ -3,6 +3,7 @@
 
 Each test also shows that the behaviour changes without the step. The build of 0.9.0 has no container executor, so the rows about
 containers use only the new programs."""
+import email
 import json
 import os
 import re
@@ -13,13 +14,15 @@ import unittest
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
+from urllib.parse import parse_qs, urlsplit
 
 from support.clock import Clock
 from support.ctl import CTL
 from support.file_node import FileNode, isolate
 from support.harness import DEADLINE_S, ROOT, Node, Receiver, TestCase, instant, rfc3339, wait_for
 from support.laws.stage import await_feature_level
-from support.libraries import yaml
+from support.libraries import Controller, yaml
+from support.members import free_port
 from support.releases import NEWEST_RELEASE, build
 
 type Document = dict[str, Any]
@@ -38,11 +41,15 @@ def take(words: str) -> list[str]:
 
 
 STRICT, = take("stops at its first error")
+OPTIONAL, = take("was strict already")
 TIMEOUT, TIMEOUT_SETTING = take("no time limit")
 TRUST_SETTING, = take("without tokens")
 ZONE, ZONE_SETTING = take("time zone of its first node")
 STEP_ZONE, STEP_ZONE_COMMAND = take("zone of its pipeline run")
+ZONE_FIELD, = take("gets its dates in UTC")
 FORM, = take("sent as a form")
+BLANK, PLUS = take("percent-encoded")
+BRACES, = take("a mail job")
 IGNORE, = take("cannot be right")
 START_WHEN, = take("say what it means")
 ACCEPT, = take("certain sign of failure")
@@ -55,6 +62,7 @@ PLAIN, PLAIN_COMMAND = take("named like a secret")
 EVENTS_COMMAND, = take("A notifier also sends")
 PULL_LABEL, = take("job-run")
 DIRECTORY_LABEL, = take("job-local")
+ODD_DAYS, = take("both day fields")
 SOCKET_SETTING, = take("DOCKER_HOST")
 
 
@@ -181,6 +189,47 @@ class JobFiles(Case):
         self.assertEqual(behaviour(kept), old)
         self.assertEqual(behaviour(plain), ["failed", "failed", "success", "application/x-www-form-urlencoded"])
 
+    def test_an_unset_variable(self) -> None:
+        commands = {"plain": "echo $FLAGS", "kept": "echo " + OPTIONAL.replace("NAME", "FLAGS")}
+        self.apply(**{name: {"schedule": "@manually", "command": command, "strict": True} for name, command in commands.items()})
+        self.assertEqual([*map(self.result, commands)], ["success", "success"])
+        self.upgrade()
+        self.assertEqual([*map(self.result, commands)], ["failed", "success"])
+
+    def test_a_plus_in_a_query(self) -> None:
+        def received() -> dict[str, list[str]]:
+            self.assertEqual(self.result("search"), "success")
+            return parse_qs(urlsplit(receiver.received[-1][1]).query)
+
+        receiver = self.enterContext(Receiver())
+        self.apply("variables", PLAIN={"value": f"red{PLUS}shoes"}, KEPT={"value": f"red{BLANK}shoes"})
+        self.apply(search={"schedule": "@manually", "webhook": receiver.url + "/?plain=${var:PLAIN}&kept=${var:KEPT}"})
+        self.assertEqual(received(), {"plain": ["red shoes"], "kept": ["red shoes"]})
+        self.upgrade()
+        self.assertEqual(received(), {"plain": ["red+shoes"], "kept": ["red shoes"]})
+
+    def test_placeholders_in_a_mail(self) -> None:
+        class Mailbox:
+            async def handle_DATA(self, _server: object, _session: object, envelope: Any) -> str:
+                subjects.append(email.message_from_bytes(envelope.content)["Subject"])
+                return "250 OK"
+
+        def send(subject: str) -> None:
+            config = {"host": f"127.0.0.1:{server.port}", "tls": "none", "from": "a@example.com", "to": ["b@example.com"], "subject": subject}
+            self.apply(mail={"schedule": "@manually", "executor": "smtp", "config": config})
+            self.assertEqual(self.result("mail"), "success")
+
+        subjects: list[str] = []
+        server = Controller(Mailbox(), hostname="127.0.0.1", port=free_port("127.0.0.1"), server_hostname="mail.test", ready_timeout=60)
+        server.start()
+        self.addCleanup(server.stop)
+
+        send("{{.JobName}}")
+        self.upgrade()
+        send("{{.JobName}}")
+        send(BRACES + ".JobName}}")
+        self.assertEqual(subjects, ["{{.JobName}}", "mail", "{{.JobName}}"])
+
     def test_refusals(self) -> None:
         mistake, both = {**YEARLY, "schedule": "0 9 * * FRI/2"}, {**YEARLY, "depends_on": ["first"]}
         self.apply(first=YEARLY, mistake=mistake, both=both)
@@ -206,6 +255,21 @@ class JobFiles(Case):
         self.apply(by_file=with_step(step, STEP_ZONE))
         self.ctl(STEP_ZONE_COMMAND.replace("JOB", "by_command"))
         self.assertEqual(planned(), ["plain"])
+
+    def test_the_dates_of_a_step(self) -> None:
+        def zone(step: Document) -> str:
+            self.apply(step=step)
+            earlier = len(self.node.executions("step"))
+            self.assertEqual(self.result("first"), "success")
+            wait_for(lambda: len(self.node.executions("step")) > earlier, "the step")
+            return self.node.ended(self.node.executions("step")[0]["id"])["output"].strip()
+
+        kept = {"depends_on": ["first"], "command": "echo $CHRONOS_TIMEZONE"}
+        plain = {**kept, ZONE_FIELD: "UTC"}
+        self.apply(first={**YEARLY, "timezone": "Asia/Tokyo", "concurrency": "allow"})
+        self.assertEqual(zone(plain), "Asia/Tokyo")
+        self.upgrade()
+        self.assertEqual([zone(plain), zone(kept)], ["UTC", "Asia/Tokyo"])
 
     def test_a_disabled_job(self) -> None:
         def is_enabled_by_an_apply() -> bool:
@@ -371,15 +435,27 @@ class Work(Case):
 
 
 class Containers(Case):
-    def test_labels(self) -> None:
+    def convert(self, ini: str) -> str:
         """An ini file has the keys of labels, and the same conversion."""
+        return subprocess.run([CTL, "migrate", "ofelia", "-"], input=ini, text=True, capture_output=True, timeout=DEADLINE_S, check=True).stdout
+
+    def test_labels(self) -> None:
         def converted(pull: str, directory: str) -> list[str]:
             ini = f'[job-run "new"]\nschedule=@daily\nimage=app\n{pull}\n[job-local "local"]\nschedule=@daily\ncommand=date\n{directory}\n'
-            done = subprocess.run([CTL, "migrate", "ofelia", "-"], input=ini, text=True, capture_output=True, timeout=DEADLINE_S, check=True)
-            return re.findall(r"\b(?:pull|cwd): ([\w/]+)", done.stdout)
+            return re.findall(r"\b(?:pull|cwd): ([\w/]+)", self.convert(ini))
 
         self.assertEqual(converted("", ""), ["newer", "/"])
         self.assertEqual(converted(PULL_LABEL, DIRECTORY_LABEL.replace("PATH", "/var/lib/chronos")), ["/var/lib/chronos"])
+
+    def test_the_day_fields_of_a_label(self) -> None:
+        def weekdays(name: str, days: str) -> set[int]:
+            self.ctl("job apply -f -", self.convert(f'[job-local "{name}"]\nschedule=0 0 3 {days} * MON\ncommand=date\n'))
+            runs = self.read(f"forecast?job={name}&until={rfc3339(int(time.time()) + 22 * DAY_S)}")["runs"]
+            return {time.gmtime(instant(run["due"])).tm_wday for run in runs}
+
+        self.node = self.enterContext(Node())
+        await_feature_level(self.node)
+        self.assertEqual((weekdays("plain", "*/2"), weekdays("kept", ODD_DAYS)), ({0}, set(range(7))))
 
     def test_the_engine(self) -> None:
         def error() -> str:
