@@ -34,6 +34,7 @@ KEPT_WAITS = () if "CHRONOS_TEST_SEED" in os.environ else (
     31000019,  # a run above the parent does not end a block if the parent leaves its due time out
     32000000,  # excluded hours end while a run waits for a round
     32000001,  # a blocked due time does not replace a pending one
+    32000047,  # a join is left out at the due time of its later parent
     32000059,  # a parent is blocked by its own parent
 )
 

@@ -472,6 +472,64 @@ class Waiting(BothCase):
         self.assertEqual([round(instant(run["start"]) - MIDNIGHT - DAY) for run in runs], [2 * HOUR + 600])
 
 
+class JoinWithCalendar(BothCase):
+    """The parents of the join are due on both sides of midnight, and the 2nd is a holiday. The parent that ends last gives the join its due time."""
+
+    def pipeline(self, early="true", late="true", below=False):
+        self.node.put("/api/v1/calendars/closed", {"days": ["2035-01-02"]})
+        self.go_to(1, 7)
+        self.noting("early", early, schedule="0 23 * * *")
+        self.noting("late", late, schedule="0 1 * * *")
+        if below:
+            self.noting("join", depends_on=["early", "late"])
+        self.noting("load", depends_on=["join"] if below else ["early", "late"], exclude=["closed"])
+        self.trigger("load")
+        self.bill(schedule="5 1 * * *")
+
+    def night(self, day):
+        """From the evening before this day until `bill` is due."""
+        self.go_to(day - 1, 23)
+        self.node.clock.step(2 * HOUR + 300)
+
+    def check_both_ends_of_the_holiday(self, **options):
+        self.pipeline(late="sleep 600", **options)
+        self.night(2)
+        self.node.clock.step(310)
+        self.assertEqual((self.bills(), self.problems()), ([("02", "success", None)], []))
+
+        self.fail_for("load03")
+        self.night(3)
+        self.assertEqual((self.bills()[1], self.problems()), (("03", "pending", "parent"), []))
+        self.node.clock.step(310)
+        self.assertIn("its parent load failed", self.cause())
+        self.fail_for()
+        self.follow_advice()
+        self.assertEqual((self.bills()[1], self.problems()), (("03", "success", None), []))
+
+    def test_the_job_waits_only_if_the_join_runs(self):
+        self.check_both_ends_of_the_holiday()
+
+    def test_the_same_for_a_step_below_the_join(self):
+        self.check_both_ends_of_the_holiday(below=True)
+
+    def test_the_earlier_parent_ends_last(self):
+        self.pipeline(early="sleep 7800")
+        self.night(2)
+        self.assertEqual(self.bills(), [("02", "pending", "parent")])
+        self.node.clock.step(310)
+        self.night(3)
+        self.node.clock.step(310)
+        self.assertEqual([word for word in self.did() if word[:4] in ("bill", "load")], ["bill02", "bill03", "load01", "load01"])
+        self.assertEqual(self.problems(), [])
+
+    def test_the_forecast_has_the_wait_after_the_holiday(self):
+        self.pipeline(late="sleep 600")
+        self.night(2)
+        self.node.clock.step(310)
+        runs = self.node.get(f"/api/v1/forecast?until={rfc3339(MIDNIGHT + 2 * DAY + 6 * HOUR)}").json["runs"]
+        self.assertEqual([run["start"][8:16] for run in runs if run["name"] == "bill"], ["03T01:10"])
+
+
 class Counting(BothCase):
     def counts(self, *names):
         return [self.job(name).get("every_run_counts") for name in names]

@@ -88,7 +88,10 @@ static int64_t next_due_time(struct search *search, struct forecast_job *job, in
             return due_ms;
         if (until_ms > search->until_ms)
             break;
-        from_ms = later(due_ms, until_ms - 1);
+
+        /* The earlier parent of a join may be due within the excluded period, and the later parent after it. */
+        const bool joins_schedules = job->origin == NULL && job->parent_count > 0 && !job->is_any_join;
+        from_ms = joins_schedules ? due_ms : later(due_ms, until_ms - 1);
     }
     return NEVER;
 }

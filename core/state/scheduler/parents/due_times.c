@@ -3,6 +3,7 @@
 #include "lib/base/time_order.h"
 #include "state/jobs/selection.h"
 #include "state/retention/history.h"
+#include "state/rounds/read.h"
 #include "state/scheduler/index/named_calendar.h"
 
 #define DAY_MS INT64_C(86400000)
@@ -171,6 +172,20 @@ static int64_t last_allowed(struct parent_search *search, struct job *step, int6
     return last_ms >= rules->start_ms ? last_ms : NO_DUE_TIME_YET;
 }
 
+/* Returns the first moment from at_ms on that the step allows, or any time after until_ms. */
+static int64_t first_allowed(struct parent_search *search, struct job *step, int64_t at_ms, int64_t until_ms)
+{
+    const struct job_rules *rules = &step->rules->given;
+    const struct zone *zone = job_rules_have_calendars(rules) ? job_calendar_zone(search->s, step, NULL) : NULL;
+    at_ms = later(at_ms, rules->start_ms);
+    for (int64_t end_ms; zone != NULL && at_ms <= until_ms; at_ms = later(end_ms, at_ms + 1)) {
+        search->work++;
+        if (calendar_rules_refuse(job_calendars(search->s, step->rules), zone, at_ms, &end_ms) < 0)
+            break;
+    }
+    return rules->end_ms > 0 && at_ms >= rules->end_ms ? INT64_MAX : at_ms;
+}
+
 static enum status latest_of(struct parent_search *search, struct job *job, int64_t until_ms, int64_t *ret_ms);
 
 /* A join is due when the last of its parents is, so it has no due time after that of its slowest parent. With
@@ -193,6 +208,60 @@ static enum status latest_of_parents(struct parent_search *search, struct job *s
     return rows_end(&rows, status);
 }
 
+/* Sets *ret if the step is a join across schedules, or is below one, and has left out each of its rounds with a due
+ * time in [from_ms, until_ms]. It must have such a round. */
+static enum status has_left_out_rounds(struct parent_search *search, uint64_t serial, int64_t from_ms, int64_t until_ms,
+                                       bool *ret)
+{
+    struct round round = {.id = {{0}}};
+    for (uint32_t i = 0; i < HISTORY_SEARCH_MAX; i++) {
+        const struct id newer = round.id;
+        search->work++;
+        const enum status status = state_previous_round(search->view, serial, &newer, &round, search->err);
+        if (status || id_time_ms(&round.id) < from_ms)
+            return or_absent(status);
+
+        struct step_row step;
+        TRY(row_get_or_zeros(search->view, KEY(&steps_table, &round.id, serial), &step, search->err));
+        const bool is_scheduled = (step.flags & (ROUND_IS_OLD | ROUND_IS_MANUAL)) == 0;
+        const bool is_collected = (step.flags & STEP_IS_COLLECTED) != 0 || step.origin != round.row.first;
+        if (is_scheduled && !is_collected)
+            break;
+        if (!is_scheduled || step.scheduled_ms < from_ms || step.scheduled_ms > until_ms)
+            continue;
+
+        *ret = step.end.reason == REASON_CALENDAR;
+        if (!*ret)
+            break;
+    }
+    *ret = false;
+    return STATUS_OK;
+}
+
+/* Sets *ret if the step gets no run for due_ms, the latest due time of its parents up to until_ms.
+ *
+ * A join across schedules takes the due time of the parent that ends last, which may be later than due_ms. So the
+ * calendar decides only if each parent is due within the excluded period. Otherwise the real round decides. */
+static enum status is_left_out(struct parent_search *search, struct job *step, int64_t due_ms, int64_t until_ms,
+                               bool *ret)
+{
+    const struct job_rules *rules = &step->rules->given;
+    const bool can_leave_out = job_rules_have_calendars(rules) || rules->end_ms > 0 || rules->start_ms > due_ms;
+    *ret = false;
+    if (!can_leave_out)
+        return STATUS_OK;
+
+    const int64_t allowed_ms = first_allowed(search, step, due_ms, until_ms);
+    int64_t excluded_ms = due_ms;
+    if (allowed_ms > due_ms && allowed_ms <= until_ms)
+        TRY(latest_of_parents(search, step, allowed_ms - 1, &excluded_ms));
+
+    *ret = allowed_ms > due_ms && excluded_ms >= due_ms;
+    if (*ret)
+        return STATUS_OK;
+    return has_left_out_rounds(search, step->serial, due_ms, until_ms, ret);
+}
+
 static enum status latest_of_rounds(struct parent_search *search, struct job *step, int64_t until_ms, int64_t *ret_ms)
 {
     for (int i = 0; i < EXCLUDED_TIMES_MAX; i++) {
@@ -200,9 +269,11 @@ static enum status latest_of_rounds(struct parent_search *search, struct job *st
         if (*ret_ms <= NO_DUE_TIME_YET)
             return STATUS_OK;
 
-        until_ms = last_allowed(search, step, *ret_ms);
-        if (until_ms == *ret_ms)
+        bool goes_back = false;
+        TRY(is_left_out(search, step, *ret_ms, until_ms, &goes_back));
+        if (!goes_back)
             return STATUS_OK;
+        until_ms = last_allowed(search, step, *ret_ms - 1);
     }
     return STATUS_OK; /* That time is later than the real one, so only a later success ends the wait. */
 }
