@@ -37,6 +37,7 @@ KEPT_WAITS = () if "CHRONOS_TEST_SEED" in os.environ else (
     32000047,  # a join is left out at the due time of its later parent
     32000059,  # a parent is blocked by its own parent
 )
+KEPT_BUSINESS_DAYS = () if "CHRONOS_TEST_SEED" in os.environ else (35000018,)  # a join waits for the last run under max_runs
 
 
 class Story:
@@ -225,7 +226,7 @@ class Law(TestCase):
 
     def test_the_same_starts_on_business_days(self):
         runs = []
-        for seed in SEEDS:
+        for seed in (*SEEDS, *KEPT_BUSINESS_DAYS):
             with self.subTest(seed=seed):
                 story = Story(seed).count_business_days(seed)
                 runs += [run for run in self.check(story) if run["trigger"] == "schedule" and "B" in story.jobs[run["job_name"]]["schedule"]]

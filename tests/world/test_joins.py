@@ -228,6 +228,22 @@ class Triggers(JoinCase):
         self.assertEqual(self.play("2T01"), "2T01:2T01+1T19")
 
 
+class LastRun(JoinCase):
+    def test_the_join_waits_for_the_last_run_of_a_disabled_job_and_is_skipped_after_it(self):
+        for fields in {}, {"params": REGION}:
+            with self.subTest(fields=fields), self.new_node() as self.node:
+                self.go_to(1, 1)
+                self.node.create(name="first", schedule="0 2 * * *", max_runs=1, command="sleep 1500", **fields)
+                self.node.create(name="b", depends_on=["first"], command="sleep 1500")
+                self.node.create(name="a", schedule="5,15,35 2,3 * * *", command="true", **fields)
+                self.node.create(name="report", depends_on=["a", "b"], command="true")
+                self.go_to(1, 2)
+                self.node.clock.step(HOUR)
+                self.assertEqual([run["status"] for run in self.node.executions("report")], ["success"])
+                self.node.clock.step(1200)
+                self.assertIn("its parent first was disabled", self.node.executions("report")[0]["error"])
+
+
 class Batches(JoinCase):
     """A person triggers the parents one by one."""
 

@@ -252,10 +252,11 @@ enum rule {
     RULE_EXPIRY_NAMES_NODE = 10,         /* the error of an expired run does not say that its node was down */
     RULE_SKIP_COVERS_NO_FAILURE = 10, /* a superseded step takes a newer skip, although it has failed on another node */
 
-    RULE_UNCONFIRMED_CANCEL = 10, /* a run ends as cancelled although its executor says that the work may continue */
-    RULE_DRIFT_ENDS = 10,         /* an edit that brings back the deployed document is drift, too */
-    RULE_SILENT_SSH = 10,         /* the output of a usually silent job of the executor `ssh` is no warning */
-    RULE_CLEANUP_OWNS_WORK = 10,  /* a later cleanup closes the problem of one that reads the outputs of its round */
+    RULE_UNCONFIRMED_CANCEL = 10,   /* a run ends as cancelled although its executor says that the work may continue */
+    RULE_DRIFT_ENDS = 10,           /* an edit that brings back the deployed document is drift, too */
+    RULE_SILENT_SSH = 10,           /* the output of a usually silent job of the executor `ssh` is no warning */
+    RULE_CLEANUP_OWNS_WORK = 10,    /* a later cleanup closes the problem of one that reads the outputs of its round */
+    RULE_JOIN_AWAITS_LAST_RUN = 10, /* a join is skipped for a disabled job whose last run is still open */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

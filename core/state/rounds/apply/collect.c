@@ -464,14 +464,43 @@ static enum status repair(struct collection *c, struct link_row *link, bool *ret
 
 /* --- a parent that does not come --- */
 
+/* Sets *ret if the job, its source, or a job between them has an open run whose result will go to the steps below. */
+static enum status has_open_run_up_to(struct apply *a, uint64_t serial, uint64_t source, bool *ret)
+{
+    for (;;) {
+        uint32_t count = 0;
+        TRY(list_open_runs(a, serial, &count));
+        for (uint32_t i = 0; i < count && !*ret; i++) {
+            struct open_run run;
+            TRY(need_open(a, &a->state->open_runs[i].execution, &run));
+            *ret = !run_is_old(&run) && !run.extras.no_dependents;
+        }
+        if (*ret || serial == source)
+            return STATUS_OK;
+
+        TRY(next_link(a, &parents_table, serial, 0, &serial)); /* the path of find_source */
+    }
+}
+
 enum status collect_find_stopped(struct apply *a, uint64_t parent, uint64_t *ret)
 {
-    struct job_spec spec;
     uint64_t source = 0;
-    enum status status = find_source(a, parent, &source);
-    if (!status && source != 0 && !(status = load_spec(a, source, &spec)) && !spec.enabled)
+    TRY(find_source(a, parent, &source));
+    if (source == 0)
+        return STATUS_OK;
+
+    struct job_spec spec;
+    TRY(load_spec(a, source, &spec));
+    if (spec.enabled)
+        return STATUS_OK;
+
+    /* `max_runs` and `end_at` disable a job as soon as its last run is created. */
+    bool is_coming = false;
+    if (has_rule(a, RULE_JOIN_AWAITS_LAST_RUN))
+        TRY(has_open_run_up_to(a, parent, source, &is_coming));
+    if (!is_coming)
         *ret = source;
-    return status;
+    return STATUS_OK;
 }
 
 /* *ret: a disabled job on whose schedule a parent depends that the collection lacks; 0: none. */

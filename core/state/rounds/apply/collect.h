@@ -53,7 +53,7 @@ void collect_report_limit(const struct collection *c, struct survey *survey);
 void collect_take_link(struct collection *c, struct survey *survey, uint64_t parent, const struct link_row *link);
 /* The join becomes a step of the round of the arrival, and the origin of the steps below it. */
 must_use enum status collect_decide(struct collection *c, const struct survey *survey, int64_t scheduled_ms);
-/* Sets *ret to the job on whose schedule the parent depends, if that is disabled. */
+/* Sets *ret to the job on whose schedule the parent depends, if that is disabled and its last result has arrived. */
 must_use enum status collect_find_stopped(struct apply *a, uint64_t parent, uint64_t *ret);
 
 /* --- the ends of a join with parameters, for pairs.c, ends.c and unpaired.c --- */
