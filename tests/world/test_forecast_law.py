@@ -36,6 +36,7 @@ KEPT_WAITS = () if "CHRONOS_TEST_SEED" in os.environ else (
     32000001,  # a blocked due time does not replace a pending one
     32000047,  # a join is left out at the due time of its later parent
     32000059,  # a parent is blocked by its own parent
+    36000051,  # a due time is blocked because the parent's run is replaced
 )
 KEPT_BUSINESS_DAYS = () if "CHRONOS_TEST_SEED" in os.environ else (35000018,)  # a join waits for the last run under max_runs
 

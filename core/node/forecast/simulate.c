@@ -81,6 +81,7 @@ static void take_due_time(struct forecast_simulation *s, struct forecast_job *jo
         forecast_offer(s, job, &round, false);
     else
         forecast_pass(s, job, &round, refusal == REASON_PAUSED ? END_BLOCKED : END_NOT_PLANNED);
+    forecast_review_waiters(s, job); /* The new run may have replaced an awaited run. */
     s->events_left -= refusal != REASON_NONE;
     const bool tells_joins = job->children != NULL && s->events_left > 0; /* they collect each due time */
     if (counts_from_end(job) && job->open + job->awaiting_count > 0)

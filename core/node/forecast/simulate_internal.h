@@ -115,8 +115,8 @@ void forecast_add_waiting(struct forecast_simulation *s, struct forecast_job *jo
 /* The new due time gets its offer as soon as the parents have succeeded. */
 void forecast_await_parents(struct forecast_simulation *s, struct forecast_job *job,
                             const struct forecast_round *round);
-/* Skips the due times that wait for this parent and that a newer one replaces. The leader does that at once, but only a
- * success ends a block, so it is enough to call this before each run of the parent ends. */
+/* Skips the due times that wait for this parent and that a newer one replaces. The leader does that at once. Call
+ * this before a run of the parent ends, because a success ends a block, and after each due time of the parent. */
 void forecast_review_waiters(struct forecast_simulation *s, const struct forecast_job *parent);
 void forecast_tell_waiters(struct forecast_simulation *s, struct forecast_job *parent, int64_t succeeded_ms);
 void forecast_release_all(struct forecast_simulation *s); /* each due time whose wait is over */
