@@ -27,7 +27,8 @@ function(chronos_module name)
 
   # Only in quick builds with gcc. Published packages do not depend on it, and the gate's build with clang finds missing includes.
   if(arg_PRECOMPILE AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND (CHRONOS_FAST_BUILD OR CMAKE_BUILD_TYPE MATCHES "^(Quick|Debug)$"))
-    target_precompile_headers(chronos_${name} PRIVATE <${arg_PRECOMPILE}>) # no absolute path, so that checkouts share ccache's results
+    # No absolute path, so that checkouts share ccache's results.
+    target_precompile_headers(chronos_${name} PRIVATE <stdio.h> <stdlib.h> <string.h> <${arg_PRECOMPILE}>)
   endif()
 endfunction()
 

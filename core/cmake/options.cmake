@@ -39,6 +39,7 @@ set(CMAKE_C_VISIBILITY_PRESET hidden)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_PCH_PROLOGUE "") # the default marks precompiled headers as system headers, which hides their warnings
+set(CMAKE_C_ARCHIVE_FINISH "") # ar writes the index itself, so ranlib would only read each library again
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
 endif()

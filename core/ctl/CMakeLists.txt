@@ -6,7 +6,8 @@ add_custom_command(OUTPUT ${SCHEMA_SOURCE}
   DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/validate/files.schema.json ${PROJECT_SOURCE_DIR}/core/cmake/embed.cmake
   COMMENT "Embedding core/ctl/validate/files.schema.json" VERBATIM)
 add_subdirectory(${PROJECT_SOURCE_DIR}/plugins/offline ${PROJECT_BINARY_DIR}/plugins/offline)
-chronos_module(ctl EXCEPT main.c GENERATED ${SCHEMA_SOURCE} USES chronos_sandbox chronos_base chronos_auth chronos_schedule chronos_crontab chronos_yaml
+chronos_module(ctl EXCEPT main.c GENERATED ${SCHEMA_SOURCE} PRECOMPILE ctl/commands/commands.h
+  USES chronos_sandbox chronos_base chronos_auth chronos_schedule chronos_crontab chronos_yaml
   chronos_state chronos_model chronos_isolation chronos_program chronos_offline PkgConfig::YAML PkgConfig::CURL)
 if(IS_ABSOLUTE "${CMAKE_INSTALL_SYSCONFDIR}") # otherwise token_file.c finds it from the program
   set_source_files_properties(client/token_file.c PROPERTIES COMPILE_DEFINITIONS "CHRONOS_SYSCONFDIR=\"${CMAKE_INSTALL_SYSCONFDIR}\"")

@@ -1,1 +1,2 @@
-chronos_module(forecast USES chronos_base chronos_crontab chronos_index chronos_job chronos_schedule chronos_scheduler chronos_state)
+chronos_module(forecast PRECOMPILE node/forecast/forecast_internal.h
+  USES chronos_base chronos_crontab chronos_index chronos_job chronos_schedule chronos_scheduler chronos_state)
