@@ -4,11 +4,14 @@
 Each test also shows that the behaviour changes without the step. The build of 0.9.0 has no container executor, so the rows about
 containers use only the new programs."""
 import email
+import http.server
 import json
 import os
 import re
 import shlex
+import socketserver
 import subprocess
+import threading
 import time
 import unittest
 from collections.abc import Callable
@@ -60,7 +63,10 @@ RESTORE_FLAG, RETRY_COMMAND = take("After a restore")
 PAUSE_COMMAND, = take("A pause of all jobs")
 PLAIN, PLAIN_COMMAND = take("named like a secret")
 EVENTS_COMMAND, = take("A notifier also sends")
-PULL_LABEL, = take("job-run")
+PULL_LABEL, = take("tries to pull")
+NETWORK_LABEL, = take("network=default")
+MOUNT, = take("directory to mount")
+SIX_FIELDS, FIVE_FIELDS = take("five fields")
 DIRECTORY_LABEL, = take("job-local")
 ODD_DAYS, = take("both day fields")
 SOCKET_SETTING, = take("DOCKER_HOST")
@@ -434,7 +440,55 @@ class Work(Case):
         self.assertEqual([problem["job_name"] for problem in problems], ["plain"])
 
 
+class Engine(http.server.BaseHTTPRequestHandler):
+    """Has the node's own container with `labels`, in the Compose project `shop`. It refuses each new container, and keeps its `host_config`."""
+    OWN_ID = "a" * 64
+    server: Any
+
+    def do_GET(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        labels = {"com.docker.compose.project": "shop", "com.docker.compose.service": "cron", "com.docker.compose.oneoff": "False", **self.server.labels}
+        own = {"Id": self.OWN_ID, "Names": ["/shop-cron-1"], "ImageID": "sha256:0", "Created": 1, "State": "running", "Labels": labels}
+        found = {"/_ping": {}, "/containers/json": [own], f"/containers/{self.OWN_ID}/json": {"Id": self.OWN_ID, "Config": {"Labels": labels}},
+                 "/images/sha256:0/json": {"Config": {}}, "/images/app/json": {"Config": {}},
+                 "/networks/bridge": {"Name": "bridge"}, "/networks/shop_default": {"Name": "shop_default"}}
+        path = re.sub(r"^/v[\d.]+", "", urlsplit(self.path).path)
+        if path == "/containers/create":
+            self.server.host_config = json.loads(body)["HostConfig"]
+        status, response = (200, found[path]) if path in found else (404, {"message": "not found"})
+        self.send_response(status)
+        self.end_headers()
+        self.wfile.write(json.dumps(response).encode())
+
+    do_POST = do_DELETE = do_GET
+
+    def log_message(self, *ignored: Any) -> None:
+        pass
+
+
 class Containers(Case):
+    def start_with_labels(self, **jobs: list[str]) -> FileNode:
+        """Each job is a `job-run` with these labels."""
+        self.node = node = FileNode(None, arguments=["--jobs", "docker:"])
+        node.config = f"executors: {{container: {{socket: {node.work}/engine.sock}}}}\n"
+        hostname = node.work / Engine.OWN_ID / "hostname"  # a node finds its own container by the source of this mount
+        hostname.parent.mkdir()
+        hostname.touch()
+        node.prefix = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hostname && exec "$@"', hostname]
+
+        self.engine = engine = self.enterContext(socketserver.ThreadingUnixStreamServer(f"{node.work}/engine.sock", Engine))
+        engine.labels = dict(f"ofelia.job-run.{name}.{label}".split("=") for name, labels in jobs.items() for label in ["image=app", PULL_LABEL, *labels])
+        threading.Thread(target=engine.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(engine.shutdown)
+
+        self.enterContext(node)
+        wait_for(lambda: len(node.jobs()) == len(jobs), "the jobs")
+        return node
+
+    def host_config(self, job: str) -> Document:
+        self.result(f"shop.cron.{job}")
+        return vars(self.engine).pop("host_config")
+
     def convert(self, ini: str) -> str:
         """An ini file has the keys of labels, and the same conversion."""
         return subprocess.run([CTL, "migrate", "ofelia", "-"], input=ini, text=True, capture_output=True, timeout=DEADLINE_S, check=True).stdout
@@ -456,6 +510,22 @@ class Containers(Case):
         self.node = self.enterContext(Node())
         await_feature_level(self.node)
         self.assertEqual((weekdays("plain", "*/2"), weekdays("kept", ODD_DAYS)), ({0}, set(range(7))))
+
+    def test_the_network_of_a_label(self) -> None:
+        self.start_with_labels(plain=["schedule=@yearly", "network=default"], kept=["schedule=@yearly", NETWORK_LABEL])
+        self.assertEqual([self.host_config(job)["NetworkMode"] for job in ("plain", "kept")], ["shop_default", "bridge"])
+
+    def test_the_mount_of_a_label(self) -> None:
+        """Docker creates a missing directory of `Binds`, and refuses one of `Mounts`."""
+        self.start_with_labels(plain=["schedule=@yearly", "volume=/srv/out:/out"], kept=["schedule=@yearly", f"volume={MOUNT}"])
+        self.assertEqual([self.host_config(job).get("Binds") or [] for job in ("plain", "kept")], [[], [MOUNT]])
+
+    def test_a_label_with_five_fields(self) -> None:
+        node = self.start_with_labels(kept=[f"schedule={SIX_FIELDS}"], plain=[f"schedule={FIVE_FIELDS}"])
+        problem, = wait_for(node.file_problems, "the problem")
+        self.assertIn("plain", problem)
+        self.assertNotIn("kept", problem)
+        self.assertEqual(node.job("shop.cron.kept")["next_run"], node.job("shop.cron.plain")["next_run"])
 
     def test_the_engine(self) -> None:
         def error() -> str:
