@@ -245,10 +245,11 @@ static void add_sources(struct collection *c)
         report_problem(&c->report, "the filter", "no container matches the filter %s", c->input->filter);
 }
 
+/* A container that was a source by its name may have become the replica of a service. */
 static bool exists(const struct collection *c, const char *target)
 {
     for (const struct container *one = c->containers; one < c->containers + c->count; one++)
-        if (!one->is_one_off && strcmp(one->target, target) == 0)
+        if (!one->is_one_off && (strcmp(one->target, target) == 0 || strcmp(container_name(one), target) == 0))
             return true;
     return false;
 }

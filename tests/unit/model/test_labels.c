@@ -224,6 +224,20 @@ static void only_compose_makes_a_container_a_replica(void **unused)
     assert_result(unknown, "shop.db.a,|");
 }
 
+static void a_container_that_becomes_a_replica_was_not_removed(void **unused)
+{
+    (void)unused;
+    ENGINE(engine);
+    cJSON *labels = add_job(enabled(), "job-exec.a", "id");
+    add(&engine, "shop_db_1", "sh", labels, NULL);
+    auto_json cJSON *file = collect(&engine, "", NULL);
+    assert_result(file, "shop_db_1.a,|");
+
+    of_service(labels, "shop", "db", "io.podman.compose.config-hash");
+    auto_json cJSON *as_replica = collect(&engine, "", file);
+    assert_result(as_replica, "shop.db.a,|");
+}
+
 static void only_the_own_container_reads_files_and_takes_volumes(void **unused)
 {
     (void)unused;
@@ -422,6 +436,7 @@ int main(void)
         cmocka_unit_test(a_job_whose_container_is_missing_has_a_note),
         cmocka_unit_test(the_labels_of_the_user_outrank_those_of_the_image),
         cmocka_unit_test(only_compose_makes_a_container_a_replica),
+        cmocka_unit_test(a_container_that_becomes_a_replica_was_not_removed),
         cmocka_unit_test(only_the_own_container_reads_files_and_takes_volumes),
         cmocka_unit_test(a_project_has_one_problem_for_five_fields),
         cmocka_unit_test(the_preview_names_the_recipe),
