@@ -63,6 +63,22 @@ class Grants(PageCase):
         page.sees("proxy:ana, viewer")
         self.assertIsNone(page.script("return sessionStorage.getItem('ended')"))
 
+    def test_an_answer_from_before_the_sign_in_comes_after_it(self):
+        hold = """{ const ask = window.fetch;
+                    window.fetch = async (url, options) => {
+                      const isEarly = url.endsWith("/session") && location.hash.startsWith("#/sign-in/"), answer = await ask(url, options);
+                      if (isEarly && answer.status === 401) await new Promise((go) => (window.go = go));
+                      return answer;
+                    }; }"""
+        script = self.browser.devtools("Page.addScriptToEvaluateOnNewDocument", source=hold)
+        self.addCleanup(self.browser.devtools, "Page.removeScriptToEvaluateOnNewDocument", **script)
+        page = self.sign_in_as("ana", "staff")
+        page.sees("proxy:ana, viewer")
+        self.assertTrue(page.until("return window.go !== undefined"))
+        page.script("window.go()")
+        self.node.create(name="later", schedule="@manually", command="true")
+        page.sees("(?s)later.*proxy:ana, viewer")
+
     def test_a_refusal_says_why(self):
         page = self.sign_in_as("eve", MARKUP)
         page.sees("no role for proxy:eve or for the groups .<img src=x")

@@ -344,8 +344,9 @@ export function follow() {
 
 /** Learns the caller's name and role. The daemon refuses what a role does not allow; the page only leaves it out. */
 export async function learnCaller() {
+  const own = token();
   const caller = await call("GET", "session").catch(() => null);
-  note({caller});
+  if (token() === own) note({caller}); // otherwise somebody has signed in meanwhile
 }
 
 export const signedIn = () => Boolean(token());
