@@ -90,6 +90,7 @@ static void numbers_times_and_ids_do_not_count(void **state)
         {"request 3f2a9c1b-beef-4c1d-a0b1-0123456789ab failed", "request abcdefab-12c4-4fff-bbbb-ba9876543210 failed"},
         {"exec_01mb8a0vxb00000006shkzv31d failed", "exec_01mb8zzzzz0000000qqqqqqqqq failed"},
         {"cannot write /tmp/tmp.XkQzPwabcd/a", "cannot write /tmp/tmp.9fK2mQ7xLp/a"},
+        {"find: '/tmp/systemd-logind.service-kQzPwa': denied", "find: '/tmp/systemd-logind.service-Z3bYcd': denied"},
         {"shop1001 is blocked, id=kqz", "shop7 is blocked, id=w4x"},
         {"error: 404 rows are bad, status: 350 left", "error: 500 rows are bad, status: 410 left"},
         {"HTTP 503 for order 404 after 301 ms", "HTTP 503 for order 500 after 422 ms"},
@@ -97,6 +98,7 @@ static void numbers_times_and_ids_do_not_count(void **state)
     static const char *const different[][2] = {
         {"order 4711: unknown article", "order 4711: customer is blocked"},
         {"KeyError: 'name'", "KeyError: 'date'"},
+        {"cannot load app.Backup", "cannot load app.Export"},
         {"/dev/sda1 is full", "/dev/sdb1 is full"},
         {"table feed is missing", "table face is missing"},
         {"curl: (22) The requested URL returned error: 500", "curl: (22) The requested URL returned error: 503"},

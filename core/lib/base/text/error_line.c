@@ -299,6 +299,21 @@ static bool is_hexadecimal(struct word word)
     return count_leading(word, "abcdefABCDEF") == word.size;
 }
 
+/* Whether the word looks like the six random letters of mkdtemp, as in systemd's "logind.service-kQzPwa". */
+static bool is_random_suffix(struct word word, struct word before)
+{
+    if (word.size != strlen("XXXXXX") || before.size == 0 || strchr(".-", word.text[-1]) == NULL)
+        return false;
+
+    bool has_small = false, has_inner_capital = false;
+    for (size_t i = 0; i < word.size; i++) {
+        const bool is_capital = lower(word.text[i]) != word.text[i];
+        has_small |= !is_capital;
+        has_inner_capital |= is_capital && i > 0;
+    }
+    return has_small && has_inner_capital;
+}
+
 /* Whether a word without a digit is an id, or a part of one. `before` is the previous word. */
 static bool is_id(struct word word, struct word before)
 {
@@ -307,7 +322,7 @@ static bool is_id(struct word word, struct word before)
         return true;
 
     const bool is_of_mktemp = is_listed(before, " tmp ") && word.text[-1] == '.';
-    return is_of_mktemp || (is_listed(before, " id ") && word.text[-1] == '=');
+    return is_of_mktemp || is_random_suffix(word, before) || (is_listed(before, " id ") && word.text[-1] == '=');
 }
 
 /* Whether the text before `end` ends with the whole word or words of `label`, which is in lower case. */
