@@ -27,6 +27,17 @@ class Objects(ApiCase):
         run = self.start(config, retry_policy=RETRY, **fields)
         return self.ends(run, "failed", "refused", error, namespace, attempt=1)
 
+    def test_a_pod_gets_the_dates_and_a_strict_command(self):
+        run = self.start(script("false | cat"), timezone="Asia/Tokyo")
+        pod = self.pod(run)
+        container, = pod["spec"]["containers"]
+        variables = {one["name"]: one.get("value") for one in container["env"]}
+        self.assertEqual(variables["CHRONOS_TIMEZONE"], "Asia/Tokyo")
+        self.assertRegex(variables["CHRONOS_SCHEDULED_DATE"], r"^\d{4}-\d\d-\d\d$")
+        self.assertIn("pipefail", container["command"][-1])
+        self.cluster.end_pod(pod)
+        self.ends(run, "success", exit_code=0)
+
     def test_the_job_its_secret_and_its_pod(self):
         run = self.start(script("true", env={"PASSWORD": "a ${var:PASSWORD}"}, resources={"limits": {"memory": "64Mi"}}), timeout="2h")
         pod = self.pod(run)

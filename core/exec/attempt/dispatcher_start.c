@@ -50,11 +50,30 @@ static int32_t start_or_find(const struct dispatcher *dispatcher, const struct a
 }
 
 /* The process of an isolated plugin cannot end this one. */
-static int32_t start_noted(const struct dispatcher *dispatcher, struct attempt *attempt, const struct chronos_run *run,
-                           struct chronos_error *err)
+static int32_t call_noted(const struct dispatcher *dispatcher, struct attempt *attempt, const struct chronos_run *run,
+                          struct chronos_error *err)
 {
     if (dispatcher->config.component->isolated != NULL)
         return start_or_find(dispatcher, attempt, run, err);
+
+    const uint64_t token = attempt->token;
+    struct plugin_call call = {.component = dispatcher->config.component,
+                               .function = name_of_call(attempt),
+                               .job = attempt->job_name,
+                               .execution = attempt->execution};
+    crash_notes_begin(call.component, token, &attempt->execution);
+    plugin_call_begin(&call);
+    int32_t code = start_or_find(dispatcher, attempt, run, err);
+    plugin_call_end(&call);
+    if (code != CHRONOS_OK || attempt->detaching != NULL) /* a later crash only detaches such an attempt */
+        crash_notes_end(token);
+    return code;
+}
+
+/* A command gets the code that makes it strict, also if its executor is isolated, as that for pods is. */
+static int32_t start_noted(const struct dispatcher *dispatcher, struct attempt *attempt, const struct chronos_run *run,
+                           struct chronos_error *err)
+{
     if (strcmp(dispatcher->config.component->id, "shell") == 0)
         command_notes_take(attempt, run);
 
@@ -71,22 +90,7 @@ static int32_t start_noted(const struct dispatcher *dispatcher, struct attempt *
         return plugin_error(err, CHRONOS_TOOBIG, 0, "command: is too long to be strict; move it into a file");
     if (status != STATUS_OK)
         return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
-    if (is_strict)
-        run = &strict.run;
-
-    const uint64_t token = attempt->token;
-    struct plugin_call call = {.component = dispatcher->config.component,
-                               .function = name_of_call(attempt),
-                               .job = attempt->job_name,
-                               .execution = attempt->execution};
-    if (call.component->isolated == NULL)
-        crash_notes_begin(call.component, token, &attempt->execution);
-    plugin_call_begin(&call);
-    int32_t code = start_or_find(dispatcher, attempt, run, err);
-    plugin_call_end(&call);
-    if (code != CHRONOS_OK || attempt->detaching != NULL) /* a later crash only detaches such an attempt */
-        crash_notes_end(token);
-    return code;
+    return call_noted(dispatcher, attempt, is_strict ? &strict.run : run, err);
 }
 
 static bool executor_checks(const struct dispatcher *dispatcher)
@@ -145,7 +149,7 @@ static int32_t start_with_values(const struct dispatcher *dispatcher, struct att
                                  struct run_variables *variables, struct chronos_run *run, struct chronos_error *err)
 {
     const struct plugin_component *component = dispatcher->config.component;
-    if (component->isolated == NULL && executor_takes_run_variables(component->id)) {
+    if (executor_takes_run_variables(component->id)) {
         if (!run_variables_give(variables, attempt, run))
             return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
     } else if (!run_variables_give_rules(variables, attempt, run)) {
