@@ -311,6 +311,7 @@ static void run_changes(struct sim *sim, const struct state_change *change)
     duties_open(sim, model_job_of(sim, change->serial), run, &open);
     run->attempt = open.attempt;
     run->phase = open.phase;
+    run->reason = open.reason;
     run->session = open.session;
     run->pinned = open.pinned;
     memcpy(run->node, open.node, sizeof run->node);

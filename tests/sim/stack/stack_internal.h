@@ -146,6 +146,7 @@ struct model_run {
     uint64_t serial;
     enum run_status status; /* PENDING: open */
     enum run_phase phase;
+    enum reason reason; /* of its phase */
     enum run_trigger trigger;
     int64_t due_time_ms;
     uint32_t attempt;

@@ -18,7 +18,7 @@ enum {
 /* An open command that is late, or becomes late if its node does not return soon. */
 struct late_run {
     struct run *run;  /* NULL: it has ended */
-    int64_t due_ms;   /* as in the run; the key of the order */
+    int64_t due_ms;   /* the key of the order: as in the run, or see inherit_due_time */
     int64_t start_ms; /* when it may start; INT64_MAX: a review must find that out */
     int64_t held_ms;  /* when it was first held; 0: never */
     int64_t turn_ms;  /* when it no longer had to wait for earlier commands; 0: it still has to */
@@ -303,6 +303,17 @@ static void add_lag(struct scheduler *s, const struct late_run *late, uint32_t o
             lags_ms[i] = later(lags_ms[i], lag_ms);
 }
 
+/* After a change of the clock, an earlier due time can be queued behind a later one of its job. The first run of the
+ * queue takes the earliest place then, or it would wait for a run that waits for it. */
+static void inherit_due_time(const struct scheduler *s, const struct run *held)
+{
+    struct late_run *late = find(s, held);
+    const int node = held->pinned ? held->node : -1;
+    for (const struct run *run = held->job != NULL ? held->job->runs : NULL; run != NULL; run = run->job_next)
+        if (run->phase == PHASE_WAITING && run->late_position != 0 && run_shares_turn(run, node))
+            late->due_ms = earlier(late->due_ms, run->scheduled_ms);
+}
+
 static int compare_due_times(const void *left, const void *right)
 {
     const struct late_run *a = left, *b = right;
@@ -349,6 +360,8 @@ bool late_order_review(struct scheduler *s)
     if (late_order_next_ms(s) > s->wall_ms)
         return false;
 
+    for (const struct run *run = order->held.head; run != NULL; run = run->next)
+        inherit_due_time(s, run);
     sort(order);
     order->reviews++;
     order->reviewed_ms = s->wall_ms;
