@@ -464,17 +464,23 @@ static enum status repair(struct collection *c, struct link_row *link, bool *ret
 
 /* --- a parent that does not come --- */
 
-/* Sets *ret if the job, its source, or a job between them has an open run whose result will go to the steps below. */
+enum status collect_awaits_run(struct apply *a, uint64_t serial, struct bytes params, bool *ret)
+{
+    uint32_t count = 0;
+    enum status status = list_open_runs(a, serial, &count);
+    for (uint32_t i = 0; i < count && !status && !*ret; i++) {
+        struct open_run run;
+        status = need_open(a, &a->state->open_runs[i].execution, &run);
+        *ret = !status && !run_is_old(&run) && !run.extras.no_dependents && values_agree(run.extras.params, params);
+    }
+    return status;
+}
+
+/* As collect_awaits_run, for the job, its source, and the jobs between them. */
 static enum status has_open_run_up_to(struct apply *a, uint64_t serial, uint64_t source, bool *ret)
 {
     for (;;) {
-        uint32_t count = 0;
-        TRY(list_open_runs(a, serial, &count));
-        for (uint32_t i = 0; i < count && !*ret; i++) {
-            struct open_run run;
-            TRY(need_open(a, &a->state->open_runs[i].execution, &run));
-            *ret = !run_is_old(&run) && !run.extras.no_dependents;
-        }
+        TRY(collect_awaits_run(a, serial, NO_BYTES, ret));
         if (*ret || serial == source)
             return STATUS_OK;
 

@@ -55,6 +55,8 @@ void collect_take_link(struct collection *c, struct survey *survey, uint64_t par
 must_use enum status collect_decide(struct collection *c, const struct survey *survey, int64_t scheduled_ms);
 /* Sets *ret to the job on whose schedule the parent depends, if that is disabled and its last result has arrived. */
 must_use enum status collect_find_stopped(struct apply *a, uint64_t parent, uint64_t *ret);
+/* Sets *ret if the job has an open run that agrees with `params`, and whose result will go to the steps below. */
+must_use enum status collect_awaits_run(struct apply *a, uint64_t serial, struct bytes params, bool *ret);
 
 /* --- the ends of a join with parameters, for pairs.c, ends.c and unpaired.c --- */
 

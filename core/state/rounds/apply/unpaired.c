@@ -85,18 +85,6 @@ static enum status has_as_default(struct apply *a, uint64_t serial, const char *
     return STATUS_OK;
 }
 
-static enum status has_open_run(struct apply *a, uint64_t serial, struct bytes params, bool *ret)
-{
-    uint32_t count = 0;
-    enum status status = list_open_runs(a, serial, &count);
-    for (uint32_t i = 0; i < count && !status && !*ret; i++) {
-        struct open_run run;
-        status = need_open(a, &a->state->open_runs[i].execution, &run);
-        *ret = !status && !run_is_old(&run) && !run.extras.no_dependents && values_agree(run.extras.params, params);
-    }
-    return status;
-}
-
 /* Whether the parent of `other` is going to end with the values of `end`. They differ in the parameter `name`. */
 static enum status is_coming(struct apply *a, const struct joined_end *end, const struct joined_end *other,
                              const char *name, bool *ret)
@@ -110,8 +98,8 @@ static enum status is_coming(struct apply *a, const struct joined_end *end, cons
     if (!status)
         status = has_as_default(a, first, name, end->params, ret);
     if (!status && !*ret && first != other->parent)
-        status = has_open_run(a, first, end->params, ret);
-    return status || *ret ? status : has_open_run(a, other->parent, end->params, ret);
+        status = collect_awaits_run(a, first, end->params, ret);
+    return status || *ret ? status : collect_awaits_run(a, other->parent, end->params, ret);
 }
 
 /* A join does not show a value that it does not get. */
