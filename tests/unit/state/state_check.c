@@ -140,7 +140,9 @@ static enum status check_phase(struct check *c, const struct open_run *run)
         return BROKEN(c, "a running run has not started");
     if (run->phase == PHASE_BACKOFF && (run->next_attempt_ms == 0 || run->failures == 0))
         return BROKEN(c, "a run waits for its next attempt without a time or a failure");
-    if (!on_node && run->cancel != REASON_NONE)
+    /* The entry that disables a job only marks most of its waiting items, and the leader ends them in steps. */
+    const bool is_waiting_item = run->phase == PHASE_WAITING && (run->extras.round_flags & ROUND_OF_SET) != 0;
+    if (!on_node && !is_waiting_item && run->cancel != REASON_NONE)
         return BROKEN(c, "a run that is on no node is still to be cancelled");
     if (run->takeovers > TAKEOVERS_MAX)
         return BROKEN(c, "a run has %u takeovers", (unsigned)run->takeovers);
