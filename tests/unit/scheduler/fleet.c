@@ -39,6 +39,15 @@ struct host_census census_of(struct world *w)
 
 /* --- the model --- */
 
+enum host_result { RESULT_OTHER, RESULT_FAILED, RESULT_UNKNOWN };
+
+static void set_result(struct round *round, uint32_t host, enum host_result result)
+{
+    round->failed += (result == RESULT_FAILED) - (round->results[host] == RESULT_FAILED);
+    round->unknown += (result == RESULT_UNKNOWN) - (round->results[host] == RESULT_UNKNOWN);
+    round->results[host] = (uint8_t)result;
+}
+
 static struct round *round_of(struct world *w, const struct state_change *change)
 {
     for (uint32_t i = w->round_count; i > 0; i--)
@@ -48,7 +57,7 @@ static struct round *round_of(struct world *w, const struct state_change *change
     w->rounds[w->round_count] = (struct round){.execution = change->execution,
                                                .job = change->serial,
                                                .attempts = calloc(w->hosts_max + 1, sizeof(uint16_t)),
-                                               .has_failed = calloc(w->hosts_max + 1, 1)};
+                                               .results = calloc(w->hosts_max + 1, 1)};
     return &w->rounds[w->round_count++];
 }
 
@@ -68,8 +77,11 @@ static void take_assignment(struct world *w, struct round *round, const struct s
     const struct job_spec *job = &w->jobs[change->serial];
     uint16_t *newest = &round->attempts[job->rules.on_all_hosts ? change->host : 0];
     assert_true(change->count > *newest);
+
+    /* Failed hosts stop the round. Hosts that may have failed keep further hosts waiting until they report. */
+    assert_true(job->rules.stop_after == 0 ||
+                round->failed + (*newest == 0 ? round->unknown : 0) < job->rules.stop_after);
     *newest = (uint16_t)change->count;
-    assert_false(round->is_stopped);
     if (w->hosts_max <= 1000)
         check_limits(w, job, change->host);
     w->sent[w->sent_count++] = (struct sent){change->execution, change->serial, change->host, *newest, false, false};
@@ -83,12 +95,10 @@ static void follow_host_run(struct world *w, const struct state_change *change)
         take_assignment(w, round, change);
         return;
     }
-    if (!round->has_failed[change->host] &&
-        (change->host_phase == HOST_UNKNOWN || (has_ended && run_status_is_failure(change->status)))) {
-        round->has_failed[change->host] = 1;
-        round->failed++;
-        round->is_stopped |= round->failed == w->jobs[round->job].rules.stop_after;
-    }
+    if (change->host_phase == HOST_UNKNOWN)
+        set_result(round, change->host, RESULT_UNKNOWN);
+    else if (has_ended && run_status_is_failure(change->status))
+        set_result(round, change->host, RESULT_FAILED);
     for (uint32_t i = 0; i < w->sent_count && w->hosts_max <= 1000; i++) {
         struct sent *sent = &w->sent[i];
         if (sent->host != change->host || id_compare(&sent->execution, &change->execution) != 0)
@@ -102,12 +112,12 @@ static void follow_host_run(struct world *w, const struct state_change *change)
 static void follow_report(struct world *w, const struct host_report *item)
 {
     for (struct round *round = w->rounds; round < w->rounds + w->round_count; round++) {
-        if (!w->jobs[round->job].rules.on_all_hosts || !round->has_failed[item->host] ||
+        if (!w->jobs[round->job].rules.on_all_hosts || round->results[item->host] == RESULT_OTHER ||
             id_compare(&round->execution, &item->report.execution) != 0)
             continue;
         const struct host_run run = host_run_of(w, &round->execution, item->host);
-        round->has_failed[item->host] = host_status_is_failure(host_run_status(&run));
-        round->failed -= !round->has_failed[item->host];
+        if (!host_status_is_failure(host_run_status(&run)))
+            set_result(round, item->host, RESULT_OTHER);
     }
 }
 
@@ -245,7 +255,7 @@ void world_free(struct world *w)
         fixture_close(w->twin);
     for (uint32_t i = 0; i < w->round_count; i++) {
         free(w->rounds[i].attempts);
-        free(w->rounds[i].has_failed);
+        free(w->rounds[i].results);
     }
     free(w->sent);
     free(w);

@@ -22,10 +22,9 @@ struct sent {
 struct round {
     struct id execution;
     uint64_t job;
-    uint32_t failed;
-    bool is_stopped;
-    uint16_t *attempts; /* the newest of each host */
-    uint8_t *has_failed;
+    uint32_t failed, unknown; /* hosts */
+    uint16_t *attempts;       /* the newest of each host */
+    uint8_t *results;         /* enum host_result, of each host */
 };
 
 struct world {

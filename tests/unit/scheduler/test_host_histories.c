@@ -123,10 +123,17 @@ static void random_histories(void **state)
         play(seeds.current, seeds.current == 1 ? "sqlite" : NULL);
 }
 
+static void a_round_goes_on_after_a_lost_host_reports_success(void **state)
+{
+    (void)state;
+    play(772742169, NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_histories),
+        cmocka_unit_test(a_round_goes_on_after_a_lost_host_reports_success),
     };
     return cmocka_run_group_tests_name("host histories", tests, NULL, NULL);
 }
