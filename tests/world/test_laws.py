@@ -66,7 +66,7 @@ class World(Stage, world.World):
 
 class LawsTest(Laws, unittest.TestCase):
     new_world, seeds, laws = World, 6, Laws.laws - {6, 7, 10}
-    more_seeds = (101, 203, 406, 512, 526, 539, 602)
+    more_seeds = (101, 203, 406, 512, 526, 539, 602, 772692174)
     kept_steps = ("handover-during-trigger.json", "replay-behind-held-trigger.json", "replay-for-missed-host.json", "two-rounds-for-one-time.json",
                   "replaced-before-last-host.json", "resume-without-output.json", "approved-on-pinned-node.json",
                   "round-behind-unapproved-resume.json", "small-clock-steps.json", "last-run-before-its-parent.json",

@@ -105,14 +105,19 @@ def create(world, key, fields, on=None):
     if key in world.jobs:
         raise NothingToDo
     job = Job(key, key, fields, changed_step=world.step, first_home=on if on in world.machines else None)
+    refused_documents = []
     while not job.id:
+        document = world.document(job)
         try:
-            job.shown = world.api("POST", "/jobs", world.document(job), machine=world.machines.get(on))
+            job.shown = world.api("POST", "/jobs", document, machine=world.machines.get(on))
             job.id, job.warnings = job.shown["id"], excuses(job.shown)
         except Refused as refused:
             named = {error["field"].split("/")[1] for error in refused.answer.json.get("errors", ()) if error["field"]}
-            if not named & job.fields.keys():
+            if document in refused_documents:  # World.document adds some fields again
                 raise
+            refused_documents.append(document)
+            if "on_excluded" in named:  # the schedule needs it, so the other field of the message has to go
+                named.add("every_run_counts")
             job.fields = {name: value for name, value in job.fields.items() if name not in named}
     world.jobs[key] = job
 
