@@ -60,6 +60,10 @@ target_compile_options(chronos_flags INTERFACE
   -Wall -Wextra ${werror} -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wformat=2 -Wvla
   -Wimplicit-fallthrough -Wundef -Wwrite-strings -fno-common -fstack-protector-strong)
 target_link_options(chronos_flags INTERFACE -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack)
+if(CHRONOS_FAST_BUILD AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+  # Processors reorder instructions themselves, and only messages need the origin of a macro's tokens.
+  target_compile_options(chronos_flags INTERFACE -fno-schedule-insns2 -ftrack-macro-expansion=0)
+endif()
 if(CHRONOS_TESTS) # hundreds of programs, and gold links one in half of ld's time
   find_program(CHRONOS_GOLD ld.gold)
   if(CHRONOS_GOLD) # With link-time optimisation, gold does not find __cpu_model of libgcc.

@@ -41,7 +41,7 @@ function(chronos_unit_test name declaration)
   add_executable(test_${name} ${arg_SOURCES})
   target_link_libraries(test_${name} PRIVATE chronos_flags chronos_invariants ${arg_USES} PkgConfig::CMOCKA)
   # The sources of the test compile in a third of the time. -Wno-cpp: _FORTIFY_SOURCE has no effect then, and says so.
-  target_compile_options(test_${name} PRIVATE -O0 -g1 -Wno-cpp)
+  target_compile_options(test_${name} PRIVATE -O0 $<$<NOT:$<CONFIG:Quick>>:-g1> -Wno-cpp)
   set_target_properties(test_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   chronos_test_is_chosen(unit.${name} "${declaration}" is_chosen)
   if(NOT is_chosen)

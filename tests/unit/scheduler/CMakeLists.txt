@@ -35,7 +35,7 @@ add_dependencies(test_scheduler_deadlines storage_lmdb storage_sqlite)
 
 add_library(chronos_scheduler_fleet STATIC EXCLUDE_FROM_ALL fleet.c leader.c host_cases.c report_cases.c copy_cases.c ../state/fixture.c)
 target_compile_definitions(chronos_scheduler_fleet PRIVATE PLUGIN_DIRECTORY="${CHRONOS_PLUGIN_OUTPUT_DIRECTORY}")
-target_compile_options(chronos_scheduler_fleet PRIVATE -O0 -g1 -Wno-cpp) # as the tests themselves
+target_compile_options(chronos_scheduler_fleet PRIVATE -O0 $<$<NOT:$<CONFIG:Quick>>:-g1> -Wno-cpp) # as the tests themselves
 target_link_libraries(chronos_scheduler_fleet PRIVATE chronos_flags
   PUBLIC chronos_scheduler chronos_state_check PkgConfig::CMOCKA)
 
