@@ -110,6 +110,12 @@ class Law(Case):
         self.job(name, every_run_counts=kind == "drained", placement={"hosts": hosts, "all": True}, **daily)
         return "missed", due if kind == "drained" else due + self.THRESHOLD_S
 
+    def end_hanging_runs(self, owed, now):
+        """The node's stop ends them, so that trouble does not last. The lost run is a new one, with a threshold of its own."""
+        for name, (events, due) in owed.items():
+            if events == ["running_too_long"] and now < due and any(run["status"] == "lost" for run in self.node.executions(name)):
+                owed[name] = ([*events, "failed"], max(due, now + self.THRESHOLD_S + self.SENDING_S))
+
     def test_each_lasting_trouble_is_named_in_time(self):
         seed = int(os.environ.get("CHRONOS_TEST_SEED", 1))
         self.numbers = random.Random(seed)
@@ -129,6 +135,7 @@ class Law(Case):
             self.node.clock.step(now + 2 - self.node.clock.now())
             if step in restarts:
                 self.restart()
+                self.end_hanging_runs(owed, now)
             if kind := troubles.get(step):
                 name = f"{kind}-{step}"
                 events, due = self.begin(kind, name, now)
