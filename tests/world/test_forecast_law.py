@@ -213,6 +213,17 @@ class Law(TestCase):
         story.seconds |= {"job-0": 14 * MINUTE, "step-0": 13 * MINUTE + 7, "step-1": 13 * MINUTE}
         self.check(story)
 
+    def test_a_round_ends_when_another_pipeline_supersedes_its_held_step(self):
+        story = Story(0)
+        for name in story.jobs:
+            story.jobs[name] = {"schedule": "3 */30 * * * *"} if name.startswith("job") else {"depends_on": ["job-2"]}
+            story.seconds[name] = MINUTE
+        story.jobs["job-0"] = {"schedule": "9 */10 * * * *", "concurrency": "queue"}
+        story.jobs["job-1"] = {"schedule": "15 15 * * * *"}
+        story.jobs["step-0"] = {"depends_on": ["job-0", "job-1"], "depends_match": "any", "exclude": ["weekly"]}
+        story.seconds |= {"job-0": 11 * MINUTE, "job-1": 13 * MINUTE}
+        self.check(story)
+
     def test_the_same_starts_after_waits_for_parents(self):
         for seed in (*SEEDS, *KEPT_WAITS):
             with self.subTest(seed=seed):

@@ -258,8 +258,9 @@ void forecast_grant_locks(struct forecast_simulation *s)
 
 static void pass_on(struct forecast_simulation *s, struct forecast_run *run)
 {
-    const bool ends_other_rounds = run->superseded != NULL;
-    if ((run->event.job->children != NULL || ends_other_rounds) && !run->is_alone)
+    /* Another job's run can end this one, and only an event starts the round that has waited for it. */
+    const bool ends_rounds = run->superseded != NULL || (run->round.has_turn && run->end != END_SUCCEEDED);
+    if ((run->event.job->children != NULL || ends_rounds) && !run->is_alone)
         forecast_set_event(s, &run->event, s->now_ms);
     if (run->event.node.position == 0)
         forecast_run_free(run);
