@@ -766,6 +766,14 @@ class Edits(ItemsCase):
         self.resume()
         self.assertEqual(self.end()[0], "success")
 
+    def test_the_retry_of_one_item_also_passes_a_blocked_gather_that_was_deleted(self):
+        self.pipeline()
+        self.play("bad-load-b")
+        self.assertEqual(self.node.delete("/api/v1/jobs/report").status, 204)
+        self.files()
+        self.resume(self.item("b"))
+        self.assertEqual(self.end()[0], "success")
+
     def test_a_deleted_job_ends_its_summary(self):
         self.pipeline()
         self.step("archive", depends_on=["load"])

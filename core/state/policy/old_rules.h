@@ -257,6 +257,7 @@ enum rule {
     RULE_SILENT_SSH = 10,           /* the output of a usually silent job of the executor `ssh` is no warning */
     RULE_CLEANUP_OWNS_WORK = 10,    /* a later cleanup closes the problem of one that reads the outputs of its round */
     RULE_JOIN_AWAITS_LAST_RUN = 10, /* a join is skipped for a disabled job whose last run is still open */
+    RULE_DELETED_STEP_FOLLOWS = 10, /* a blocked step of a deleted job keeps its round skipped after a repair */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

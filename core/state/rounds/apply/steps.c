@@ -123,8 +123,48 @@ static enum status leave_backfill(struct apply *a, const struct id *round, const
     return status ? status : hold_backfill(a, (uint64_t)row->backfill_serial, &row->backfill, false);
 }
 
+/* Loads the next skipped step after *serial. NOT_FOUND: there is none. */
+static enum status next_skipped(struct apply *a, const struct id *round, uint64_t *serial, struct step *ret)
+{
+    do {
+        TRY(round_next_serial(&a->view, &steps_table, round, *serial, serial, a->err));
+        TRY(need_step(a, round, *serial, ret));
+    } while (step_status(&ret->row) != RUN_SKIPPED);
+    return STATUS_OK;
+}
+
+/* No repair reaches a blocked step whose job is deleted, because its links are gone. If the round lacks nothing else,
+ * such steps become not planned, so that it succeeds. */
+static enum status release_deleted_steps(struct apply *a, const struct id *round, struct round_row *row)
+{
+    const int64_t count = row->counts[RUN_SKIPPED];
+    if (count == 0 || round_status(row) != RUN_SKIPPED || round_is_item(row) || !has_rule(a, RULE_DELETED_STEP_FOLLOWS))
+        return STATUS_OK;
+
+    struct step step;
+    uint64_t serial = 0;
+    for (int64_t i = 0; i < count; i++) {
+        struct job_spec spec;
+        TRY(next_skipped(a, round, &serial, &step));
+        const enum status status = load_spec(a, serial, &spec);
+        if (status != STATUS_NOT_FOUND || step.row.end.status != RUN_SKIPPED || step.row.end.reason != REASON_PARENT)
+            return or_absent(status);
+    }
+
+    TRY(save_round(a, round, row));
+    serial = 0;
+    for (int64_t i = 0; i < count; i++) {
+        TRY(next_skipped(a, round, &serial, &step));
+        step_reopen(&step.row);
+        step.row.end = (struct step_end){.status = RUN_SKIPPED, .reason = REASON_PARENT, .is_planned = 1};
+        TRY(save_step(a, &step));
+    }
+    return need_round(a, round, row);
+}
+
 static enum status end_round(struct apply *a, const struct id *round, struct round_row *row)
 {
+    TRY(release_deleted_steps(a, round, row));
     TRY(round_turn_release(a, row));
     TRY(round_hold_release(a, round, row));
     if (round_is_item(row))
