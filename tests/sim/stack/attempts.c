@@ -296,6 +296,10 @@ void attempts_run(struct sim *sim, struct node *node)
     }
     leases_run(sim, node);
     announce_session(sim, node);
+
+    /* With a hanging disk, it would repeat its claims and reports for ever, and the log would not come to rest. */
+    if (sim->users_quiet && node->disk.stalled_until > sim->now)
+        return;
     if (stack->claim_at != 0 && stack->claim_at <= sim->now)
         claim_all(sim, node);
     for (uint32_t i = 0; i < stack->attempt_count; i++) {
