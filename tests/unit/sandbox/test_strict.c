@@ -468,6 +468,10 @@ static void make_pipeline(struct maker *m, bool is_tested);
 /* In a form, @L is a list, @P a pipeline and @T a pipeline as a condition. */
 static void make_form(struct maker *m, const char *form)
 {
+    /* To bash, "((" begins arithmetic. */
+    if (*form == '(' && m->out->size > 0 && m->out->data[m->out->size - 1] == '(')
+        buffer_append_char(m->out, ' ');
+
     for (; *form != '\0'; form++) {
         if (*form != '@')
             buffer_append_char(m->out, *form);
