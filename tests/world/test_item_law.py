@@ -11,7 +11,7 @@ from support import simulation
 from support.work_law import item_changes, items
 
 SEEDS = 14
-KEPT_SEEDS = (1015, 1031, 1076, 380049647, 39665162, 271774493, 209993928)  # each has failed once
+KEPT_SEEDS = (1015, 1031, 1076, 380049647, 39665162, 271774493, 209993928, 128428213)  # each has failed once
 
 
 class ItemLaw(unittest.TestCase):

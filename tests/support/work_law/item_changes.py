@@ -220,7 +220,11 @@ def archive_gets_the_whole(journal, one):
 def lacks_show(story, journal, one, subjects):
     """A step that an edit has kept from its items has one problem for all of them."""
     lacking = [(job, who) for job, who in items.lacking_work(journal, one) if job != "extract" or not is_done_later(story, journal, one, ("extract", who))]
-    status = (story.api("GET", f"/rounds/{one.id}", may_refuse=story.has_retention) or {}).get("status")
+    shown = story.api("GET", f"/rounds/{one.id}", may_refuse=story.has_retention) or {}
+    status = shown.get("status")
+    if any((step["job_name"], step["status"]) == ("list", "lost") for step in shown.get("steps", ())):  # a repeated list, which has left no line
+        yield from [f"it has the status {status}, although its new list was lost"] * (status != "failed")
+        return
     if status == "success" and lacking:
         yield f"it is green without {lacking}"
     if status not in (None, "success") and not (lacking or one.was_cancelled or story.has_changed_shape or story.gathers_on == "any"):
