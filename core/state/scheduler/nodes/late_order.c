@@ -305,9 +305,9 @@ static void add_lag(struct scheduler *s, const struct late_run *late, uint32_t o
 
 /* After a change of the clock, an earlier due time can be queued behind a later one of its job. The first run of the
  * queue takes the earliest place then, or it would wait for a run that waits for it. */
-static void inherit_due_time(const struct scheduler *s, const struct run *held)
+static void inherit_due_time(struct late_run *late)
 {
-    struct late_run *late = find(s, held);
+    const struct run *held = late->run;
     const int node = held->pinned ? held->node : -1;
     for (const struct run *run = held->job != NULL ? held->job->runs : NULL; run != NULL; run = run->job_next)
         if (run->phase == PHASE_WAITING && run->late_position != 0 && run_shares_turn(run, node))
@@ -360,8 +360,9 @@ bool late_order_review(struct scheduler *s)
     if (late_order_next_ms(s) > s->wall_ms)
         return false;
 
-    for (const struct run *run = order->held.head; run != NULL; run = run->next)
-        inherit_due_time(s, run);
+    for (struct late_run *late = order->runs; late < order->runs + order->count; late++)
+        if (late->run != NULL && late->is_held)
+            inherit_due_time(late);
     sort(order);
     order->reviews++;
     order->reviewed_ms = s->wall_ms;
