@@ -195,6 +195,8 @@ struct ruled_run *ruled_need(struct scheduler *s, struct run *run)
     if (ruled == NULL)
         return NULL;
     ruled->run = run;
+    /* An edit can give the job its first rules, and no row comes then. Without rules, the run was on no hosts. */
+    ruled->pending_starts = !run_is_under_way(run) && run->phase != PHASE_APPROVAL;
     run->is_ruled = map_put(&s->ruled, run->execution.bytes, sizeof run->execution.bytes, ruled, NULL) == STATUS_OK;
     if (run->is_ruled)
         return ruled;
@@ -206,6 +208,7 @@ enum status ruled_follow(struct scheduler *s, struct run *run, const struct open
 {
     bool has_rules = run->job != NULL && (run->job->rules != NULL || job_counts_from_end(run->job));
     run->may_be_unlimited = run->job != NULL && (run->job->is_unlimited || row->job_version != run->job->version);
+    run->is_old = run_is_old(row);
     const bool may_hang = run->may_be_unlimited && row->started_ms != 0;
     if (!has_rules && !may_hang && !run->is_ruled && row->extras.locks.size == 0)
         return STATUS_OK;

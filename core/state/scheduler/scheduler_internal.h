@@ -272,6 +272,7 @@ struct run {
     bool is_ruled : 1;             /* has a struct ruled_run */
     bool lacks_place : 1;          /* in the last pass of the gate its locks were free, but no place was */
     bool is_step : 1;              /* another run has begun its round */
+    bool is_old : 1;               /* run_is_old */
     bool is_bound : 1;             /* state/runs/binding.h */
     uint8_t claim : 2;             /* state/runs/claims.h */
     bool on_full_disk : 1;         /* nodes/full_disk.h */
@@ -307,7 +308,6 @@ struct ruled_run {
     struct heap_node review;       /* key: when the hours must be compared with the run again, by the wall clock */
     struct run_hours stored_hours; /* as in its row */
     uint32_t pending_starts;       /* run_pending_starts */
-    bool is_old;                   /* run_is_old */
     bool is_hold_in_flight, is_ending;
 };
 

@@ -355,8 +355,15 @@ static void test_random_worlds(void **state)
         run_seed(seeds.current);
 }
 
+static void test_a_job_gets_its_first_calendar_while_a_run_waits(void **state)
+{
+    (void)state;
+    run_seed(128682138);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_random_worlds)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_random_worlds),
+                                       cmocka_unit_test(test_a_job_gets_its_first_calendar_while_a_run_waits)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

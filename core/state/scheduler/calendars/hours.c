@@ -50,7 +50,7 @@ static bool starts_by_itself(const struct ruled_run *ruled)
 {
     const struct run *run = ruled->run;
     if (run->trigger == TRIGGER_DEPENDENCY)
-        return !ruled->is_old && !run->job->rules->given.is_cleanup;
+        return !run->is_old && !run->job->rules->given.is_cleanup;
     return is_due_time(run);
 }
 
@@ -101,7 +101,6 @@ void hours_follow_row(struct scheduler *s, struct ruled_run *ruled, const struct
 {
     ruled->stored_hours = row->extras.hours;
     ruled->pending_starts = run_pending_starts(row);
-    ruled->is_old = run_is_old(row);
     hours_watch(s, ruled);
 
     /* An older step may have to give way to this one. */
