@@ -258,6 +258,7 @@ enum rule {
     RULE_CLEANUP_OWNS_WORK = 10,    /* a later cleanup closes the problem of one that reads the outputs of its round */
     RULE_JOIN_AWAITS_LAST_RUN = 10, /* a join is skipped for a disabled job whose last run is still open */
     RULE_DELETED_STEP_FOLLOWS = 10, /* a blocked step of a deleted job keeps its round skipped after a repair */
+    RULE_COVERS_BEFORE_BLOCK = 10,  /* a late success covers no failure while a still later due time is blocked */
 };
 
 /* A list of texts, as state/runs/restricted.h describes it. */

@@ -364,17 +364,20 @@ static enum status keep_for_drained(struct job_problems *p, struct problem *prob
     return status || is_known ? status : problem_tell(p, problem, EVENT_MISSED, growth);
 }
 
-/* A late run has succeeded after a failure, and a still later due time was missed. Only the miss stays. */
+/* A late run has succeeded after a failure, and a still later due time was missed or blocked. Only that stays. */
 static enum status cover_failure(struct job_problems *p, struct problem *problem, const struct done *done)
 {
     const bool is_covered = problem->failed.count > 0 && problem->failed.due_ms <= done->due_ms;
     const bool has_later_miss = problem->missed.count > 0 && problem->missed.due_ms > done->due_ms;
-    if (!is_covered || !has_later_miss)
+    const bool has_later_block = problem->blocked.count > 0 && problem->blocked.due_ms > done->due_ms &&
+                                 has_rule(p->a, RULE_COVERS_BEFORE_BLOCK);
+    if (!is_covered || !(has_later_miss || has_later_block))
         return STATUS_OK;
 
     problem->count -= problem->failed.count;
-    if (problem->count < problem->missed.count) /* a due time can fail more than once */
-        problem->count = problem->missed.count;
+    const int64_t left = has_later_miss ? problem->missed.count : problem->blocked.count;
+    if (problem->count < left) /* a due time can fail more than once */
+        problem->count = left;
     problem->failed.count = 0;
     problem->nodes[0] = '\0';
     return problem_settle(p, problem);
