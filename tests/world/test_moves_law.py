@@ -130,7 +130,8 @@ class BusinessStory(Story):
 class MovesLaw(unittest.TestCase):
     def test_each_month_gets_one_run_or_one_report(self):
         first = int(os.environ.get("CHRONOS_TEST_SEED", 1))
-        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS // 2))):
+        kept = () if "CHRONOS_TEST_SEED" in os.environ else (84945577,)  # an edit moves a missed time to an earlier day
+        for seed in (*range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS // 2))), *kept):
             simulation.SEED, story = seed, BusinessStory()
             with self.subTest(seed=seed):
                 try:

@@ -177,7 +177,8 @@ struct history_search {
     struct due_time own;     /* the caller sets `due_ms` */
     struct due_time earlier; /* the newest due time before that with a run of its own */
     int64_t first_skipped_ms;
-    bool is_cut; /* the search has stopped at its limit */
+    bool is_cut;   /* the search has stopped at its limit */
+    bool is_whole; /* it has reached the job's first run */
 };
 
 static enum status take_run(struct finder *f, const struct past_run *run, struct history_search *search)
@@ -228,6 +229,8 @@ static enum status search_history(struct finder *f, uint64_t serial, int64_t due
         TRY(take_run(f, &run, ret));
         at = run.previous;
     }
+
+    ret->is_whole = id_is_zero(&at);
     return STATUS_OK;
 }
 
@@ -298,6 +301,16 @@ static enum status pass_missed_times(struct finder *f, int64_t *before_ms)
     return or_absent(status);
 }
 
+/* Lowers *before_ms to the job's last edit. A whole history would show a run of any later time, even if an edit of a
+ * calendar has moved that time since. */
+static enum status pass_recorded_times(struct finder *f, int64_t *before_ms)
+{
+    struct job_row job;
+    TRY(state_get_job(&f->view, &f->source.id, &job, f->err));
+    *before_ms = earlier(*before_ms, later(job.updated_ms, f->source.rules.start_ms) + 1);
+    return STATUS_OK;
+}
+
 /* Finds a later due time than the search has, among those that the history cannot show. 0: there is none. */
 static enum status find_beyond_history(struct finder *f, const struct history_search *search, int64_t *ret_ms)
 {
@@ -316,6 +329,8 @@ static enum status find_beyond_history(struct finder *f, const struct history_se
     } else {
         before_ms = earlier(before_ms, search->first_skipped_ms);
         TRY(pass_missed_times(f, &before_ms));
+        if (search->is_whole)
+            TRY(pass_recorded_times(f, &before_ms));
     }
     return presume_run(f, &history, found_ms, before_ms, ret_ms);
 }
