@@ -18,7 +18,7 @@ enum {
 /* An open command that is late, or becomes late if its node does not return soon. */
 struct late_run {
     struct run *run;  /* NULL: it has ended */
-    int64_t due_ms;   /* the key of the order: as in the run, or see inherit_due_time */
+    int64_t due_ms;   /* the key of the order: see place_of */
     int64_t start_ms; /* when it may start; INT64_MAX: a review must find that out */
     int64_t held_ms;  /* when it was first held; 0: never */
     int64_t turn_ms;  /* when it no longer had to wait for earlier commands; 0: it still has to */
@@ -303,15 +303,17 @@ static void add_lag(struct scheduler *s, const struct late_run *late, uint32_t o
             lags_ms[i] = later(lags_ms[i], lag_ms);
 }
 
-/* After a change of the clock, an earlier due time can be queued behind a later one of its job. The first run of the
- * queue takes the earliest place then, or it would wait for a run that waits for it. */
-static void inherit_due_time(struct late_run *late)
+/* After a change of the clock, an earlier due time can be queued behind a later one of its job. A held run takes the
+ * earliest place of its queue, or it would wait for a run that waits for it. */
+static int64_t place_of(const struct late_run *late)
 {
-    const struct run *held = late->run;
-    const int node = held->pinned ? held->node : -1;
-    for (const struct run *run = held->job != NULL ? held->job->runs : NULL; run != NULL; run = run->job_next)
+    const struct job *job = late->run->job;
+    const int node = late->run->pinned ? late->run->node : -1;
+    int64_t due_ms = late->run->scheduled_ms;
+    for (const struct run *run = late->is_held && job != NULL ? job->runs : NULL; run != NULL; run = run->job_next)
         if (run->phase == PHASE_WAITING && run->late_position != 0 && run_shares_turn(run, node))
-            late->due_ms = earlier(late->due_ms, run->scheduled_ms);
+            due_ms = earlier(due_ms, run->scheduled_ms);
+    return due_ms;
 }
 
 static int compare_due_times(const void *left, const void *right)
@@ -361,8 +363,8 @@ bool late_order_review(struct scheduler *s)
         return false;
 
     for (struct late_run *late = order->runs; late < order->runs + order->count; late++)
-        if (late->run != NULL && late->is_held)
-            inherit_due_time(late);
+        if (late->run != NULL)
+            late->due_ms = place_of(late);
     sort(order);
     order->reviews++;
     order->reviewed_ms = s->wall_ms;
