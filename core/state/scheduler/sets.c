@@ -132,14 +132,20 @@ struct places {
     struct turns all, unheld;
 };
 
-static struct places count_places(const struct job *job)
+/* Such a run is in `turns` if the scheduler has loaded it before it knew the feature level. */
+static bool awaits_place_for_retry(const struct scheduler *s, const struct run *run)
+{
+    return run_rests(s, run) && (run->retry.position != 0 || run->list == &run->share->due_retries);
+}
+
+static struct places count_places(const struct scheduler *s, const struct job *job)
 {
     const struct job_share *share = job->runs->share;
     const size_t capacity = share->runs + 1;
     const struct run **lists = must_have(malloc(2 * capacity * sizeof *lists));
     struct places places = {.all = {.runs = lists}, .unheld = {.runs = lists + capacity}};
     for (const struct run *run = share->turns; run != NULL; run = run->turn_next) {
-        if (run->phase == PHASE_APPROVAL || is_in_line(run))
+        if (run->phase == PHASE_APPROVAL || is_in_line(run) || awaits_place_for_retry(s, run))
             continue;
         add_turn(&places.all, run);
         if (!run_is_held_by_hours(run))
@@ -160,7 +166,7 @@ void sets_attend_retries(struct scheduler *s, struct job *job)
     if (job->runs == NULL || job->runs->share->due_retries.count == 0)
         return;
 
-    struct places places = count_places(job);
+    struct places places = count_places(s, job);
     struct run *next = job->runs->share->due_retries.head;
     for (struct run *run = next; run != NULL && places.unheld.anywhere < job->places; run = next) {
         next = run->next;
@@ -174,7 +180,7 @@ void sets_attend_retries(struct scheduler *s, struct job *job)
 
 void sets_attend(struct scheduler *s, struct job *job)
 {
-    struct places places = count_places(job);
+    struct places places = count_places(s, job);
     struct run *held = NULL;
     for (struct run *run = job_oldest_run(job); run != NULL && places.unheld.anywhere < job->places;
          run = run->job_previous) {
