@@ -205,7 +205,7 @@ static bool find_obstacle(struct scheduler *s, struct job *job, bool is_held, ch
         return true;
     if (rules != NULL && rules->hosts.size > 0)
         return hosts_find_hold(s, job->rules, is_held, why);
-    if (has_cut_off_attempt(s, job, is_held, why) || job_waits_in_vain(s, job, why))
+    if (has_cut_off_attempt(s, job, is_held, why) || job_waits_in_vain(s, job, is_held, why))
         return true;
     if (!lacks_node(s, job, with_keys, is_held, why))
         find_left_out_node(s, job, why);
@@ -240,7 +240,7 @@ bool hold_look(struct scheduler *s, struct watched *watched, struct holding *hol
     if (job == NULL)
         return false;
     const bool awaits_last_run =
-        job->disabled_itself && (is_blocked_by_parent(job) || job_waits_in_vain(s, job, hold->why) ||
+        job->disabled_itself && (is_blocked_by_parent(job) || job_waits_in_vain(s, job, false, hold->why) ||
                                  connection_wait_find_hold(s, job, hold->why));
     const bool may_be_held = job->enabled || watched->hold != 0 || awaits_last_run;
     if (!may_be_held)

@@ -1092,7 +1092,7 @@ void wait_clear_in_flight(struct scheduler *s, const struct id *execution);
 void waits_propose(struct scheduler *s); /* after the assignments of a turn */
 struct node_wait run_find_wait(const struct scheduler *s, const struct run *run);
 bool run_is_left_out(const struct scheduler *s, const struct run *run); /* pinned, and its node has had its time */
-bool job_waits_in_vain(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE]);
+bool job_waits_in_vain(const struct scheduler *s, const struct job *job, bool is_held, char why[ERROR_TEXT_SIZE]);
 bool run_awaits_turn(const struct scheduler *s, const struct run *run); /* behind another due time that has waited */
 void run_pass_turn(struct scheduler *s, const struct run *run);         /* it has changed or ended */
 

@@ -361,9 +361,16 @@ static void test_a_job_gets_its_first_calendar_while_a_run_waits(void **state)
     run_seed(128682138);
 }
 
+static void test_a_new_leader_keeps_the_hold_for_a_stopped_node(void **state)
+{
+    (void)state;
+    run_seed(85243572);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_random_worlds),
-                                       cmocka_unit_test(test_a_job_gets_its_first_calendar_while_a_run_waits)};
+                                       cmocka_unit_test(test_a_job_gets_its_first_calendar_while_a_run_waits),
+                                       cmocka_unit_test(test_a_new_leader_keeps_the_hold_for_a_stopped_node)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

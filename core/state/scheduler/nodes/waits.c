@@ -166,7 +166,7 @@ static bool may_wait_for_node(const struct scheduler *s, const struct run *run)
     return s->waits.has_absent_node || demand_find_lost_home(s, run->demand, &ignored) != NULL;
 }
 
-bool job_waits_in_vain(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE])
+bool job_waits_in_vain(const struct scheduler *s, const struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
 {
     const bool may_wait = s->waits.has_absent_node || job->demand->head.stay_rule != STAYS_NOT;
     if (!may_wait)
@@ -179,7 +179,9 @@ bool job_waits_in_vain(const struct scheduler *s, const struct job *job, char wh
             continue;
 
         const struct node_wait wait = run_find_wait(s, run);
-        if (problem_ms(s, run, wait) <= s->wall_ms) {
+        const int64_t at_ms = problem_ms(s, run, wait);
+        /* A new leader may count the absence anew, which is no recovery. */
+        if (at_ms <= s->wall_ms || (is_held && at_ms != INT64_MAX)) {
             describe_wait(run, wait, why);
             return true;
         }
