@@ -50,7 +50,12 @@ static bool forget_if_idle(struct scheduler *s, struct watched *watched)
 
 void watched_changed(struct scheduler *s, struct watched *watched)
 {
-    if (watched != NULL && !forget_if_idle(s, watched))
+    if (watched == NULL)
+        return;
+
+    /* One entry can end a job's trouble, and ask for a look at its new placement. That look forgets an idle job. */
+    const bool awaits_look = s->leading && watched->look.position != 0;
+    if (awaits_look || !forget_if_idle(s, watched))
         watched_look_at(s, watched, INT64_MIN);
 }
 

@@ -355,22 +355,17 @@ static void test_random_worlds(void **state)
         run_seed(seeds.current);
 }
 
-static void test_a_job_gets_its_first_calendar_while_a_run_waits(void **state)
+static void test_seeds_that_have_failed(void **state)
 {
     (void)state;
-    run_seed(128682138);
-}
-
-static void test_a_new_leader_keeps_the_hold_for_a_stopped_node(void **state)
-{
-    (void)state;
-    run_seed(85243572);
+    run_seed(84);        /* one entry ends a job's trouble, and leaves it without a node */
+    run_seed(85243572);  /* a new leader counts the absence of a stopped node anew */
+    run_seed(128682138); /* a job gets its first calendar while a run waits */
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_random_worlds),
-                                       cmocka_unit_test(test_a_job_gets_its_first_calendar_while_a_run_waits),
-                                       cmocka_unit_test(test_a_new_leader_keeps_the_hold_for_a_stopped_node)};
+                                       cmocka_unit_test(test_seeds_that_have_failed)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
