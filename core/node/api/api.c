@@ -1,4 +1,4 @@
-/* Start and end of the API, and the steps of a request: token, route, role, guard, drain, consistent read, handler. */
+/* Start and end of the API, and the steps of a request: token, route, consistent read, role, guard, drain, handler. */
 #include "node/api/api.h"
 
 #include <stdio.h>
@@ -194,7 +194,7 @@ static void read_machine(const struct http_request *request, char ret[CALLER_MAC
 }
 
 /* False: an answer was sent, or follows. Authenticate before routing, so that a 404 reveals no path. */
-static bool authenticate(struct api *api, const struct http_request *request)
+static bool authenticate(struct api *api, const struct http_request *request, bool has_waited)
 {
     struct error err;
     const struct limiter_key key = limiter_key_address(request->peer);
@@ -206,7 +206,7 @@ static bool authenticate(struct api *api, const struct http_request *request)
     }
     read_machine(request, api->caller.machine);
     api->caller.scope.hides_watched = watched_are_hidden(api, api->caller.role);
-    if (api->is_confirmed)
+    if (api->is_confirmed && !has_waited)
         limiter_forgive(api->wrong_tokens, &key, api_monotonic_ns(api));
     if (api->caller.is_issued)
         token_note_use(api);
@@ -258,31 +258,53 @@ static enum status read_min_index(const struct http_request *request, uint64_t *
     return STATUS_OK;
 }
 
-static void read_after(struct api *api, const struct http_request *request, uint64_t index, bool consistent)
+static void handle(struct api *api, const struct http_request *request, bool has_waited);
+
+/* The new entries may have changed the caller's grant or ended the token, so the request is judged from the start. */
+static void handle_after_wait(struct api *api, const struct http_request *request)
 {
-    api_wait_for(api, request,
-                 &(struct api_condition){has_applied, index,
-                                         "this node has not applied the entry that X-Chronos-Min-Index names; ask "
-                                         "again, or another node",
-                                         consistent});
+    const char *before = turn_switch("request without a route");
+    handle(api, request, true);
+    turn_switch(before);
 }
 
-static void handle(struct api *api, const struct http_request *request)
+/* Keeps a read until this node has the entries that it asks for. True: an answer was sent, or follows. */
+static bool wait_for_entries(struct api *api, const struct http_request *request, bool is_probe)
+{
+    static const char missing[] =
+        "this node has not applied the entry that X-Chronos-Min-Index names; ask again, or another node";
+    struct error err;
+    bool consistent = false;
+    uint64_t min_index = 0;
+    enum status status = is_probe ? STATUS_OK : read_min_index(request, &min_index, &err);
+    if (status == STATUS_OK && request->query.size > 0)
+        (void)query_bool(request, "consistent", &consistent, &status, &err);
+
+    if (status != STATUS_OK)
+        answer_error(api, request->token, request->request_id, &err);
+    else if (!has_applied(api, min_index))
+        api_wait_for(api, request, &(struct api_condition){has_applied, min_index, missing, handle_after_wait});
+    else if (consistent && !api->is_confirmed)
+        api_confirm_or_refuse(api, request, handle_after_wait);
+    else
+        return false;
+    return true;
+}
+
+static void handle(struct api *api, const struct http_request *request, bool has_waited)
 {
     struct route_match match;
     struct buffer allow;
     struct error err;
-    bool consistent = false;
-    uint64_t min_index = 0;
     struct http_request trimmed;
     struct aliased_request aliased;
     request = alias_resolve(ping_trim_path(request, &trimmed), &aliased);
-    if (web_page_answer(api, request) || !authenticate(api, request))
+    if (web_page_answer(api, request) || !authenticate(api, request, has_waited))
         return;
     buffer_init(&allow, 256);
     enum status status = router_match(api->router, request, &match, &allow);
     bool is_probe = status == STATUS_OK && (match.route->flags & ROUTE_PUBLIC) != 0;
-    bool is_admitted = is_probe || (is_within_rate(api, request) && is_in_time(api, request));
+    bool is_admitted = is_probe || has_waited || (is_within_rate(api, request) && is_in_time(api, request));
     if (!is_admitted)
         hook_queue_note_refused(api->hooks, request, request->body.size <= HOOK_BODY_MAX,
                                 "the node is overloaded, or server.http.rate_limit is reached");
@@ -296,6 +318,8 @@ static void handle(struct api *api, const struct http_request *request)
         match.route->handle(api, request, &match);
         return;
     }
+    if (!method_is_write(request->method) && wait_for_entries(api, request, is_probe))
+        return;
     if (!authorize(api, request, match.route) || confirm_token(api, request, match.route))
         return;
     const bool is_proven = api->caller.name[0] != '\0' || (match.route->flags & ROUTE_SIGN_IN) != 0;
@@ -309,18 +333,9 @@ static void handle(struct api *api, const struct http_request *request)
             status = idempotency_check(request, &err); /* an invalid key is an error on every route */
     } else {
         status = origin_check_read(api, request, is_proven, &err);
-        if (status == STATUS_OK && !is_probe)
-            status = read_min_index(request, &min_index, &err);
-    }
-    if (status == STATUS_OK && !method_is_write(request->method) && request->query.size > 0) {
-        (void)query_bool(request, "consistent", &consistent, &status, &err);
     }
     if (status != STATUS_OK)
         answer_error(api, request->token, request->request_id, &err);
-    else if (!has_applied(api, min_index))
-        read_after(api, request, min_index, consistent);
-    else if (consistent)
-        api_read_consistent(api, request);
     else
         api_dispatch(api, request, &match);
     api->asked = NULL;
@@ -329,7 +344,7 @@ static void handle(struct api *api, const struct http_request *request)
 void api_handle(void *arg, const struct http_request *request)
 {
     const char *before = turn_switch("request without a route");
-    handle(arg, request);
+    handle(arg, request, false);
     turn_switch(before);
 }
 

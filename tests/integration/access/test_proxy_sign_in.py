@@ -51,6 +51,19 @@ class OneNode(TestCase):
         self.node.ctl("session", "delete", "proxy:ana")
         self.assertFalse(self.node.accepts(made["token"]))
 
+    def test_a_read_that_waits_for_a_change_has_the_rights_after_it(self):
+        headers = bearer(sign_in_as_proxy(self.node, "ana", "staff,web")["token"])
+
+        def read_after(change):
+            applied = int(self.node.get(SESSION, headers=headers).headers["X-Chronos-Applied-Index"])
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=DEADLINE_S)) as connection:
+                connection.request("GET", SESSION, headers={**headers, "X-Chronos-Min-Index": applied + 1})
+                self.assertEqual(change().status, 204)
+                return json.load(connection.getresponse())
+
+        self.assertEqual(read_after(lambda: self.node.patch(SESSION, {"grant": ALL}, headers=headers))["grant"], ALL)
+        self.assertEqual(read_after(lambda: self.node.delete(SESSION, headers=headers)).get("status"), 401)
+
     def test_a_refusal_says_why(self):
         good = proxy_headers("ana", "ops")
         rows = [(good.items(), "127.0.0.2", 401, "server.http.trusted_proxies"),

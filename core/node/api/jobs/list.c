@@ -711,7 +711,7 @@ static void wait_for_order(struct api *api, const struct http_request *request, 
     api_wait_for(
         api, request,
         &(struct api_condition){is_order_ready, with_nodes,
-                                "this node still reads the last runs of all jobs; ask again in a second", false});
+                                "this node still reads the last runs of all jobs; ask again in a second", NULL});
 }
 
 static enum status read_in_command(const struct http_request *request, struct list *list, struct error *err)

@@ -153,11 +153,6 @@ bool api_confirm_caller(struct api *api, const struct http_request *request, con
     return false;
 }
 
-void api_read_consistent(struct api *api, const struct http_request *request)
-{
-    api_confirm_or_refuse(api, request, NULL);
-}
-
 void api_confirm_or_refuse(struct api *api, const struct http_request *request, confirmed_again again)
 {
     struct error err;
@@ -182,10 +177,7 @@ static void look(struct operation *operation)
     struct error err;
     if (kept->condition.is_met(api, kept->condition.arg)) {
         api->caller = operation->caller;
-        if (kept->condition.is_consistent)
-            api_read_consistent(api, &kept->request);
-        else
-            dispatch(api, &kept->request);
+        (kept->condition.again != NULL ? kept->condition.again : dispatch)(api, &kept->request);
         operation_end(operation);
     } else if (clock_read_monotonic_ns(api->config.clock) + (uint64_t)LOOK_MS * NS_PER_MS > kept->until_ns) {
         (void)error_set(&err, STATUS_NOT_READY, "%s", kept->condition.missing); /* the next line sends it */
@@ -220,7 +212,7 @@ bool api_confirm(struct api *api, const struct http_request *request)
 {
     if (api->is_confirmed)
         return false;
-    api_read_consistent(api, request);
+    api_confirm_or_refuse(api, request, NULL);
     return true;
 }
 

@@ -15,16 +15,14 @@ typedef void (*confirmed_again)(struct api *api, const struct http_request *requ
 must_use bool api_confirm_caller(struct api *api, const struct http_request *request, confirmed_again again);
 /* The same, but it refuses the request if the state cannot be made current. `again` NULL: the handler. */
 void api_confirm_or_refuse(struct api *api, const struct http_request *request, confirmed_again again);
-/* Calls the handler of the request when the state is current. */
-void api_read_consistent(struct api *api, const struct http_request *request);
 /* What a read waits for, at most 5 s. */
 struct api_condition {
     bool (*is_met)(struct api *api, uint64_t arg);
     uint64_t arg;
-    const char *missing; /* a sentence for the 503 NOT_READY */
-    bool is_consistent;  /* afterwards it waits as in api_read_consistent */
+    const char *missing;   /* a sentence for the 503 NOT_READY */
+    confirmed_again again; /* NULL: the handler */
 };
-/* Calls the handler of the request when the condition is met. */
+/* Calls `again` of the condition when it is met. */
 void api_wait_for(struct api *api, const struct http_request *request, const struct api_condition *condition);
 /* Calls the handler of a request from this node itself, whose token is one of node/api/request/subrequest.h. The role
  * was checked before. */
