@@ -63,6 +63,9 @@ target_link_options(chronos_flags INTERFACE -Wl,-z,relro -Wl,-z,now -Wl,-z,noexe
 if(CHRONOS_FAST_BUILD AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
   # Processors reorder instructions themselves, and only messages need the origin of a macro's tokens.
   target_compile_options(chronos_flags INTERFACE -fno-schedule-insns2 -ftrack-macro-expansion=0)
+  # These passes take a fifteenth of the compiler's time, and hardly change this code.
+  target_compile_options(chronos_flags INTERFACE -fno-tree-vectorize -fno-gcse -fno-expensive-optimizations -fno-ipa-icf -fno-ipa-modref
+    -fno-rerun-cse-after-loop)
 endif()
 if(CHRONOS_TESTS) # hundreds of programs, and gold links one in half of ld's time
   find_program(CHRONOS_GOLD ld.gold)
