@@ -373,7 +373,8 @@ static enum status add_running_step(struct plan_words *words, struct round_reade
     struct job_spec spec;
     TRY(state_get_spec(r->view, serial, &spec, r->err));
     warnings_add_about(&words->warnings, "step_ran_without_work", "", SUBJECT("job", spec.name),
-                       "%s runs without the items that were dismissed or cancelled; their entries have no value",
+                       "%s runs without the items that were dismissed, cancelled or done by a later round; their "
+                       "entries have no value",
                        spec.name);
     return STATUS_OK;
 }
