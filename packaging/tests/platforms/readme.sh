@@ -37,7 +37,7 @@ online() {
 
     enabled_services >/run/services
     timed "the quick start" 'CHRONOS_SERVER_HTTP_ADDRESS=127.0.0.13:8080 sh packaging/quickstart.sh --check'
-    timed "the installation for the tests" 'sh packaging/install-dependencies.sh test'
+    timed "the installation for the tests" 'sh packaging/install-dependencies.sh test && cd tests && python3 -B -m support.libraries'
     enabled_services | diff /run/services -
 }
 
