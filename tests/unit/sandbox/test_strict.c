@@ -124,6 +124,8 @@ static int tear_down(void **state)
     return system(command);
 }
 
+enum { FAILED_REDIRECTION = 256 }; /* stands for 1 of bash and BusyBox, and for 2 of dash */
+
 struct example {
     const char *command;
     int code;
@@ -137,7 +139,9 @@ static void check_all(const struct example *examples, size_t count, enum strict_
     for (const struct example *e = examples; e < examples + count; e++) {
         const struct ended ended = run_with(e->command, reporting, sh);
         const bool has_error = e->error == NULL || reporting == STRICT_SILENT || strcmp(ended.error, e->error) == 0;
-        if (ended.code == e->code && has_error && (e->output == NULL || strcmp(ended.output, e->output) == 0))
+        const bool has_code =
+            e->code == FAILED_REDIRECTION ? ended.code == 1 || ended.code == 2 : ended.code == e->code;
+        if (has_code && has_error && (e->output == NULL || strcmp(ended.output, e->output) == 0))
             continue;
         print_error("%s\n  gives %d, <%s> and <%s> with %s\n", e->command, ended.code, ended.output, ended.error,
                     sh != NULL ? sh : "bash");
@@ -263,8 +267,8 @@ static void test_filters(void **state)
         {"if n=$(grep -c three log); then echo some; fi", 0, "", NULL},
         {"others() { grep -v -e one -e two log; }; others; if others; then echo some; fi", 0, "", NULL},
         {"grep -c three log; echo $?", 0, "0\n1\n", NULL},
-        {"grep -v one log >missing/out", 1, NULL, NULL},
-        {"grep one <missing | cat", 1, NULL, NULL},
+        {"grep -v one log >missing/out", FAILED_REDIRECTION, NULL, NULL},
+        {"grep one <missing | cat", FAILED_REDIRECTION, NULL, NULL},
     };
     check_everywhere(examples, COUNT(examples));
 }
