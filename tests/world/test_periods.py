@@ -2,6 +2,7 @@
 """Each run gets its original due time and the previous one that has a run of its own, so that periods have no gaps. 1 January 2035 is a Monday."""
 import json
 import unittest
+from itertools import pairwise
 from pathlib import Path
 
 from support.world import START
@@ -139,6 +140,14 @@ class Periods(PeriodCase):
         self.node.clock.step(30)
         self.go_to("05-31")
         self.assert_periods(BOTH, "01-31 02-28", "02-28 03-31", "03-31 04-30", "04-30 05-31")
+
+    def test_a_backfill_with_more_runs_than_one_batch_of_the_search(self):
+        self.go_to("05-01", time="12:00")
+        self.jobs(["node"], schedule="0 7 * * *")
+        self.api("POST", "/jobs/node/backfill", {"from": at("01-02", "00:00"), "to": at("04-01", "00:00")})
+        self.node.clock.step(120)
+        days = [rfc3339(instant(at("01-01")) + number * 86400)[5:10] for number in range(90)]
+        self.assert_periods(["node"], *(f"{first} {last}" for first, last in pairwise(days)))
 
     def test_a_backfill_repeats_a_covered_period_unless_each_time_counts(self):
         self.jobs(["node"], schedule="0 7 * * *", missed_run_policy="ignore")

@@ -29,6 +29,7 @@
 
 enum {
     RUNS_READ_MAX = 512,    /* of one search in a job's history */
+    RUNS_READ_BATCH = 48,   /* after each batch, the search asks the schedule whether it can end */
     TIMES_PASSED_MAX = 512, /* due times or rows without a run that one search passes */
     INVERSIONS_MAX = 32,    /* earlier due times whose original time is later */
 };
@@ -204,8 +205,15 @@ static enum status take_run(struct finder *f, const struct past_run *run, struct
     return STATUS_OK;
 }
 
+/* Whether the schedule has no time between the two that the search has found. */
+static bool has_found_neighbour(struct finder *f, const struct history_search *search)
+{
+    const bool has_originals = search->own.original_ms != 0 && search->earlier.original_ms != 0;
+    return has_originals && previous_by_schedule(f, search->own.due_ms) == search->earlier.due_ms;
+}
+
 /* The history is in the order of creation. No run is created before its due time, so the search ends at the first run
- * that is older than its result. */
+ * that is older than its result. In a backfill, all runs are newer than that. */
 static enum status search_history(struct finder *f, uint64_t serial, int64_t due_ms, struct history_search *ret)
 {
     struct job_marks marks;
@@ -214,6 +222,8 @@ static enum status search_history(struct finder *f, uint64_t serial, int64_t due
     *ret = (struct history_search){.own.due_ms = due_ms, .first_skipped_ms = INT64_MAX};
     struct id at = marks.newest;
     for (int count = 0; !id_is_zero(&at) && id_time_ms(&at) >= ret->earlier.due_ms; count++) {
+        if (count % RUNS_READ_BATCH == 0 && has_found_neighbour(f, ret))
+            break;
         if (count == RUNS_READ_MAX) {
             ret->is_cut = true;
             break;
