@@ -23,8 +23,6 @@ function(chronos_module name)
   # A node spends little time in these modules. Unlike -O0, -Og keeps _FORTIFY_SOURCE.
   if(CHRONOS_FAST_BUILD AND name MATCHES "^(agent|backup|config|crontab|ctl|membership|oidc|trust)$")
     target_compile_options(chronos_${name} PRIVATE -Og)
-  elseif(CHRONOS_FAST_BUILD AND name MATCHES "^(api|daemon|forecast|job|model|views)$") # they mostly call other modules
-    target_compile_options(chronos_${name} PRIVATE -O1)
   endif()
 
   # Only in quick builds with gcc. Published packages do not depend on it, and the gate's build with clang finds missing includes.
