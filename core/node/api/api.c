@@ -258,14 +258,12 @@ static enum status read_min_index(const struct http_request *request, uint64_t *
     return STATUS_OK;
 }
 
-static void handle(struct api *api, const struct http_request *request, bool has_waited);
+static void handle_in_turn(struct api *api, const struct http_request *request, bool has_waited);
 
 /* The new entries may have changed the caller's grant or ended the token, so the request is judged from the start. */
 static void handle_after_wait(struct api *api, const struct http_request *request)
 {
-    const char *before = turn_switch("request without a route");
-    handle(api, request, true);
-    turn_switch(before);
+    handle_in_turn(api, request, true);
 }
 
 /* Keeps a read until this node has the entries that it asks for. True: an answer was sent, or follows. */
@@ -341,11 +339,16 @@ static void handle(struct api *api, const struct http_request *request, bool has
     api->asked = NULL;
 }
 
-void api_handle(void *arg, const struct http_request *request)
+static void handle_in_turn(struct api *api, const struct http_request *request, bool has_waited)
 {
     const char *before = turn_switch("request without a route");
-    handle(arg, request, false);
+    handle(api, request, has_waited);
     turn_switch(before);
+}
+
+void api_handle(void *arg, const struct http_request *request)
+{
+    handle_in_turn(arg, request, false);
 }
 
 void api_passed(void *arg, uint64_t node, uint64_t id, struct bytes message)
