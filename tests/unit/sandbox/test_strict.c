@@ -124,7 +124,13 @@ static int tear_down(void **state)
     return system(command);
 }
 
-enum { FAILED_REDIRECTION = 256 }; /* stands for 1 of bash and BusyBox, and for 2 of dash */
+enum { FAILED_REDIRECTION = 256 }; /* stands for code_of_failed_redirection */
+
+/* Bash and BusyBox exit with 1, and dash with 2. */
+static int code_of_failed_redirection(const char *sh)
+{
+    return sh != NULL && start("./ash -c 'cat <missing'").code == 2 ? 2 : 1;
+}
 
 struct example {
     const char *command;
@@ -139,9 +145,8 @@ static void check_all(const struct example *examples, size_t count, enum strict_
     for (const struct example *e = examples; e < examples + count; e++) {
         const struct ended ended = run_with(e->command, reporting, sh);
         const bool has_error = e->error == NULL || reporting == STRICT_SILENT || strcmp(ended.error, e->error) == 0;
-        const bool has_code =
-            e->code == FAILED_REDIRECTION ? ended.code == 1 || ended.code == 2 : ended.code == e->code;
-        if (has_code && has_error && (e->output == NULL || strcmp(ended.output, e->output) == 0))
+        const int code = e->code == FAILED_REDIRECTION ? code_of_failed_redirection(sh) : e->code;
+        if (ended.code == code && has_error && (e->output == NULL || strcmp(ended.output, e->output) == 0))
             continue;
         print_error("%s\n  gives %d, <%s> and <%s> with %s\n", e->command, ended.code, ended.output, ended.error,
                     sh != NULL ? sh : "bash");
